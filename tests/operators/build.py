@@ -1,8 +1,8 @@
-"""The operators' programs and manifests, built once from the modules that this folder's `go.mod` pins.
+"""The operators' programs and manifests, built once from the modules that `go.mod` and `karpenter/go.mod` pin.
 
 They are cached outside the tree, beside the control plane's programs. `launch.py` starts them.
 
-    python -m tests.operators.build      # prints the folder
+    python -m tests.operators.build      # prints the folders
 """
 
 from __future__ import annotations
@@ -71,22 +71,46 @@ These addresses and certificate folders have no flag. With the edits, every oper
 file outside its own folder, and can run several times on one machine. No controller or webhook is changed.
 """
 
+
+class Module(NamedTuple):
+    """A folder with a `go.mod`, and the operators that are built and cached together from it."""
+
+    folder: Path
+    sources: dict[str, Source]
+    edits: tuple[tuple[str, str, str, str], ...]
+
+
+MODULES = (
+    Module(HERE, SOURCES, EDITS),
+    Module(
+        HERE / "karpenter",
+        {"karpenter": Source("sigs.k8s.io/karpenter", "/kwok", ("pkg/apis/crds/*.yaml", "kwok/apis/crds/*.yaml"))},
+        # The flags for its metrics and its probes take a port but no address.
+        (("karpenter", "../pkg/operator/operator.go", 'fmt.Sprintf(":%d",', 'fmt.Sprintf("127.0.0.1:%d",'),),
+    ),
+)
+
 UNOPTIMIZED = ("-trimpath", "-buildvcs=false", "-gcflags=all=-N -l -dwarf=false", "-ldflags=-s -w")
 
 
 def program(name: str) -> Path:
-    """Return the program of an operator. The first call builds all of them, which takes some minutes."""
-    return built() / name
+    """Return the program of an operator. The first call builds all of its module, which takes some minutes."""
+    return built(_module_of(name)) / name
 
 
 def manifests(name: str) -> list[dict[str, Any]]:
     """Return the CRDs and webhook configurations of an operator."""
-    return json.loads((built() / f"{name}.json").read_text())
+    return json.loads((built(_module_of(name)) / f"{name}.json").read_text())
 
 
-def built() -> Path:
+def _module_of(name: str) -> Module:
+    return next(module for module in MODULES if name in module.sources)
+
+
+def built(module: Module) -> Path:
     """Return the cache folder, complete. Its name is a digest of the versions and edits, so a change builds again."""
-    digest = hashlib.sha256((HERE / "go.sum").read_bytes() + repr((SOURCES, EDITS)).encode()).hexdigest()[:12]
+    inputs = (module.folder / "go.sum").read_bytes() + repr((module.sources, module.edits)).encode()
+    digest = hashlib.sha256(inputs).hexdigest()[:12]
     folder = controlplane.cache_folder().parents[1] / "operators" / digest
     if not folder.is_dir():
         folder.parent.mkdir(parents=True, exist_ok=True)
@@ -94,26 +118,26 @@ def built() -> Path:
             fcntl.flock(lock, fcntl.LOCK_EX)
             if not folder.is_dir():
                 with tempfile.TemporaryDirectory(dir=folder.parent) as scratch:
-                    _build(Path(scratch)).rename(folder)
+                    _build(module, Path(scratch)).rename(folder)
     return folder
 
 
-def _build(scratch: Path) -> Path:
+def _build(module: Module, scratch: Path) -> Path:
     """Build everything from a vendored copy, because Go's module cache is read-only; return the folder of results."""
     results = scratch / "results"
     results.mkdir()
     for file in ("go.mod", "go.sum"):
-        shutil.copy(HERE / file, scratch)
+        shutil.copy(module.folder / file, scratch)
     _go(scratch, "mod", "vendor")
-    for name, file, old, new in EDITS:
-        path = scratch / "vendor" / (SOURCES[name].module + SOURCES[name].main) / file
+    for name, file, old, new in module.edits:
+        path = scratch / "vendor" / (module.sources[name].module + module.sources[name].main) / file
         if old not in (text := path.read_text()):
-            raise RuntimeError(f"{file} of {name} no longer contains {old}; update EDITS in {__file__}")
+            raise RuntimeError(f"{file} of {name} no longer contains {old}; update the edit in {__file__}")
         path.write_text(text.replace(old, new))
-    for name, source in SOURCES.items():
+    for name, source in module.sources.items():
         print(f"building {name} (once)", file=sys.stderr, flush=True)
         _go(scratch, "build", "-mod=vendor", *UNOPTIMIZED, "-o", str(results / name), source.module + source.main)
-        root = Path(_go(HERE, "list", "-m", "-f", "{{.Dir}}", source.module))
+        root = Path(_go(module.folder, "list", "-m", "-f", "{{.Dir}}", source.module))
         files = [file for pattern in source.manifests for file in sorted(root.glob(pattern))]
         objects = [obj for file in files for obj in yaml.load_all(file.read_text(), yaml.CSafeLoader) if obj]
         (results / f"{name}.json").write_text(json.dumps(_without_descriptions(objects)))
@@ -140,4 +164,4 @@ def _go(folder: Path, *arguments: str) -> str:
 
 
 if __name__ == "__main__":
-    print(built())
+    print(*map(built, MODULES), sep="\n")

@@ -39,12 +39,13 @@ class Environment:
     installation: Installation
     scheduler: Daemon | None = None
     configuration: str = CONFIGURATION
+    scheduler_flags: tuple[str, ...] = ()
 
     def start_scheduler(self) -> None:
         """Start vcsched as the chart does. A scheduler that runs already is replaced; the controllers run on."""
         if self.scheduler is not None:
             self.scheduler.terminate()
-        self.scheduler = self.installation.start(configuration=self.configuration)
+        self.scheduler = self.installation.start(*self.scheduler_flags, configuration=self.configuration)
         self.scheduler.wait_until("/jobs")
 
     def configure(self, configuration: str) -> None:

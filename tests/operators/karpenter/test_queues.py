@@ -1,0 +1,85 @@
+"""Only a capability stops a purchase, and a gang reclaims only if no nodes come."""
+
+import itertools
+
+import pytest
+
+from tests.operators import manifests as m
+from tests.operators.karpenter import manifests as k
+
+pytestmark = pytest.mark.operators
+
+
+ONLY_WITH_SHARING = pytest.mark.parametrize("has_sharing", [True], ids=["sharing"])
+
+
+def run_vision(cloud):
+    """Create two teams, of which one runs a gang on four nodes; return its ranks."""
+    cloud.apply(m.queue("vision"), m.queue("speech"))
+    return cloud.run(k.job("vision", 4, queue="vision"))
+
+
+def test_a_second_team_buys_nodes_and_evicts_nobody_while_they_boot(start):
+    cloud = start(k.pool(8))
+    ranks = run_vision(cloud)
+    cloud.machines.boot_s = itertools.repeat(15)
+
+    cloud.run(k.job("speech", 2, queue="speech"))
+
+    assert cloud.ranks("vision") == ranks
+    cloud.expect_settled(bought=6)
+
+
+@ONLY_WITH_SHARING
+def test_a_second_team_reclaims_when_the_pool_is_at_its_maximum(start):
+    cloud = start(k.pool(4))
+    run_vision(cloud)
+
+    cloud.run(k.job("speech", 2, queue="speech"))
+
+    cloud.expect_settled(bought=4)
+
+
+@ONLY_WITH_SHARING
+def test_reclaim_of_fixed_gpu_nodes_does_not_wait_for_a_cpu_pool(start):
+    cloud = start(k.pool(8, "cpu", size="cpu"))
+    cloud.add_nodes(*(k.fixed_node(f"n{n}") for n in range(4)))
+    run_vision(cloud)
+
+    cloud.run(k.job("speech", 2, queue="speech"))
+
+    cloud.expect_settled(bought=0)
+
+
+def test_the_guarantee_of_an_idle_queue_does_not_keep_a_gang_from_its_new_nodes(start):
+    cloud = start(k.pool(8))
+    cloud.apply(m.queue("prod", guarantee={"resource": {k.GPU: "8"}}, deserved={k.GPU: "8"}))
+
+    cloud.run(k.job("train", 2))
+
+    cloud.expect_settled(bought=2)
+
+
+def test_a_reservation_in_one_zone_does_not_stop_a_purchase_in_another(start):
+    cloud = start(k.pool(2, "a", zones="a"), k.pool(8, "b", zones="b"), reserve_after="3s")
+    long = cloud.run(k.job("long", 1, nodeSelector={k.ZONE: "a"}))
+    cloud.apply(k.job("train", 2, nodeSelector={k.ZONE: "a"}))
+    cloud.stays(lambda: not cloud.bound("train"), for_s=15)
+
+    cloud.run(k.job("small", 1, gpus=2, nodeSelector={k.ZONE: "b"}))
+
+    assert cloud.ranks("long") == long
+    cloud.finish("long")
+    cloud.expect_running("train", 2)
+    cloud.wait(lambda: len(cloud.paid_nodes()) == 3 and not cloud.request_pods())
+
+
+def test_a_capability_stops_a_purchase(start):
+    cloud = start(k.pool(8))
+    cloud.apply(m.queue("limited", capability={k.GPU: "16"}))
+    cloud.run(k.job("first", 2, queue="limited"))
+
+    cloud.apply(k.job("second", 2, queue="limited"))
+
+    cloud.expect_waiting("second")
+    cloud.expect_settled(bought=2)

@@ -1,5 +1,6 @@
 # Every target that needs Python makes .venv first, and again only when pyproject.toml has changed.
 # Needs Python 3.11 or newer and make; `make e2e`, `e2e-scale`, `operators-test` and `fuzz` also need Go 1.26.
+# `make operators-test` needs Java 17 or newer too.
 
 PYTHON ?= $(shell for p in python3.11 python3 python3.12 python3.13 python3.14; do \
 	$$p -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null && echo $$p && break; done)
@@ -76,6 +77,7 @@ e2e-scale: $(READY) ## Bind 10,000 pods on that API server; needs an otherwise i
 operators-test: $(READY) ## Run real operators on that API server, built once with Go (ARGS="-k jobset", CAPTURE=1)
 	$(BIN)/python -m tests.controlplane.build
 	$(BIN)/python -m tests.operators.build
+	$(BIN)/python -m tests.operators.spark
 	$(if $(CAPTURE),$(BIN)/python -m tests.operators.capture,$(BIN)/pytest tests/operators -m operators --timeout 600) $(ARGS)
 
 cluster-test: $(READY) ## Install the image on real nodes and run pods; CLUSTER=kubeconfig for yours (tests/cluster)

@@ -107,6 +107,15 @@ def test_a_command_aborts_a_vcjob(cluster: ApiServer) -> None:
     eventually(lambda: phase(cluster, "long"), "Aborted")
 
 
+def test_a_task_with_depends_on_follows_the_other(cluster: ApiServer) -> None:
+    later = {"name": "b", "replicas": 2, "template": template(), "dependsOn": {"name": ["a"]}}
+    create(
+        cluster, BATCH, "Job", "staged", spec={"tasks": [later, {"name": "a", "replicas": 2, "template": template()}]}
+    )
+
+    eventually(lambda: phase(cluster, "staged"), "Completed")
+
+
 def test_a_job_flow_runs_its_steps(cluster: ApiServer) -> None:
     for name in ("first", "second"):
         create(cluster, FLOW, "JobTemplate", name, spec={"tasks": [{"replicas": 1, "template": template()}]})

@@ -183,6 +183,18 @@ def test_c9_a_task_waits_until_the_one_it_depends_on_is_ready(user):
     wait(lambda: len(user.pods()), 3)
 
 
+def test_the_stages_on_a_podgroup_follow_the_minimum_of_its_job(user):
+    def has_stages():
+        return "vcsched.io/task-stages" in user.group()["metadata"].get("annotations", {})
+
+    user.create(job(task("master"), task("worker", 2, dependsOn={"name": ["master"]})))
+    user.admit()
+    assert has_stages()
+    for minimum in (1, 3):
+        user.patch(kinds.JOB, "j", {"spec": {"minAvailable": minimum}})
+        wait(has_stages, minimum == 3)
+
+
 def test_c10_scaling_changes_pods_and_hosts_and_is_no_eviction(user):
     before = user.start(job(task(replicas=2), minAvailable=1, plugins={"svc": []}, policies=[on("*", "AbortJob")]))
 

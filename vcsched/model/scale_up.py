@@ -35,6 +35,7 @@ class ScaleUp:
 
         self.task: Task | None = None  # one of its dearest pods
         self.pods = 0  # how many of those it needs
+        self.by_type: dict[int, float] = {}  # by column: what it may get of the GPU types that capabilities limit
         self.fitting = 0  # for how many of them nodes are held
         self.label = ""  # of the domain that its nodes must share
         self.domain = ""

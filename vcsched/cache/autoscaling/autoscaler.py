@@ -119,6 +119,7 @@ class Autoscaler:
         self.is_on, self._version, self.scaling = is_on, None, frozenset()
         self.leaving, self._bought, self._expected_at = {}, {}, {}
         state.global_version += 1
+        state.gpu_types.configure()
         state.queue_log.invalidate()
         state.touched.update(state.pending_jobs())
         for node in state.nodes_by_name.values() if is_on else ():

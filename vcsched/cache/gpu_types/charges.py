@@ -59,8 +59,9 @@ class GpuTypes:
         self._seen = 0, 0, 0  # `_version` at the last `settle`
         self._requests: WeakValueDictionary[Hashable, Request] = WeakValueDictionary()
 
-    def configure(self, rules: TypeRules) -> None:
-        """Set the rules of a new configuration."""
+    def configure(self, rules: TypeRules | None = None) -> None:
+        """Set the rules of a new configuration, or take in that an autoscaler has come or gone."""
+        rules = (rules or self._rules)._replace(is_autoscaled=self._cache.autoscaler.is_on)
         if rules != self._rules:
             self._rules, self._seen = rules, (0, 0, 0)
             self._names = None if self.columns.typed else []

@@ -1,7 +1,8 @@
 """The scope of a pod: the GPU types that it can use, as columns.
 
 Node selectors and affinity on any label decide that, and taints, the size of the nodes, the selectors of claims and a
-capability of 0. A cordon or an outage does not, so a scope changes rarely.
+capability of 0. A cordon or an outage does not, so a scope changes rarely. With an autoscaler, it also has the known
+types that no node has at present.
 """
 
 from __future__ import annotations
@@ -11,8 +12,8 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 import numpy as np
 
 from vcsched.cache.gpu_types.offers import devices_by_type
-from vcsched.kube.keys import TAINTS_OF_NODE_STATE
-from vcsched.model.amounts.gpu_types import split_name
+from vcsched.kube.keys import GPU_PRODUCT, TAINTS_OF_NODE_STATE, ZONE
+from vcsched.model.amounts.gpu_types import UNKNOWN, split_name
 from vcsched.model.rules.devices.requests import result_of
 from vcsched.model.rules.devices.selectors import Budget
 from vcsched.model.rules.node_affinity import NodeRule, evaluate, rule_of
@@ -41,6 +42,7 @@ class TypeRules(NamedTuple):
     taints: bool = True
     affinity: bool = True
     capabilities: bool = True
+    is_autoscaled: bool = False
 
 
 class Scopes:
@@ -99,7 +101,8 @@ class Scopes:
         return found
 
     def _fits(self, request: Request, column: int) -> bool:
-        largest = self.largest[column]
+        if (largest := self.largest.get(column)) is None:
+            return True
         return all(amount <= (largest[each] if each < len(largest) else 0.0) for each, amount in request.items)
 
     def _largest(self) -> dict[int, list[float]]:
@@ -116,7 +119,12 @@ class Scopes:
             taints = self._state.attribute(_lasting_taints)
             tolerated = np.array([untolerated(each or (), tolerations) is None for each in taints.values])
             nodes = nodes & tolerated[taints.ids[: table.n]]
-        return [column for column in self.largest if table.alloc[column, : table.n] @ nodes]
+        found = [column for column in self.largest if table.alloc[column, : table.n] @ nodes]
+        for types in self._columns.of_base.values() if self._rules.is_autoscaled else ():
+            found += [
+                c for c in sorted(types) if c not in self.largest and _would_accept(rule, self._state.space.names[c])
+            ]
+        return found
 
     def _with_label(self, part: Requirement) -> BoolArray:
         return self._state.label(part.key).select(slice(self._state.nodes.n)).where(part.accepts)
@@ -149,6 +157,16 @@ class Scopes:
                 if gpu_type not in found and any(result_of(selectors, device, budget) for device in devices):
                     found.add(gpu_type)
         return found
+
+
+def _would_accept(rule: NodeRule, name: str) -> bool:
+    """Return whether a rule names a type, or leaves it open. Any label but the zone may stand for another type."""
+    gpu_type = split_name(name)[1][0]
+    for parts in [rule.selector] if rule.terms is None else [rule.selector + term.labels for term in rule.terms]:
+        of_type = [part for part in parts if part.key == GPU_PRODUCT]
+        if all(part.accepts(gpu_type) for part in of_type) and (of_type or all(part.key == ZONE for part in parts)):
+            return gpu_type != UNKNOWN
+    return False
 
 
 def _lasting_taints(node: Node) -> tuple[Taint, ...]:

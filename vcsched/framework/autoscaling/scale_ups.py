@@ -239,8 +239,7 @@ class ScaleUps:
             state.domain = node.labels.get(state.label, "")
         if not (state.domain and shortfall.has_choice):
             state.domain = shortfall.next_domain(room, state.refused_domains)
-        tasks = [task for task in job.pending.values() if not task.gated] if state.has_started else shortfall.needed
-        allowed = [task for task in tasks if denied is None or task.uid not in denied.pods]
+        allowed = [task for task in shortfall.tasks if denied is None or task.uid not in denied.pods]
         return shortfall.requests(allowed, state.domain, state.refused_domains)
 
     def _would_help(self, job: Job, found: Diagnosis, shortfall: Shortfall, room: Room) -> bool:
@@ -251,6 +250,8 @@ class ScaleUps:
         if autoscaler.found.names == (CLUSTER_AUTOSCALER,) and (task.pod.spec.priority or 0) < _LOWEST_PRIORITY:
             return False
         if (layout := ssn.topology.request(job)) is not None and layout.flaw:
+            return False
+        if task.is_placeholder and not shortfall.can_request:
             return False
         buys_in_domain = bool(shortfall.label) or sum(room.free.values()) < shortfall.pods
         return all(
@@ -293,7 +294,7 @@ class ScaleUps:
         if state.has_started and (running := readiness.holding(job.counts)) > state.running:
             state.running, state.deadline = running, ssn.steady + ssn.cache.options.node_wait_s
         state.due = state.deadline
-        if job in autoscaler.request_pods.failures:
+        if shortfall.can_request and job in autoscaler.request_pods.failures:
             state.fail(autoscaler.request_pods.failures[job], ssn.steady)
         elif ssn.steady >= state.deadline:
             state.fail(f"its nodes were not ready within {wait_text(ssn.cache.options.node_wait_s)}", ssn.steady)
@@ -327,7 +328,7 @@ class ScaleUps:
 
 
 def _describe(state: ScaleUp, shortfall: Shortfall) -> None:
-    state.task, state.pods = shortfall.task, shortfall.pods
+    state.task, state.pods, state.by_type = shortfall.task, shortfall.pods, shortfall.by_type
     state.label, state.is_steered = shortfall.label, shortfall.is_steered
 
 

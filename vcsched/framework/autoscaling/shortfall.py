@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from itertools import islice
+from math import inf
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np
@@ -24,6 +26,7 @@ if TYPE_CHECKING:
     from vcsched.model.node import Node
     from vcsched.model.task import Task
 
+_FURTHER_PODS: Final = 200  # a job asks with request pods for no more at a time, unless its minimum is larger
 _CHOSEN_LABELS: Final = frozenset({
     keys.ZONE, keys.REGION, keys.OLD_ZONE, keys.OLD_REGION, keys.GPU_PRODUCT, "node.kubernetes.io/instance-type",
     "cloud.google.com/gke-nodepool", "eks.amazonaws.com/nodegroup", "kubernetes.azure.com/agentpool",
@@ -119,23 +122,29 @@ def _looks_empty(node: Node | None) -> bool:
 
 
 class Shortfall:
-    """The `needed` pods of a job. `task` is the largest of those with the dearest resource, and `pods` are like it."""
+    """The `needed` pods of a job. `task` is the largest of those with the dearest resource, and `pods` are like it.
+    `tasks` are the needed pods and some further ones. `by_type` is what they may come to take of limited GPU types."""
 
     def __init__(self, ssn: Session, job: Job) -> None:
         self._ssn, self._job = ssn, job
         self.needed = needed_tasks(job)
         self.task = max({task.form: task for task in self.needed}.values(), key=_size)
         self.pods = len([task for task in self.needed if task.request is self.task.request])
+        further = [task for task in islice(job.pending.values(), _FURTHER_PODS) if not task.gated]
+        self.tasks = list(dict.fromkeys(self.needed + further))
         self.can_request = not ssn.cache.autoscaler.request_pods.are_forbidden and all(
             can_be_requested(task) for task in self.needed
         )
         self.label = ""
         self._homes: dict[Task, str] = {}
-        self._of_queue: list[Requirement] = []
+        self._groups: list[Requirement] = []
+        self._pods_of_type: dict[str, int] = {}
+        self.by_type: dict[int, float] = {}
         if self.can_request:
             self.label, self._homes = domains_of(ssn, job)
-            self._of_queue = self._node_groups() + self._allowed_types()
-        self.is_steered = bool(self.label or self._of_queue)
+            self._groups = self._node_groups()
+            self._count_types()
+        self.is_steered = bool(self.label or self._groups or self._pods_of_type)
         self.has_choice = any(self._homes.get(task) == "" for task in self.needed)
 
     def next_domain(self, room: Room, refused: set[str]) -> str:
@@ -159,13 +168,13 @@ class Shortfall:
         ssn, job = self._ssn, self._job
         if self.has_choice and not domain:
             elsewhere = [requirement(self.label, NOT_IN, refused)] if refused else []
-            return [request_for(ssn, job, self.task, self._of_queue + elsewhere)]
+            return [request_for(ssn, job, self.task, self._of_queue(0) + elsewhere)]
         found = []
-        for task in tasks if self.can_request else []:
+        for number, task in enumerate(tasks if self.can_request else []):
             if self.is_steered or task.is_placeholder:
                 value = (self._homes[task] or domain) if task in self._homes else ""
                 inside = [Requirement(self.label, IN, (value,))] if value else []
-                found.append(request_for(ssn, job, task, self._of_queue + inside))
+                found.append(request_for(ssn, job, task, self._of_queue(number) + inside))
         return found
 
     def _accepts(self, task: Task, label: str, value: str) -> bool:
@@ -182,16 +191,22 @@ class Shortfall:
             return []
         return [requirement(keys.NODE_GROUP, IN, [group for group in groups if group])]
 
-    def _allowed_types(self) -> list[Requirement]:
-        """Rule out the GPU types that the pods accept, but of which a capability leaves them too little."""
-        ssn, barred = self._ssn, []
-        for capability in ssn.diagnoser.capabilities.by_queue().get(self._job.queue_name, []):
-            for column in ssn.type_columns.typed:
-                resource, types = split_name(ssn.space.names[column])
-                asked = self.pods * self.task.request.get(resource)
-                if asked and asked > capability.left(ssn.queue_table.cells.charged, column):
-                    barred += [each for each in types if self._accepts(self.task, keys.GPU_PRODUCT, each)]
-        return [requirement(keys.GPU_PRODUCT, NOT_IN, barred)] if barred else []
+    def _count_types(self) -> None:
+        """Find how many pods may ask for each GPU type that a capability limits, and that their nodes would decide."""
+        ssn, request = self._ssn, self.task.request
+        for column in [column for types in ssn.type_columns.of_base.values() for column in types]:
+            resource, types = split_name(name := ssn.space.names[column])
+            each, left = request.get(resource), ssn.node_requests.left(ssn, self._job, column)
+            if each and left < inf and not request.get(name) and self._accepts(self.task, keys.GPU_PRODUCT, types[0]):
+                pods = min(len(self.tasks), int(left // each)) if left >= self.pods * each else 0
+                self.by_type[column] = pods * each
+                if pods < len(self.tasks) and (not pods or len(self.tasks) > len(self.needed)):
+                    self._pods_of_type[types[0]] = pods
+
+    def _of_queue(self, number: int) -> list[Requirement]:
+        """Return what the queue requires of the node for the pod at a position in `tasks`."""
+        barred = [gpu_type for gpu_type, pods in self._pods_of_type.items() if pods <= number]
+        return self._groups + ([requirement(keys.GPU_PRODUCT, NOT_IN, barred)] if barred else [])
 
 
 def _size(task: Task) -> tuple[tuple[bool, bool, tuple[int, str]], float]:

@@ -86,6 +86,8 @@ class NodeRequests:
                 asked[column] += amount
         if short >= 0 and count < job.min_available - readiness.ready(job.counts) - readiness.waiting(job.counts):
             count = 0
+        for column, amount in job.scale_up.by_type.items() if job.scale_up is not None else ():
+            asked[column] += amount
         self._of_job[job.key] = caps
         for cap in caps if count else []:
             cap.granted[job.key] = np.array(asked)
@@ -97,6 +99,11 @@ class NodeRequests:
         name = ssn.space.names[short]
         why = messages.NO_NEW_NODES(queue=full.name, resource=name, limit=human(name, float(full.most[short])))
         return Denied({task.uid for task in tasks[count:]}, why)
+
+    def left(self, ssn: Session, job: Job, column: int) -> float:
+        """Return how much of a resource a job may ask for beside the other jobs."""
+        caps = [cap for cap in self._caps.get(job.queue_name, []) if cap.most[column] < np.inf]
+        return min([float((cap.left(ssn) + cap.granted.get(job.key, 0.0))[column]) for cap in caps], default=np.inf)
 
     def withdraw(self, job: Job) -> None:
         """Leave to other jobs what this one was allowed to ask for."""

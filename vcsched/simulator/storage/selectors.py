@@ -74,7 +74,7 @@ def _field_test(text: str) -> Test:
     for sign, wanted in (("!=", False), ("==", True), ("=", True)):
         path, hit, value = text.partition(sign)
         if hit:
-            steps = path.strip().split(".")
+            steps = ["source", "component"] if path == "source" else path.strip().split(".")  # as for an Event
             value = value.strip()
             return lambda obj: (_field(obj, steps) == value) == wanted
     raise ApiError(400, f"invalid field selector: {text!r}; use PATH=VALUE or PATH!=VALUE")

@@ -149,6 +149,33 @@ def test_what_was_freed_for_an_earlier_preemptor_is_not_free_for_a_later_one(clu
     assert sums["evictions"] == {evictions.EVICTED: 2}
 
 
+@pytest.mark.parametrize(
+    ("idle", "started", "after_s", "needless"),
+    [(0, 2, 30, 0), (0, 1, 30, 2), (0, 2, 2 * MINUTE, 2), (1, 2, 30, 2)],
+    ids=["both start", "one starts", "they start late", "beside an idle node"],
+)
+def test_an_array_task_without_a_nomination_justifies_an_eviction_by_taking_its_gpus(
+    cluster_of, stop_scheduling, idle, started, after_s, needless
+):
+    cluster = cluster_of("shipped", h100=2 + idle)
+    victims = [cluster.submit(f"victim-{number}", "a", gpus=8).pods[0] for number in range(2)]
+    cluster.run(MINUTE)
+    tasks = cluster.submit_array("array", "b", [HOUR] * 3, gpus=8)
+    cluster.restart_scheduler()
+    stop_scheduling()
+    sums = Judge(cluster).findings.sums
+
+    for pod in victims:
+        cluster.cancel(pod.job)
+    cluster.on_session(victims, tasks[0].pods)
+    cluster.run(after_s)
+    for task, pod in zip(tasks[:started], victims, strict=False):
+        cluster._api.registry.bind("b", task.pods[0].obj["metadata"]["name"], {"target": {"name": pod.node}})
+    cluster.run(5 * MINUTE)
+
+    assert sums["evictions"][evictions.NEEDLESS] == needless
+
+
 @pytest.fixture
 def busy(cluster_of):
     """A cluster whose H100s are taken, beside an idle A100 node. Team a may use 8 GPUs."""

@@ -1,5 +1,7 @@
 """Whether each eviction was needed, fair and useful."""
 
+from dataclasses import replace
+
 from tests.week.clock import HOUR, MINUTE
 from tests.week.judge.idle import reserved_nodes
 from tests.week.judge.view import Amounts, View, gpus_by_team, occupied, released, without_nominated
@@ -31,13 +33,17 @@ class Evictions:
         held = view.held + gpus_by_team(evicted)
         reserved = reserved_nodes(cluster, [job for job in view.waiting if job not in preemptors])
         detail = f"for {', '.join(map(str, preemptors))}; GPUs held {dict(held)}"
+        frozen, further = list(map(_frozen, preemptors)), _further_tasks(preemptors)
+        vacated = {pod.node for pod in view.bound if pod.is_terminating}
         for victim in dict.fromkeys(pod.job for pod in evicted):
             free = occupied(free_soon, [pod for pod in evicted if pod.job is victim and pod in view.bound])
-            is_needless = _all_fit(view, preemptors, free | dict.fromkeys(reserved, Amounts(0, 0, 0)))
+            need = view, victim, free, reserved, detail
+            if further:
+                cluster.clock.after(5 * MINUTE, self._judge_need_of_tasks, frozen, further, vacated, *need)
+            else:
+                self._judge_need(preemptors, *need)
             verdicts = {
                 EVICTED: True,
-                NEEDLESS: is_needless,
-                BESIDE_RESERVED: not is_needless and _all_fit(view, preemptors, free),
                 WITHIN_SHARE: victim.gpus and _is_within_shares(view, victim, evicted),
                 IN_TURN: view.now - self._preempted_at.get(victim, 0) < HOUR,
                 PARTIAL: victim.placed,
@@ -46,9 +52,33 @@ class Evictions:
                 self._findings.add("evictions", kind, 1, victim, detail)
             cluster.clock.after(5 * MINUTE, self._check_starts, victim, preemptors, detail)
 
+    def _judge_need_of_tasks(self, preemptors, further, vacated, view, *need):
+        """Count a further task as a preemptor if it started within a minute on a node that pods were leaving."""
+        started = [task for task in further if 0 < task.running_since <= view.now + MINUTE]
+        self._judge_need(
+            preemptors + [further[task] for task in started if task.placed[0].node in vacated], view, *need
+        )
+
+    def _judge_need(self, preemptors, view, victim, free, reserved, detail):
+        if _all_fit(view, preemptors, free | dict.fromkeys(reserved, Amounts(0, 0, 0))):
+            self._findings.add("evictions", NEEDLESS, 1, victim, detail)
+        elif _all_fit(view, preemptors, free):
+            self._findings.add("evictions", BESIDE_RESERVED, 1, victim, detail)
+
     def _check_starts(self, victim, preemptors, detail):
         if any(job.starts == before and not job.state for job, before in preemptors.items()):
             self._findings.add("evictions", USELESS, 1, victim, detail)
+
+
+def _further_tasks(preemptors):
+    """Return the tasks of the preemptors' arrays that wait without a nomination, each with its frozen copy."""
+    tasks = [task for job in preemptors for task in job.tasks if task.is_waiting and task not in preemptors]
+    return {task: _frozen(task) for task in tasks if not task.pending[0].obj["status"].get("nominatedNodeName")}
+
+
+def _frozen(job):
+    """Return a copy of a job whose pods stay as they are now."""
+    return replace(job, pods=[replace(pod) for pod in job.pods])
 
 
 def _is_within_shares(view, victim, evicted):

@@ -5,11 +5,14 @@ import itertools
 import random
 import sys
 from concurrent.futures import ProcessPoolExecutor
+from functools import partial
 
 from tests.week import report
 from tests.week.cluster.scheduler import CONFIGURATIONS
+from tests.week.figures import figures, scaling_figures
 from tests.week.judge.findings import Findings
-from tests.week.play import play
+from tests.week.play import play, play_scaling
+from tests.week.scaling.cluster import AUTOSCALERS
 
 
 def _seeds(text):
@@ -36,19 +39,22 @@ def main(arguments=None):
     parser.add_argument("--conf", type=_confs, default="shipped,sharing", help="default: %(default)s; also impatient")
     parser.add_argument("--days", type=_days, default=7, help="default: %(default)s")
     parser.add_argument("--examples", action="store_true", help="also show the largest cases of each finding")
+    parser.add_argument("--autoscaler", choices=AUTOSCALERS, help="buy the H100s on demand; default: a fixed cluster")
     asked = parser.parse_args(arguments)
-    print(
-        f"make week SEEDS={','.join(map(str, asked.seeds))} CONF={','.join(asked.conf)} DAYS={asked.days}", flush=True
+    command = f"make week SEEDS={','.join(map(str, asked.seeds))} CONF={','.join(asked.conf)} DAYS={asked.days}"
+    print(f"{command} ARGS=--autoscaler={asked.autoscaler}" if asked.autoscaler else command, flush=True)
+    run, figures_of = (
+        (partial(play_scaling, asked.autoscaler), scaling_figures) if asked.autoscaler else (play, figures)
     )
     totals = {conf: Findings() for conf in asked.conf}
     with ProcessPoolExecutor() as pool:
-        weeks = {week: pool.submit(play, *week, asked.days) for week in itertools.product(asked.conf, asked.seeds)}
+        weeks = {week: pool.submit(run, *week, asked.days) for week in itertools.product(asked.conf, asked.seeds)}
         for done, ((conf, seed), findings) in enumerate(weeks.items(), 1):
             totals[conf].merge(findings.result())
             print(f"{done} of {len(weeks)} done: {conf}, seed {seed}", file=sys.stderr)
     if asked.examples:
         print(report.examples(totals))
-    print(report.table(totals))
+    print(report.table(totals, figures_of))
 
 
 if __name__ == "__main__":

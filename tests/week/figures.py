@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from tests.week.judge import advice, evictions, gangs, reasons
+from tests.week.judge import advice, evictions, gangs, reasons, scaling
 
 LOWER, HIGHER = "at most", "at least"
 
@@ -33,6 +33,29 @@ def figures(findings):
         "Advice in helps": _advice(sums["helps"]),
         "Advice to raise a capability": _advice(sums["raise"]),
         "Log": [_total("errors", sums["errors"], LOWER)],
+    }
+
+
+def scaling_figures(findings):
+    """Return the sections of a week with an autoscaler."""
+    sums, hours = findings.sums, findings.hours
+    evicted = scaling.CONSOLIDATED, scaling.EVICTED, scaling.NEEDLESS
+    return {
+        "GPUs": [
+            Figure("GPU-hours of work, also on fixed nodes", round(sums["GPU-hours"]["working"])),
+            Figure("GPU-hours of bought nodes", round(sums["GPU-hours"]["bought"])),
+            Figure("of those, on empty nodes", round(sums["empty"].total())),
+            Figure("longest time that a node was empty, min", round(60 * max(hours["empty"], default=0))),
+            _total("GPU-hours held by broken gangs", sums["broken"]),
+            Figure(scaling.LEFTOVER, sums["scaling"][scaling.LEFTOVER]),
+        ],
+        "Jobs that the pool could hold": [
+            *_durations("waits of 10 minutes or more", "wait", hours["could hold"]),
+            _total("hours of those waits", sums["could hold"]),
+        ],
+        "Evictions": [Figure(kind, sums["scaling"][kind]) for kind in evicted],
+        "Reasons in explain": [Figure("samples", sums["explain"]["samples"]), _total("faults", sums["explain faults"])],
+        "Log": [_total("errors", sums["errors"])],
     }
 
 

@@ -7,6 +7,8 @@ from tests.week import scenario
 from tests.week.clock import DAY
 from tests.week.cluster.cluster import Cluster
 from tests.week.judge.judge import Judge
+from tests.week.judge.scaling import ScalingJudge
+from tests.week.scaling.cluster import ScalingCluster
 
 
 def play(conf, seed, days):
@@ -17,6 +19,17 @@ def play(conf, seed, days):
         with _counting_errors(findings):
             cluster.run(days * DAY)
     return findings
+
+
+def play_scaling(autoscaler, conf, seed, days):
+    """Return the findings of a week in which an autoscaler buys the H100s."""
+    with closing(ScalingCluster(conf, autoscaler, scenario.POOLS, seed=seed)) as cluster:
+        scenario.set_up_scaling(cluster, seed, days)
+        judge = ScalingJudge(cluster, seed)
+        with _counting_errors(judge.findings):
+            cluster.run(days * DAY)
+        judge.finish()
+    return judge.findings
 
 
 @contextmanager

@@ -11,6 +11,9 @@ _TITLES = {
     "owed": "team-hours of waits for a borrowed share",
     "owed of type": "further team-hours, with shares by GPU type",
     "evictions": "evictions",
+    "scaling": "evictions",
+    "empty": "GPU-hours of empty nodes",
+    "could hold": "hours of waits of jobs that the pool could hold",
     "releases": "broken gangs",
     "explain faults": "samples of reasons in explain",
     "pod faults": "samples of reasons on pods",
@@ -19,9 +22,9 @@ _TITLES = {
 }
 
 
-def table(findings_by_conf):
+def table(findings_by_conf, figures_of=figures):
     """Return a table with a column for each configuration."""
-    columns, rows = [figures(findings) for findings in findings_by_conf.values()], []
+    columns, rows = [figures_of(findings) for findings in findings_by_conf.values()], []
     for section in columns[0]:
         rows += [("", ()), (section, findings_by_conf)]
         for row in zip(*(column[section] for column in columns), strict=True):

@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 from tests.week.clock import DAY, HOUR, MINUTE
 from tests.week.objects import PRIORITIES
+from tests.week.scaling.cloud import Pool
 
 
 class Team(NamedTuple):
@@ -28,17 +29,33 @@ TEAMS = {
 SHAPES = {(1, 1): 30, (1, 2): 14, (1, 4): 12, (1, 8): 9, (2, 4): 4, (2, 8): 7, (4, 8): 3, (1, 0): 13, (4, 0): 8}
 """(pods, GPUs of each) -> percent of the jobs."""
 JOBS_A_DAY = 110
+POOLS = [Pool(f"h100-{zone}", 6, zones=(zone,), cpu=96, memory_gi=1024, boots_s=(120, 180, 240)) for zone in "ab"]
 _MISSPELLED_MODEL = "H100"
 
 
 def set_up(cluster, seed, days):
     """Add the nodes and teams to an empty cluster, and set a timer for each event."""
-    rng, gpu_nodes = random.Random(seed), _add_nodes(cluster.nodes)
+    _plan_week(cluster, random.Random(seed), days, _add_nodes(cluster.nodes), "one_rack")
+
+
+def set_up_scaling(cluster, seed, days):
+    """Set up a cluster whose H100s come from `POOLS`. Its gangs ask for one zone instead of one rack."""
+    for number in range(8):
+        cluster.nodes.add(f"a{number}", "a100", cpu=64, memory_gi=512, zone="ab"[number // 4])
+    gpu_nodes = list(cluster.nodes.list())
+    _add_cpu_nodes(cluster.nodes, zone="a")
+    _plan_week(cluster, random.Random(seed), days, gpu_nodes, "one_zone")
+    rng = random.Random(f"cloud {seed}")
+    for day in range(days):
+        _plan_cloud(cluster, rng, day)
+
+
+def _plan_week(cluster, rng, days, gpu_nodes, topology):
     for name, team in TEAMS.items():
         cluster.add_team(name, team.weight, limits_protections=True)
     cluster.set_capability("robots", 32)
     for day in range(days):
-        _plan_jobs(cluster, rng, day)
+        _plan_jobs(cluster, rng, day, topology)
         _plan_outage(cluster, rng, day, rng.choice(gpu_nodes))
         _plan_administration(cluster, rng, day)
 
@@ -49,21 +66,27 @@ def _add_nodes(nodes):
         nodes.add(f"h{number}", "h100", f"rack-h{number // 4}")
         nodes.add(f"a{number}", "a100", f"rack-a{number // 4}", cpu=64, memory_gi=512)
     gpu_nodes = list(nodes.list())
-    for number in range(4):
-        nodes.add(f"c{number}", rack="rack-c", cpu=64, memory_gi=256)
-    nodes.add("master", rack="rack-c", cpu=8, memory_gi=32, taint="node-role.kubernetes.io/control-plane")
+    _add_cpu_nodes(nodes)
     return gpu_nodes
+
+
+def _add_cpu_nodes(nodes, zone=""):
+    for number in range(4):
+        nodes.add(f"c{number}", rack="rack-c", cpu=64, memory_gi=256, zone=zone)
+    nodes.add("master", rack="rack-c", cpu=8, memory_gi=32, taint="node-role.kubernetes.io/control-plane", zone=zone)
 
 
 def _moment(rng, day):
     return day * DAY + rng.triangular(0, DAY, 0.55 * DAY)
 
 
-def _plan_jobs(cluster, rng, day):
+def _plan_jobs(cluster, rng, day, topology):
     activity = [team.weight * rng.choice((0.3, 1, 3)) for team in TEAMS.values()]
     for number, team in enumerate(rng.choices(list(TEAMS), activity, k=JOBS_A_DAY)):
         submit = partial(_submit, cluster, luck=rng.random(), after_s=rng.uniform(5 * MINUTE, 4 * HOUR))
-        cluster.clock.after(_moment(rng, day), submit, f"{team}-{day}-{number}", team, _draw_job(rng, TEAMS[team]))
+        cluster.clock.after(
+            _moment(rng, day), submit, f"{team}-{day}-{number}", team, _draw_job(rng, TEAMS[team], topology)
+        )
 
 
 def _submit(cluster, name, team, options, luck, after_s):
@@ -94,7 +117,7 @@ def _submit_array(cluster, name, team, options, rng):
     cluster.submit_array(name, team, works_s, estimate_s=int(0.6 * options["estimate_s"]), **shared, **divided)
 
 
-def _draw_job(rng, team):
+def _draw_job(rng, team, topology):
     ((size, gpus),) = rng.choices(list(SHAPES), SHAPES.values())
     work_s, mistake = int(min(36 * HOUR, rng.lognormvariate(math.log(4 * HOUR), 1.0))), rng.random()
     return {
@@ -104,7 +127,7 @@ def _draw_job(rng, team):
         "memory_gi": team.memory_gi_per_gpu * gpus or 48,
         "model": (_MISSPELLED_MODEL if mistake < 0.015 else rng.choice(team.models)) if gpus else "",
         "tolerates": not (gpus and mistake > 0.99),
-        "one_rack": size > 1 and gpus == 8 and rng.random() < 0.4,
+        topology: size > 1 and gpus == 8 and rng.random() < 0.4,
         "priority": rng.choices(list(PRIORITIES), (15, 77, 8))[0],
         "work_s": work_s,
         "estimate_s": int(work_s * rng.uniform(0.9, 2.5)) if rng.random() < 0.5 else 0,
@@ -125,6 +148,24 @@ def _plan_outage(cluster, rng, day, node):
     )[day % 3]
     cluster.clock.after(at, begin, node)
     cluster.clock.after(at + rng.uniform(2, 12) * HOUR, end, node)
+
+
+def _plan_cloud(cluster, rng, day):
+    """Each day a spot node goes, a zone is sold out for two hours, and a gang above the maximum waits for eight."""
+    clock, cloud = cluster.clock, cluster.cloud
+
+    def interrupt(luck):
+        if names := [name for name, machine in cloud.machines.items() if machine.ready_at and not machine.is_marked]:
+            cluster.autoscaler.interrupt(names[int(luck * len(names))])
+
+    def submit_too_large():
+        size = sum(pool.maximum for pool in POOLS) + 1
+        clock.after(8 * HOUR, cluster.cancel, cluster.submit(f"huge-{day}", "vision", size=size, gpus=8, model="h100"))
+
+    clock.after(_moment(rng, day), interrupt, rng.random())
+    clock.after(_moment(rng, day), submit_too_large)
+    clock.after(at := _moment(rng, day), cloud.sold_out.add, zone := rng.choice("ab"))
+    clock.after(at + 2 * HOUR, cloud.sold_out.discard, zone)
 
 
 def _plan_administration(cluster, rng, day):

@@ -22,6 +22,8 @@ class Cluster:
     `on_session` is called after each session, with the pods that it evicted and those that it nominated.
     """
 
+    _SESSION_AT_EVERY_TIMER = True
+
     def __init__(self, conf="shipped", seed=0, period_s=5 * MINUTE):
         self.clock, self.period_s = Clock(), period_s
         self.evicted = []  # a job for each eviction of some of its pods
@@ -115,10 +117,12 @@ class Cluster:
         self._follow_up()
         while clock.now < end:
             version = self._api.version
-            clock.advance(min(end, (clock.now // self.period_s + 1) * self.period_s, *self._due))
+            clock.advance(due := min(end, (clock.now // self.period_s + 1) * self.period_s, *self._due))
             self._due.discard(clock.now)
             if self._api.version != version:
                 self._follow_up()
+            elif clock.now < due and not self._SESSION_AT_EVERY_TIMER and not until():
+                continue
             self._session()
             if until():
                 return True

@@ -117,9 +117,9 @@ class Autoscaler(ABC):
         self._scan_after(1 if scan.bought else _PERIOD_S - self._clock.now % _PERIOD_S)
 
     def _give_up_purchases(self):
-        now, nodes = self._clock.now, self._api.list("v1", "Node")
+        now = self._clock.now
         for machine in list(self._cloud.machines.values()):
-            if machine.name in nodes:
+            if machine.is_in_stock:
                 continue
             if (left_s := machine.bought_at + PROVISION_TIMEOUT_S - now) > 0:
                 self._scan_after(left_s)

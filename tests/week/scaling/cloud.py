@@ -33,10 +33,14 @@ class Machine:
     pool: Pool
     zone: str
     bought_at: float
+    is_in_stock: bool
     ready_at: float = 0
     is_marked: bool = False  # for removal
     pods: dict[str, dict] = field(default_factory=dict, repr=False)  # by UID, without ended and DaemonSet pods
     empty_since: float = field(default=0, repr=False)
+
+    def __str__(self):
+        return f"node {self.name}"
 
 
 class Cloud:
@@ -62,10 +66,10 @@ class Cloud:
     def buy(self, pool, zone, labels, final_labels):
         """Order a machine. In three equal steps its Node appears, becomes ready, and gets GPUs and `final_labels`."""
         number = sum(machine.pool is pool for machine in self.bought)
-        machine = Machine(f"{pool.name}-{number}", pool, zone, self._clock.now)
+        machine = Machine(f"{pool.name}-{number}", pool, zone, self._clock.now, zone not in self.sold_out)
         self.machines[machine.name] = machine
         self.bought.append(machine)
-        if zone not in self.sold_out:
+        if machine.is_in_stock:
             boot_s, rack = pool.boots_s[number % len(pool.boots_s)], pool.racks[number % len(pool.racks)]
             self._clock.after(boot_s / 3, self._register, machine, labels)
             self._clock.after(boot_s * 2 / 3, self._become_ready, machine)

@@ -18,6 +18,8 @@ class ScalingCluster(Cluster):
     `past_request_pods` has the last version of each pod that was ever in the scheduler's namespace, by UID.
     """
 
+    _SESSION_AT_EVERY_TIMER = False  # most scans of the autoscaler change nothing
+
     def __init__(self, conf, autoscaler, pools, **options):
         self.past_request_pods = {}
         self._kind, self._pools = AUTOSCALERS[autoscaler], pools

@@ -3,20 +3,25 @@
 from functools import partial
 from unittest import mock
 
+import msgspec
+
 from tests.week.clock import stamp
 from tests.week.fork import in_a_fork
 from vcsched.cache.cache import SchedulerCache
 from vcsched.cli import shipped
+from vcsched.cli import when as when_command
 from vcsched.conf.reader import parse
 from vcsched.daemon.options import settings
 from vcsched.daemon.options.flags import parse_options
 from vcsched.daemon.questions.explain import explain
 from vcsched.daemon.trials import outcome
+from vcsched.daemon.trials.when import when
 from vcsched.framework.scheduler import Scheduler
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.link import Event, Wrote
 from vcsched.kube.objects import Pod, Workload
 from vcsched.kube.queues import ensure_queue
+from vcsched.kube.watch.autoscalers import AutoscalerWatches
 from vcsched.kube.watch.reflector import Reflector
 from vcsched.kube.watch.ungrouped import UngroupedPods
 from vcsched.kube.workloads import kinds as workloads
@@ -24,6 +29,7 @@ from vcsched.kube.write import bodies
 from vcsched.kube.write.apply import Applier, WriteResult
 from vcsched.kube.write.lanes import PendingWrite
 
+_FLAGS = shipped.scheduler_flags()
 _SHIPPED = shipped.CONFIGURATION.read_text()
 _SHARING = _SHIPPED.replace("allocate, ", "allocate, reclaim, ").replace(
     "- name: gang", "- name: gang\n    enableReclaimable: false"
@@ -39,7 +45,7 @@ class Replica:
     """One life of the scheduler's pod. It starts from the API server's lists."""
 
     def __init__(self, conf, seed, clock, loop, client):
-        options, _ = parse_options(shipped.scheduler_flags())
+        options, _ = parse_options(list(_FLAGS))
         gates = settings.gates_of(options, "v1.36.0")
         cache_options = settings.for_server(settings.cache_options_of(options), gates)
         self._clock, self._loop = clock, loop
@@ -50,6 +56,7 @@ class Replica:
         loop.spawn(ensure_queue(client, "root", reclaimable=False))
         loop.spawn(ensure_queue(client, options.default_queue, reclaimable=True))
         self._watches = [loop.spawn(each.run()) for each in reflectors]
+        AutoscalerWatches(client, self._cache.link.put, options.node_autoscaling, self._watch).begin()
         self._catch_up()
         self._cache.successors.find_partially_bound()
 
@@ -87,6 +94,18 @@ class Replica:
 
         return in_a_fork(ask)
 
+    def when(self, job):
+        """Return the output of `kubectl vcsched when job/NAME`."""
+
+        def ask():
+            answer = when(self._cache, self._scheduler, {"key": self.explain(job).pod_group})
+            return "\n".join(when_command._lines(msgspec.to_builtins(answer), wide=False))
+
+        return in_a_fork(ask)
+
+    def _watch(self, reflector):
+        self._watches.append(self._loop.spawn(reflector.run()))
+
     def _catch_up(self):
         self._loop.settle()
         self._cache.drain()
@@ -104,7 +123,10 @@ class Replica:
 def _reflectors(client, kinds, put):
     pods = UngroupedPods(put)
     pods.has_controller = True
-    source = workloads.BY_KIND["batch/v1", "Job"]
-    jobs = Reflector(client, Workload, put, resource=source.resource("v1"))
-    jobs.known.decode = partial(workloads.read, source, "batch/v1")
-    return [jobs, *(Reflector(client, kind, pods.put if kind is Pod else put) for kind in kinds)]
+    owners = []
+    for source in workloads.SPARK, workloads.JOB:
+        api_version = f"{source.group}/{source.versions[0]}"
+        if client.serves(api_version, source.kind):
+            owners.append(Reflector(client, Workload, put, resource=source.resource(source.versions[0])))
+            owners[-1].known.decode = partial(workloads.read, source, api_version)
+    return [*owners, *(Reflector(client, kind, pods.put if kind is Pod else put) for kind in kinds)]

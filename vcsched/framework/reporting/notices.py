@@ -2,7 +2,7 @@
 
 A job's first obstacle is reported at once, and a different one after it has lasted some seconds. The numbers in a
 reason change all the time, so new numbers alone are reported rarely, and on the PodGroup only. `Diagnosis.key` decides
-what counts as the same obstacle.
+what counts as the same obstacle. A job stops asking for nodes at once, because an autoscaler buys within seconds.
 """
 
 from __future__ import annotations
@@ -62,9 +62,10 @@ def is_due(ssn: Session, job: Job, found: Diagnosis, *, is_setback: bool = False
         said.other = ""
         if now - said.at < REPEAT_S:
             return False
-    elif not has_lasted(ssn, job, said, found, is_setback=is_setback):
+    elif not ((said.asks and not found.nodes_help) or has_lasted(ssn, job, said, found, is_setback=is_setback)):
         return False
     job.verdict = Said(found.key, now, found.code, found.sentence, found.context)
+    job.verdict.asks = job.scale_up is not None and found.nodes_help
     ssn.reminders.add(now + REPEAT_S, job, job.verdict)
     return True
 

@@ -222,10 +222,11 @@ A_GUESS: Final = " (a guess)"  # follows a time that rests on pods of unknown ru
 _RESERVED: Final = "nodes are reserved for it, and it starts when they are free"
 RESERVED: Final = Message(codes.RESERVED, "{nodes} reserved for it and expected to be free at {time}", _RESERVED)
 RESERVED_OVERDUE: Final = Message(codes.RESERVED, _RESERVED)
-_REQUESTED: Final = "it asks the autoscaler for nodes{where}"
-NODES_REQUESTED: Final = Message(codes.NEW_NODES, _REQUESTED + ", and waits until {time} at the latest", _REQUESTED)
-_ORDERED: Final = "the autoscaler is adding nodes{where}"
-NODES_ORDERED: Final = Message(codes.NEW_NODES, _ORDERED + "{progress}; it waits until {time} at the latest", _ORDERED)
+_DEADLINE: Final = "; this attempt ends at {time} at the latest"
+_REQUESTED: Final = "it waits for nodes{where}, which it has requested from the autoscaler"
+NODES_REQUESTED: Final = Message(codes.NEW_NODES, _REQUESTED + _DEADLINE, _REQUESTED)
+_ORDERED: Final = "it waits for nodes{where}, which the autoscaler is adding"
+NODES_ORDERED: Final = Message(codes.NEW_NODES, _ORDERED + "{progress}" + _DEADLINE, _ORDERED)
 NOMINATED: Final = Message(
     codes.WAITS,
     "{nominated} of {pods} pods are nominated; waiting for {leaving} to terminate",

@@ -103,7 +103,7 @@ class Said:
     that was reported as schedulable to the time when it stopped fitting.
     """
 
-    __slots__ = ("at", "code", "context", "doubts", "obstacle", "other", "sentence", "since")
+    __slots__ = ("asks", "at", "code", "context", "doubts", "obstacle", "other", "sentence", "since")
 
     def __init__(self, obstacle: str, at: float, code: str = "", sentence: str = "", context: str = "") -> None:
         self.obstacle = obstacle
@@ -111,6 +111,7 @@ class Said:
         self.at = at
         self.code = code
         self.sentence = sentence
+        self.asks = False  # whether its pods were told to ask a detected autoscaler
         self.other = ""
         self.since = 0.0
         self.doubts: dict[str, float] = {}

@@ -1,0 +1,168 @@
+"""Queues, GPU types and request pods on a cluster that scales."""
+
+import pytest
+
+from tests.week.clock import HOUR, MINUTE
+from tests.week.cluster.client import MemoryClient
+from tests.week.cluster.scheduler import CONFIGURATIONS
+from tests.week.faults import test_autoscalers
+from tests.week.faults.test_autoscalers import PURCHASE_S, has_pods, running, settled_size, zonal
+from tests.week.objects import GPU
+from tests.week.scaling.cloud import Pool
+from vcsched.kube.http.errors import ApiError
+
+pytestmark = pytest.mark.slow
+
+cluster_with = test_autoscalers.cluster_with
+SHARING = CONFIGURATIONS["impatient"]
+FURTHER = {
+    "capacity": SHARING.replace("name: proportion", "name: capacity"),
+    "tree": SHARING.replace("name: proportion", "{name: capacity, enableHierarchy: true}"),
+    "gangreclaim": SHARING.replace("reclaim,", "gangreclaim,"),
+    "preempt": SHARING.replace("allocate, ", "allocate, preempt, "),
+    "reference": SHARING + "compatibility: {profile: reference}\n",
+}
+EACH_PLUGIN = pytest.mark.parametrize("conf", ["impatient", "capacity", "tree"], indirect=True)
+
+
+@pytest.fixture
+def conf(request, monkeypatch):
+    for name, text in FURTHER.items():
+        monkeypatch.setitem(CONFIGURATIONS, name, text)
+    return getattr(request, "param", "impatient")
+
+
+@EACH_PLUGIN
+def test_a_guarantee_is_lent_while_the_pool_can_grow_and_reclaimed_at_its_maximum(cluster_with):
+    cluster = cluster_with(Pool("gpu", 2))
+    cluster.set_guarantee("b", 8)
+    cluster.workloads.vcjob("borrower", "a", size=2, gpus=8)
+    assert has_pods(cluster, "borrower", 2, PURCHASE_S)
+
+    assert cluster.starts(cluster.submit("owner", "b", gpus=8), PURCHASE_S)
+
+
+@pytest.mark.parametrize("conf", ["shipped"], indirect=True)
+def test_a_queue_that_is_refused_its_guarantee_gets_the_next_free_gpus(cluster_with):
+    cluster = cluster_with(Pool("gpu", 1))
+    cluster.set_guarantee("b", 8)
+    cluster.submit_array("sweep", "a", [3 * MINUTE + 20 * n for n in range(12)], gpus=2)
+    cluster.run(PURCHASE_S)
+
+    owner = cluster.submit("owner", "b", gpus=8)
+
+    assert cluster.starts(owner, 400), cluster.why(owner)  # the longest task
+
+
+@EACH_PLUGIN
+def test_a_guarantee_in_a_fixed_pool_stays_free_beside_a_pool_that_scales(cluster_with):
+    cluster = cluster_with(Pool("cpu", 8, model=""))
+    cluster.set_guarantee("b", 8)
+    for name in "h0", "h1":
+        cluster.nodes.add(name, "h100", zone="a")
+    running(cluster, "etl", cpu=20)
+
+    jobs = [cluster.submit(f"train-{number}", "a", gpus=8) for number in range(2)]
+    cluster.run(PURCHASE_S)
+
+    assert sum(job.is_running for job in jobs) == 1
+
+
+@EACH_PLUGIN
+def test_a_vcjob_buys_nodes_when_its_queue_falls_below_its_capability(cluster_with):
+    cluster = cluster_with(Pool("gpu", 8))
+    cluster.set_capability("a", 24)
+    first = running(cluster, "first", gpus=8)
+    cluster.workloads.vcjob("train", "a", size=3, gpus=8)
+    assert settled_size(cluster) == 1
+
+    cluster.cancel(first)
+
+    assert has_pods(cluster, "train", 3, 2 * PURCHASE_S)
+
+
+def test_a_job_without_a_type_buys_none_of_which_its_queue_has_enough(cluster_with):
+    cluster = cluster_with(Pool("h100", 8), Pool("a100", 8, model="a100"))
+    cluster.set_capability("a", 16, model="h100")
+    cluster.set_capability("b", 8, model="a100")
+    running(cluster, "first", gpus=8, model="h100")
+
+    jobs = [cluster.submit("gang", "a", size=2, gpus=8), *cluster.submit_array("sweep", "a", [HOUR] * 3, gpus=8)]
+
+    assert cluster.run(PURCHASE_S, lambda: all(job.is_running for job in jobs))
+    assert len(cluster.cloud.bought) == 6
+
+
+def test_a_capability_of_a_type_limits_purchases_from_zero(cluster_with):
+    cluster = cluster_with(Pool("h100", 8), Pool("a100", 8, model="a100"))
+    cluster.set_capability("a", 16, model="h100")
+
+    jobs = [cluster.submit(f"train-{number}", "a", gpus=8, model="h100") for number in range(5)]
+    cluster.run(2 * PURCHASE_S)
+
+    assert (sum(job.is_running for job in jobs), len(cluster.cloud.bought)) == (2, 2)
+
+
+@pytest.mark.parametrize(("conf", "team"), [("gangreclaim", "b"), ("preempt", "a")], indirect=["conf"])
+@pytest.mark.parametrize("maximum", [2, 3])
+def test_other_actions_evict_only_at_the_maximum(cluster_with, team, maximum):
+    cluster = cluster_with(Pool("gpu", maximum))
+    cluster.submit("one", "a", gpus=8)
+    running(cluster, "two", gpus=8)
+
+    assert cluster.starts(cluster.submit("urgent", team, gpus=8, priority="high"), PURCHASE_S)
+    assert len(cluster.evicted) == 3 - maximum
+
+
+@pytest.mark.parametrize("conf", ["preempt"], indirect=True)
+def test_a_job_at_its_capability_preempts_without_a_wait(cluster_with):
+    cluster = cluster_with(Pool("gpu", 8))
+    cluster.set_capability("a", 8)
+    running(cluster, "first", gpus=8)
+
+    cluster.submit("urgent", "a", gpus=8, priority="high")
+
+    assert cluster.run(3, lambda: cluster.evicted)
+
+
+@pytest.mark.parametrize("conf", ["shipped"], indirect=True)
+def test_a_gang_of_the_whole_pool_starts_although_small_jobs_keep_arriving(cluster_with):
+    cluster = cluster_with(Pool("gpu", 3))
+    for at_s in range(1, HOUR, 3 * MINUTE):
+        cluster.clock.after(at_s, lambda name: cluster.submit(name, "a", gpus=8, work_s=8 * MINUTE), f"small-{at_s}")
+    cluster.run(10 * MINUTE)
+
+    assert cluster.starts(cluster.submit("train", "b", size=3, gpus=8), 30 * MINUTE)
+
+
+def test_a_gang_asks_with_its_own_pods_if_request_pods_are_forbidden(cluster_with, monkeypatch):
+    async def create(client, path, body, *options):
+        if path.endswith("/volcano-system/pods"):
+            raise ApiError(403, "Forbidden", "pods is forbidden")
+        return await client.request("POST", path, body)
+
+    monkeypatch.setattr(MemoryClient, "create", create)
+    cluster = cluster_with(*zonal(a=4))
+
+    assert cluster.starts(cluster.submit("train", "a", size=2, gpus=8, one_zone=True), PURCHASE_S)
+
+
+def test_a_job_that_needs_too_many_request_pods_gets_none_and_stops_no_other(cluster_with, monkeypatch):
+    monkeypatch.setattr("vcsched.cache.autoscaling.request_pods.MOST", 4)
+    cluster = cluster_with(*zonal(a=8))
+    large = cluster.submit("large", "a", size=5, gpus=8, one_zone=True)
+
+    running(cluster, "small", "a", size=2, gpus=8, one_zone=True)
+
+    assert "may have only 4 request pods" in cluster.why(large)
+    assert len(cluster.past_request_pods) == 2
+
+
+@pytest.mark.parametrize("conf", ["reference"], indirect=True)
+def test_the_reference_profile_detects_no_autoscaler(cluster_with):
+    cluster = cluster_with(Pool("gpu", 8))
+
+    gang = cluster.submit("train", "a", size=2, gpus=8)
+    cluster.run(10)
+
+    assert f"no node offers {GPU}" in cluster.why(gang)

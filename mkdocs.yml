@@ -35,7 +35,8 @@ nav:
       - Replace Volcano: docs/tasks/replace-volcano.md
       - Migrate from Kueue, KAI or YuniKorn: docs/tasks/migrate.md
       - Upgrade and uninstall: docs/tasks/upgrade.md
-      - Run beside kube-scheduler and an autoscaler: docs/tasks/coexist.md
+      - Run beside kube-scheduler: docs/tasks/coexist.md
+      - Run with a node autoscaler: docs/tasks/autoscaling.md
       - Share a cluster between teams: docs/tasks/share-a-cluster.md
       - Several clusters: docs/tasks/several-clusters.md
       - Scheduling gates: docs/tasks/scheduling-gates.md

@@ -64,6 +64,7 @@ def test_a_job_waits_for_nodes_until_the_autoscaler_refuses(run, server):
     server.create({"apiVersion": "v1", "kind": "Event", **event})
 
     wait(lambda: 'the autoscaler says "max node group size reached"' in run("jobs -o wide").stdout)
+    assert "no estimate, since it depends on the autoscaler" in run("when train").stdout
 
 
 def test_request_pods_are_no_jobs_and_go_with_their_gang(run, server):

@@ -20,6 +20,7 @@ from vcsched.controllers.settings import CONTROLLERS, JOB_PLUGINS, enabled_contr
 from vcsched.daemon.options.flags import parse_options
 from vcsched.daemon.options.settings import gates_of, kinds_of
 from vcsched.kube.objects import KINDS
+from vcsched.kube.watch import autoscalers
 from vcsched.kube.workloads.described import sources_in
 from vcsched.kube.workloads.kinds import SOURCES
 
@@ -376,6 +377,7 @@ def test_the_scheduler_may_patch_pods_and_nodes_only_for_the_features_that_need_
         {},
         {"scheduler_gangs_from": ["groups"], "scheduler_extra_args": ["--csi-storage=false", "--priority-class=false"]},
         {"scheduler_workload_kinds": DOCUMENTED_KINDS},
+        {"scheduler_node_autoscaling": False},
         {"scheduler_gangs_from": [], "scheduler_extra_args": ["--gangs-from", "owners"]},
         {
             "scheduler_gangs_from": [],
@@ -390,6 +392,7 @@ def test_the_scheduler_may_watch_exactly_what_it_watches(custom):
     watched = [KINDS[kind] for kind in kinds_of(options, gates_of(options, "v1.36.0"))]
     watched += [source for source in SOURCES if source.family in options.gangs_from]
     watched += sources_in(options.workload_kinds)
+    watched += autoscalers.WATCHED if options.node_autoscaling != "false" else ()
 
     allowed = {right[:2] for right in rights(objects["ClusterRole/vcsched-scheduler"]) if right[2] == "watch"}
 

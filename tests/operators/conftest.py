@@ -19,6 +19,14 @@ STRICT_OWNERS = "--enable-admission-plugins=OwnerReferencesPermissionEnforcement
 _namespaces = itertools.count(1)
 
 
+@pytest.hookimpl(tryfirst=True)
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    """Keep the tests of this folder on one worker. Those of Karpenter have clusters of their own, and mostly wait."""
+    for item in items:
+        if item.path.parent.name == "operators":
+            item.add_marker(pytest.mark.xdist_group("operators"))
+
+
 @pytest.fixture(scope="session")
 def all_operators(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Environment]:
     with environment(tmp_path_factory.mktemp("operators"), SETTINGS, STRICT_OWNERS) as running:

@@ -11,6 +11,7 @@ from vcsched.cli.asking import ask, asks, show
 from vcsched.cli.explain.words import age, ahead, number, row
 from vcsched.cli.jobs import show_jobs
 from vcsched.cli.targets import TARGET, Target, answer_about, target
+from vcsched.model.waiting import codes, messages
 
 _STATUS_OF_ENDED = {"completed": 0, "failed": 1}
 
@@ -81,8 +82,10 @@ def _lines(answer: dict[str, Any], wide: bool) -> Iterator[str]:
         return
     if answer["seconds"] is None:
         why = answer["why"]
-        if _stage(answer) == "waiting for nodes":
+        if _stage(answer) == codes.NEW_NODES:
             yield f"{name} starts when its new nodes are ready: {why['sentence']}"
+        elif why and messages.NOT_GROWN.brief in why["sentence"]:
+            yield f"{name}: no estimate, since it depends on the autoscaler; {why['sentence']}"
         elif why and why["stage"] not in ("no pods", "pod failed", "gang incomplete", "quota"):  # not simulated
             yield f"{name} will not start unless something changes: {why['sentence']}"
         else:

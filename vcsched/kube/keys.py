@@ -203,6 +203,7 @@ KARPENTER_POOL = "karpenter.sh/nodepool"
 HOSTNAME = "kubernetes.io/hostname"
 POD_SECURITY_LEVEL = "pod-security.kubernetes.io/enforce"  # a label of a Namespace
 NAMESPACE_NAME = "kubernetes.io/metadata.name"  # a label of every Namespace
+INSTANCE_TYPE = "node.kubernetes.io/instance-type"
 ZONE = "topology.kubernetes.io/zone"
 REGION = "topology.kubernetes.io/region"
 OLD_ZONE = "failure-domain.beta.kubernetes.io/zone"

@@ -46,6 +46,7 @@ class ScaleUp:
         self.due = inf  # when it is judged again although it has not changed
         self.asked_at = inf  # the start of the latest attempt as a unix time
         self.answered_at = -inf  # the unix time of the last answer that has been dealt with
+        self.contested_at = -inf  # that of the last refusal that other jobs may have caused
         self.running = 0  # its pods on nodes when the attempt began
         self.is_confirmed = False  # nodes have been ordered in the latest attempt
 

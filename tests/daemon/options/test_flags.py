@@ -33,6 +33,8 @@ def test_without_flags_everything_has_the_reference_s_default() -> None:
         "schedule_at_once": False,
         "gangs_from": (),
         "force_delete": "annotated",
+        "node_autoscaling": "auto",
+        "node_wait": 900.0,
         "workload_kinds": "",
         "resync_period": 0.0,
         "default_queue": "default",

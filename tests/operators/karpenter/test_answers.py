@@ -33,7 +33,7 @@ def test_when_and_explain_say_that_nodes_are_on_their_way(start):
     when = " ".join(cloud.command(f"when job/train -n {cloud.namespace}").output.split())
 
     for answer in (when, cloud.explain("train")):
-        assert "the autoscaler is adding nodes" in answer
+        assert "it waits for nodes, which the autoscaler is adding" in answer
         assert not re.search("will not start|tolerat", answer)
 
 

@@ -13,6 +13,7 @@ from vcsched.kube import keys
 from vcsched.kube.link import Autoscalers, ScaleUpAnswer
 from vcsched.model.amounts.gpu_types import is_gpu
 from vcsched.model.amounts.resources import dearest_first
+from vcsched.model.outages import unready_condition
 
 if TYPE_CHECKING:
     from collections.abc import Collection
@@ -31,6 +32,7 @@ _REMOVAL_TAINTS: Final = frozenset({
     "aws-node-termination-handler/asg-lifecycle-termination",
     "cloud.google.com/impending-node-termination",
 })  # fmt: skip
+_QUIET_S: Final = 300.0  # an ordered node registers, and a ready one gets its GPUs, within this time
 _IDLE_TAINT: Final = "DeletionCandidateOfClusterAutoscaler"
 
 
@@ -68,6 +70,8 @@ class Autoscaler:
         self.request_pods = RequestPods(cache)
         self._expected_at: dict[str, frozenset[bool]] = {}  # by node name: `expected` when it appeared
         self._bought: dict[str, Node] = {}
+        self._booting: dict[str, float] = {}  # by name: when a node that is not ready was created
+        self._active_at = -inf  # the unix time at which a node was last ordered or became ready
         self._version: object = None
 
     def take(self, message: Autoscalers | ScaleUpAnswer) -> None:
@@ -83,6 +87,8 @@ class Autoscaler:
         if known is not None and (known.at, not known.is_purchase) > (answer.at, not answer.is_purchase):
             return
         self.answers[answer.pod] = answer
+        if answer.is_purchase:
+            self._active_at = max(self._active_at, answer.at)
         task = self._cache.cluster_state.tasks.get(answer.pod[1])
         job = self.request_pods.job_of(answer.pod[1]) if task is None else task.job
         if job is not None and job.scale_up is not None and (job.scale_up.is_open or answer.is_purchase):
@@ -128,13 +134,17 @@ class Autoscaler:
             self.node_changed(node)
 
     def node_changed(self, node: Node) -> None:
-        """Record whether a node is leaving, and whether it was bought. Call it only while `is_on`."""
+        """Record whether a node is booting or leaving, and whether it was bought. Call it only while `is_on`."""
         self.leaving.pop(node.name, None)
         if is_leaving(node):
             self.leaving[node.name] = node
         self._bought.pop(node.name, None)
         if self._is_bought(node):
             self._bought[node.name] = node
+        if unready_condition(node.obj) is not None:
+            self._booting[node.name] = created(node)
+        elif self._booting.pop(node.name, None) is not None:
+            self._active_at = self._cache.clock()
 
     def _is_bought(self, node: Node) -> bool:
         """The Cluster Autoscaler labels no nodes, so those count that came while such nodes were awaited."""
@@ -148,8 +158,13 @@ class Autoscaler:
         return has_gpus in self._expected_at.setdefault(node.name, self.expected)
 
     def node_gone(self, node: Node) -> None:
-        for by_name in self.leaving, self._bought, self._expected_at:
+        for by_name in self.leaving, self._bought, self._expected_at, self._booting:
             by_name.pop(node.name, None)
+
+    def is_growing(self) -> bool:
+        """Return whether some node may be on its way."""
+        now, wait_s = self._cache.clock(), self._cache.options.node_wait_s
+        return now < self._active_at + _QUIET_S or any(now < at + wait_s for at in self._booting.values())
 
     def adds_nodes_for(self, task: Task) -> bool:
         """Return whether a pod's main resource, and one of its GPU types, is not that of a fixed pool."""

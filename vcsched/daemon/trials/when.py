@@ -120,6 +120,8 @@ def _estimate(cache: SchedulerCache, scheduler: Scheduler, job: Job, args: Mappi
             return _UNKNOWN | {"stopped_at": reached[-1]}
 
     expected = simulated(PACES[1])
+    if expected["why"] is not None and job.scale_up is not None and job.scale_up.cause:  # it may get nodes after all
+        return Estimate(called(job), started=False, why=reason(scheduler.diagnoser.diagnose(job)))
     learned_from, within_s = cache.cluster_state.lengths.seen, None
     needs_bound = not is_grounded(_ground(expected), learned_from)
     may_be_certain = expected["states"] and expected["known"] < expected["ended"]

@@ -63,9 +63,13 @@ class ScaleUps:
                 self._restore(job)
         for job in ssn.cluster_state.departed.values():
             self._drop(job)
-        if ssn.steady >= self._look_at or self._nodes_at != ssn.cluster_state.node_log.position:
-            self._look_at, self._nodes_at = ssn.steady + LOOK_S, ssn.cluster_state.node_log.position
+        before, self._nodes_at = self._nodes_at, ssn.cluster_state.node_log.position
+        if ssn.steady >= self._look_at or before != self._nodes_at:
+            self._look_at = ssn.steady + LOOK_S
             self._look()
+        for job, state in self.awaiting.items() if before != self._nodes_at else ():
+            if state.task is not None and sum(self._room(job, state.task, state.label).free.values()) >= state.pods > 1:
+                ssn.reconsider(job)  # it starts now, or learns that these nodes do not suit it
 
     def end(self, ssn: Session) -> None:
         """Drop everything, because the autoscaler is gone."""
@@ -215,6 +219,7 @@ class ScaleUps:
         state.is_denied = denied is not None and all(task.uid in denied.pods for task in shortfall.needed)
         if state.is_unhelped and state.is_open and state.is_confirmed:
             state.fail("the new nodes do not suit it", ssn.steady)
+            self._observe(job, state, room)
         if not helps or state.is_denied:
             state.rest()
             return []
@@ -301,30 +306,39 @@ class ScaleUps:
             self._observe(job, state, room)
             if _leave_domain(state, shortfall):
                 self._begin(job, state)
-        elif answers.refusal and ssn.now < answers.refused_at + SETTLE_S:
+        elif answers.refusal and self._may_be_revised(job, state, answers):
             state.due = 0.0
         elif answers.refusal:
-            self._refused(job, state, shortfall, answers, room)
-        seems_to_fit = room.free.get(state.domain, 0.0) >= state.pods  # so that it may get no answer
-        if state.awaits and not state.is_confirmed and (seems_to_fit or not autoscaler.adds_nodes_for(shortfall.task)):
-            if ssn.steady < state.since + ANSWER_S:
-                state.due = min(state.due, state.since + ANSWER_S)
-            else:
-                state.awaits, state.cause = False, "the autoscaler has ordered no node"
+            state.answered_at = answers.latest_at
+            if not _leave_domain(state, shortfall):
+                state.fail(f'the autoscaler says "{answers.refusal}"', ssn.steady, was_refused=True)
+                if answers.is_for_main:
+                    _watch_pool(state, room)
+        if state.awaits:
+            self._limit_silence(state, shortfall.task, room)
 
-    def _refused(self, job: Job, state: ScaleUp, shortfall: Shortfall, answers: Answers, room: Room) -> None:
-        """An autoscaler divides its last nodes among pods in its own order. So a gang whose nodes are coming ignores a
-        refusal while jobs ask that would get those nodes after it."""
-        state.answered_at = answers.latest_at
-        if state.is_confirmed and state.pods > 1 and answers.is_for_main:
-            own = precedence(job, state)
-            if any(precedence(other, theirs) > own for other, theirs in self._rivals(job, state)):
-                return
-        if _leave_domain(state, shortfall):
+    def _may_be_revised(self, job: Job, state: ScaleUp, answers: Answers) -> bool:
+        """Return whether a refusal does not count yet. An autoscaler divides its last nodes among pods in its own
+        order, so one says little while nodes are coming and jobs ask that would get them after this gang."""
+        if self._ssn.now < answers.refused_at + SETTLE_S:
+            return True
+        if not (state.is_confirmed and state.pods > 1 and answers.is_for_main):
+            return False
+        if any(precedence(other, theirs) > precedence(job, state) for other, theirs in self._rivals(job, state)):
+            state.contested_at = answers.latest_at
+        return answers.latest_at <= state.contested_at and self._ssn.cache.autoscaler.is_growing()
+
+    def _limit_silence(self, state: ScaleUp, task: Task, room: Room) -> None:
+        """End the wait of a job that may get no answer: its pool is fixed, or its pods seem to fit held nodes."""
+        steady, autoscaler = self._ssn.steady, self._ssn.cache.autoscaler
+        if room.free.get(state.domain, 0.0) < state.pods and (state.is_confirmed or autoscaler.adds_nodes_for(task)):
             return
-        state.fail(f'the autoscaler says "{answers.refusal}"', self._ssn.steady, was_refused=True)
-        if answers.is_for_main:
-            _watch_pool(state, room)
+        if not state.is_confirmed and steady >= state.since + ANSWER_S:
+            state.awaits, state.cause = False, "the autoscaler has ordered no node"
+        elif state.is_confirmed and not autoscaler.is_growing():
+            state.fail("the autoscaler has ordered no further node", steady, was_refused=True)
+        else:
+            state.due = min(state.due, (steady if state.is_confirmed else state.since) + ANSWER_S)
 
 
 def _describe(state: ScaleUp, shortfall: Shortfall) -> None:

@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 
 _FURTHER_PODS: Final = 200  # a job asks with request pods for no more at a time, unless its minimum is larger
 _CHOSEN_LABELS: Final = frozenset({
-    keys.ZONE, keys.REGION, keys.OLD_ZONE, keys.OLD_REGION, keys.GPU_PRODUCT, "node.kubernetes.io/instance-type",
+    keys.ZONE, keys.REGION, keys.OLD_ZONE, keys.OLD_REGION, keys.GPU_PRODUCT, keys.INSTANCE_TYPE,
     "cloud.google.com/gke-nodepool", "eks.amazonaws.com/nodegroup", "kubernetes.azure.com/agentpool",
 })  # fmt: skip
 """Labels whose values an autoscaler knows before it buys. Asked for a rack, it may buy until it reaches its maximum."""

@@ -2,7 +2,7 @@
 
 A job's first obstacle is reported at once, and a different one after it has lasted some seconds. The numbers in a
 reason change all the time, so new numbers alone are reported rarely, and on the PodGroup only. `Diagnosis.key` decides
-what counts as the same obstacle. A job stops asking for nodes at once, because an autoscaler buys within seconds.
+what counts as the same obstacle. Whether pods ask an autoscaler changes at once, because it acts within seconds.
 """
 
 from __future__ import annotations
@@ -56,16 +56,17 @@ def is_due(ssn: Session, job: Job, found: Diagnosis, *, is_setback: bool = False
     """Return whether a job's reason should be reported now, and if so record that it was. `is_setback` says that its
     PodGroup still shows Scheduled, which makes even an earlier obstacle news."""
     said, now = job.verdict, ssn.steady
+    asks = job.scale_up is not None and found.nodes_help
     if said is None:
         said = job.verdict = Said("", now)
     if found.repeats(said) and not is_setback:
         said.other = ""
         if now - said.at < REPEAT_S:
             return False
-    elif not ((said.asks and not found.nodes_help) or has_lasted(ssn, job, said, found, is_setback=is_setback)):
+    elif not (said.asks != asks or has_lasted(ssn, job, said, found, is_setback=is_setback)):
         return False
     job.verdict = Said(found.key, now, found.code, found.sentence, found.context)
-    job.verdict.asks = job.scale_up is not None and found.nodes_help
+    job.verdict.asks = asks
     ssn.reminders.add(now + REPEAT_S, job, job.verdict)
     return True
 

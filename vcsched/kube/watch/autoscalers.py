@@ -18,7 +18,7 @@ from typing import Any
 import msgspec
 
 from vcsched.kube.http.client import Client
-from vcsched.kube.keys import CLUSTER_AUTOSCALER, KARPENTER, KARPENTER_POOL
+from vcsched.kube.keys import CLUSTER_AUTOSCALER, KARPENTER, KARPENTER_POOL, REASON_FAILED_SCHEDULING
 from vcsched.kube.link import Autoscalers, Deleted, Inbound, ScaleUpAnswer, Synced, Upsert
 from vcsched.kube.objects import KINDS, ConfigMap, NodeSelectorRequirement, Object, ObjectMeta, key_of
 from vcsched.kube.objects.base import Meta, Quantities, Wire, part
@@ -29,8 +29,9 @@ from vcsched.kube.watch.workloads import HEAD_START_S
 
 _NODE_POOLS = Resource("karpenter.sh", "v1", "nodepools", False, "NodePool")
 _EVENTS = Resource("", "v1", "events", True, "Event")
+WATCHED = _NODE_POOLS, KINDS[ConfigMap], _EVENTS
 _MAX_SIZE = re.compile(r"maxSize[:=] ?(\d+)")  # the status is YAML since 1.30, and free text before
-_REFUSALS = ("FailedScheduling", "NotTriggerScaleUp")
+_REFUSALS = (REASON_FAILED_SCHEDULING, "NotTriggerScaleUp")
 _NEW_CLAIM = re.compile(r"nodeclaim/[^\s,]+$")  # a node that exists is named after its claim
 _MOST_TEXT = 300
 

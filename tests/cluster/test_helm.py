@@ -152,3 +152,26 @@ def test_a_swap_waits_for_volcano_s_scheduler_to_stop_and_leaves_its_crds():
     manifests = rendered()
     assert "swap-scheduler" in manifests
     assert "CustomResourceDefinition" not in manifests
+
+
+def test_the_scheduler_creates_only_request_pods_and_they_go_with_it():
+    def owners():
+        return [pod["metadata"]["ownerReferences"][0]["name"] for pod in live("vcsched.io/node-request", SYSTEM)]
+
+    install("--set", "custom.scheduler_node_autoscaling=true")
+    job = vcjob("staged", container(slots=8))
+    job["spec"]["tasks"][1]["dependsOn"] = {"name": ["master"]}
+    apply(job)
+    wait(lambda: owners() == [leader()] * 2)
+
+    pod = live("vcsched.io/node-request", SYSTEM)[0] | {"metadata": {"name": "other"}}
+    pod["spec"]["containers"][0]["image"] = IMAGE
+    as_scheduler = f"--as=system:serviceaccount:{SYSTEM}:vcsched-scheduler"
+    with pytest.raises(AssertionError, match="may create only request pods"):
+        kubectl("create", "-f", "-", as_scheduler, namespace=SYSTEM, given=yaml.safe_dump(pod))
+
+    kubectl("delete", "pod", leader(), namespace=SYSTEM)
+    wait(lambda: owners() == [leader()] * 2)
+    helm("uninstall", "vcsched")
+    wait(lambda: not owners())
+    kubectl("delete", "vcjob", "staged")

@@ -50,6 +50,8 @@ def test_a_queue_limits_gpus_that_no_node_has_yet(run):
 def test_a_job_waits_for_nodes_until_the_autoscaler_refuses(run, server):
     done = run("submit --name train --image i --gpus 8 --gpu-type h100")
     assert (done.exit_code, "it waits for nodes" in done.output) == (0, True), done.output
+    assert "only if the autoscaler adds nodes of the type h100" in done.stderr
+    assert "GPU" in run("jobs").stdout.splitlines()[0]
     assert "starts when its new nodes are ready" in run("when train").stdout
     (pod,) = [pod for pod in server.objects("Pod") if pod["metadata"]["name"].startswith("train")]
 

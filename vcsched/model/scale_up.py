@@ -12,7 +12,7 @@ if TYPE_CHECKING:
 
 BACK_OFF: Final = BackOff(300.0, 1800.0)
 """The pauses after attempts that bought nothing. Autoscalers repeat no refusal of a pod within five minutes."""
-_DAY_S: Final = 86_400.0
+DAY_S: Final = 86_400.0
 _BUDGET_S: Final = 3_000.0  # a job that has kept nodes empty for so long asks once a day
 _SCALE_DOWN_S: Final = 600.0  # the Cluster Autoscaler's default time until it removes an empty node
 
@@ -53,6 +53,7 @@ class ScaleUp:
         self.cause = ""  # why no nodes came; "" until an attempt has failed
         self.pause = NO_PAUSE
         self.was_refused = False
+        self.has_new_nodes = False  # some have come all the same, and it would fit if the others were empty
         self.most: dict[str, float] = {}  # by domain: the most slots since the autoscaler refused more
         self.used: dict[str, float] = {}  # by domain: the slots that were in use then
         self.uncharged_s = 0.0  # the cost of the failed attempt, if its nodes turn out to stay empty
@@ -71,7 +72,7 @@ class ScaleUp:
         """Begin an attempt."""
         self.since, self.deadline, self.asked_at, self.running = steady, steady + wait_s, now, running
         self.awaits, self.is_confirmed, self.fitting = not self.cause, False, 0
-        self.most, self.uncharged_s = {}, 0.0
+        self.most, self.uncharged_s, self.has_new_nodes = {}, 0.0, False
         self.end_pause()
 
     def rest(self) -> None:
@@ -94,8 +95,9 @@ class ScaleUp:
     def _lengthen_pause(self, steady: float) -> None:
         """After prompt refusals this gives about 15 minutes, 2, 7, 16 and then 24 hours, so that a job keeps nodes
         empty for less than 5 % of a day."""
-        until = steady + _DAY_S * min(1.0, self._wasted_s / _BUDGET_S) ** 3
+        until = steady + DAY_S * min(1.0, self._wasted_s / _BUDGET_S) ** 3
         self.pause = self.pause._replace(until=max(until, self.pause.until))
 
-    def end_pause(self) -> None:
-        self.pause, self.due = self.pause._replace(until=0.0), 0.0
+    def end_pause(self, at: float = 0.0) -> None:
+        """End the pause now, or at the latest at a steady time."""
+        self.pause, self.due = self.pause._replace(until=min(at, self.pause.until)), min(at, self.due)

@@ -38,10 +38,12 @@ def test_when_and_explain_say_that_nodes_are_on_their_way(start):
 
 
 def test_queue_create_and_submit_need_no_force_on_an_empty_pool(start):
-    cloud = start(k.pool(8))
+    cloud = start(k.pool(8, labels={k.GPU_TYPE: "NVIDIA-A100"}))
 
     created = cloud.command(f"queue create lab --capability {k.GPU}=64")
-    submitted = cloud.command(f"submit -n {cloud.namespace} -q lab --name train --image none --pods 4 --gpus 8 -- true")
+    submitted = cloud.command(
+        f"submit -n {cloud.namespace} -q lab --name train --image none --pods 4 --gpus 8 --gpu-type a100 -- true"
+    )
 
     assert (created.exit_code, submitted.exit_code) == (0, 0)
     cloud.expect_running("train", 4)

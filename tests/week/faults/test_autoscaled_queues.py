@@ -20,6 +20,7 @@ FURTHER = {
     "tree": SHARING.replace("name: proportion", "{name: capacity, enableHierarchy: true}"),
     "gangreclaim": SHARING.replace("reclaim,", "gangreclaim,"),
     "preempt": SHARING.replace("allocate, ", "allocate, preempt, "),
+    "eager": SHARING.replace("name: reservation", "{name: reservation, arguments: {after: 30s}}"),
     "reference": SHARING + "compatibility: {profile: reference}\n",
 }
 EACH_PLUGIN = pytest.mark.parametrize("conf", ["impatient", "capacity", "tree"], indirect=True)
@@ -133,6 +134,47 @@ def test_a_gang_of_the_whole_pool_starts_although_small_jobs_keep_arriving(clust
     cluster.run(10 * MINUTE)
 
     assert cluster.starts(cluster.submit("train", "b", size=3, gpus=8), 30 * MINUTE)
+
+
+@pytest.mark.parametrize("conf", ["eager"], indirect=True)
+def test_a_small_job_buys_elsewhere_and_leaves_a_reserved_gang_its_zone(cluster_with):
+    cluster = cluster_with(*zonal(a=2, b=8), period_s=10)
+    long = running(cluster, "long", gpus=8, zone="a")
+    gang = cluster.submit("train", "a", size=2, gpus=8, zone="a")
+    cluster.run(5 * MINUTE)
+
+    assert cluster.starts(cluster.submit("small", "a", gpus=2), PURCHASE_S)
+    cluster.cancel(long)
+    assert cluster.starts(gang, MINUTE)
+
+
+@pytest.mark.parametrize("conf", ["eager"], indirect=True)
+def test_a_reservation_that_nobody_contests_gives_up_its_empty_node(cluster_with):
+    cluster = cluster_with(Pool("gpu", 2))
+    running(cluster, "long", gpus=8)
+    cluster.submit("train", "a", size=2, gpus=8)
+
+    cluster.run(6 * HOUR)
+
+    assert test_autoscalers.time_with_empty_nodes_s(cluster) <= HOUR
+
+
+@pytest.mark.parametrize("min_runtime_s", [0, 40 * MINUTE])
+def test_a_gang_buys_the_last_node_and_reclaims_the_rest_of_its_share(cluster_with, min_runtime_s):
+    cluster = cluster_with(Pool("gpu", 4))
+    for name in "xyz":
+        running(cluster, name, gpus=8, min_runtime_s=min_runtime_s)
+
+    assert cluster.starts(cluster.submit("train", "b", size=2, gpus=8), min_runtime_s + 2 * PURCHASE_S)
+    assert len(cluster.evicted) == 1
+
+
+def test_later_jobs_do_not_keep_a_gang_above_the_maximum_from_giving_up(cluster_with):
+    cluster = cluster_with(Pool("h100", 3), Pool("a100", 8, model="a100"))
+    gang = cluster.submit("big", "a", size=4, gpus=8, model="h100")
+    cluster.submit("other", "b", size=2, gpus=8, model="a100")
+
+    assert cluster.run(90, lambda: "did not grow" in cluster.why(gang))
 
 
 def test_a_gang_asks_with_its_own_pods_if_request_pods_are_forbidden(cluster_with, monkeypatch):

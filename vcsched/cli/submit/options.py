@@ -14,9 +14,11 @@ import click
 from vcsched.cli import suggestions
 from vcsched.cli.asking import SCHEDULER, ask
 from vcsched.cli.durations import whole_seconds
+from vcsched.cli.gpu_types import type_advice
 from vcsched.cli.options import NAMESPACE, checked_name, default_namespace, together
 from vcsched.cli.submit import files, launcher
 from vcsched.kube import keys
+from vcsched.kube.printable import printable
 from vcsched.kube.workloads.after import dependencies_in
 from vcsched.kube.workloads.arrays import MOST_TASKS, Array, numbers_of
 from vcsched.kube.workloads.outline import FieldError, Obj
@@ -191,7 +193,7 @@ POD = together(
         help="Do not end and replace a pod on an unreachable node, where it may still be running.",
     ),
     click.option("--scheduler-name", default="volcano", show_default=True, help="The scheduler's --scheduler-name."),
-    click.option("--force", is_flag=True, help="Create a job that cannot run yet, as in a cluster that scales up."),
+    click.option("--force", is_flag=True, help="Create a job that cannot run yet, as before its nodes are added."),
     NAMESPACE,
     SCHEDULER,
 )
@@ -201,10 +203,16 @@ POD = together(
 def gpu_types(asked: str, wanted: Obj) -> tuple[set[str], set[str]]:
     """Return the cluster's GPU types that a name may mean, such as NVIDIA-A100-SXM4-80GB for a100, and all of them.
     Both are empty if the scheduler does not answer."""
-    types = set[str]()
+    answer: Obj = {"groups": []}
     with suppress(click.ClickException):
-        types = {each["gpuType"] for each in ask(wanted["daemon"], wanted["token"], "/nodes", {})["groups"]} - {""}
-    return {asked} & types or {each for each in types if _words(asked) <= _words(each)}, types
+        answer = ask(wanted["daemon"], wanted["token"], "/nodes", {})
+    types = {each["gpuType"] for each in answer["groups"]}.union(answer.get("poolTypes") or ()) - {""}
+    meant = {asked} & types or {each for each in types if _words(asked) <= _words(each)}
+    if len(meant) != 1 and answer.get("poolTypes") is not None:  # the autoscaler may know it, so the job is not refused
+        doubt = f"the job starts only if the autoscaler adds nodes of the type {asked}"
+        click.echo(printable(f"Warning: {doubt}; {type_advice(asked, meant or types)}"), err=True)
+        return {asked}, types
+    return meant, types
 
 
 def _words(gpu_type: str) -> set[str]:

@@ -172,14 +172,15 @@ def main_resource(cluster_state: ClusterState) -> tuple[int, float]:
     return cluster_state.space.index[name], UNITS.get(name, 1000.0)
 
 
-def resources_shown(cluster_state: ClusterState) -> list[str]:
+def resources_shown(cluster_state: ClusterState, *, is_autoscaled: bool = False) -> list[str]:
     """Return the cluster's main device, if it has any, then cpu and memory.
 
     The main device is the most numerous kind of GPU, or else the most numerous device. The count alone would choose
-    shared devices such as `rdma/hca`, of which a node offers hundreds.
+    shared devices such as `rdma/hca`, of which a node offers hundreds. With an autoscaler, GPUs count without nodes.
     """
     total = dict(zip(cluster_state.space.names, cluster_state.total("alloc").tolist(), strict=False))
     devices = {name: amount for name, amount in total.items() if amount and "/" in name and not is_typed(name)}
+    devices |= {name: amount for name, amount in total.items() if is_autoscaled and name.endswith("/gpu")}
     main = max(devices, key=lambda name: (name.endswith("/gpu"), devices[name]), default="")
     return [name for name in (main, resources.CPU, resources.MEMORY) if name]
 

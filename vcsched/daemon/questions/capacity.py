@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 from vcsched.cache.gpu_types.offers import type_of_node
 from vcsched.daemon.questions.board import resources_shown
 from vcsched.daemon.questions.schema import Capacity, NodeGroup
-from vcsched.kube.keys import ZONE
+from vcsched.kube.keys import GPU_PRODUCT, ZONE
 from vcsched.kube.selector_text import parse_selector
 from vcsched.model.amounts import resources
 from vcsched.model.outages import NOT_READY, closure_of
@@ -48,4 +48,5 @@ def capacity(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> Ca
         idle = int(((free[main, usable] >= alloc[main, usable]) & (alloc[main, usable] > 0)).sum())
         amounts = summed(alloc, rows), summed(used, rows), summed(free, usable), summed(held, usable)
         found.append(NodeGroup(gpu_type, domain, len(rows), len(rows) - len(usable), idle, *amounts))
-    return Capacity(by, shown, found, marked)
+    pool_types = cache.autoscaler.found.labels.get(GPU_PRODUCT, []) if cache.autoscaler.is_on else None
+    return Capacity(by, shown, found, marked, pool_types)

@@ -30,7 +30,7 @@ def queues(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any])
     """Every queue, below its parent; None if no node has the resource `args["resource"]`. Without one it is the device
     of which the cluster has most, else cpu."""
     total = dict(zip(cache.cluster_state.space.names, cache.cluster_state.total("alloc").tolist(), strict=False))
-    name = args.get("resource") or resources_shown(cache.cluster_state)[0]
+    name = args.get("resource") or resources_shown(cache.cluster_state, is_autoscaled=cache.autoscaler.is_on)[0]
     if not (total.get(name) or (cache.autoscaler.is_on and name in total)):
         return None
     waiting = all_waiting(cache)

@@ -453,12 +453,14 @@ class NodeGroup(Answer):
 
 
 class Capacity(Versioned):
-    """`nodes`: the domains are the values of the label `by`. `marked`: nodes by their fault or maintenance."""
+    """`nodes`: the domains are the values of the label `by`. `marked`: nodes by their fault or maintenance.
+    `pool_types`: the GPU types that the pools of an autoscaler are known to have; None without an autoscaler."""
 
     by: str
     resources: list[str]
     groups: list[NodeGroup]
     marked: dict[str, list[str]] = {}
+    pool_types: list[str] | None = None
 
 
 ANSWERS = {

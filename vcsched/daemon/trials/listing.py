@@ -82,7 +82,7 @@ def listing(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]
     jobs.sort(
         key=lambda job: (job not in pending, job.queue_name, positions.get(job, 0), submitted_at(cache, job), job.key)
     )
-    main = resources_shown(cache.cluster_state)[0]
+    main = resources_shown(cache.cluster_state, is_autoscaled=cache.autoscaler.is_on)[0]
     rows = {job: _row(cache, scheduler, job, main, positions.get(job)) for job in jobs[:MOST]}
     vcjobs = {key: each for each in args.get("waiting_vcjobs", ()) for key in (each.key, each.group_key)}
     for job, row in rows.items():

@@ -31,7 +31,7 @@ class Answers:
             pods |= {(task.namespace, task.uid): task for task in job.pending.values() if _asks(task)}
         self.has_purchase, self.is_for_main = False, True
         self.refusal, self.refused_at, self.latest_at = "", inf, state.answered_at
-        refused = 0
+        self.refused = 0  # pods
         for pod, task in pods.items():
             answer = autoscaler.answers.get(pod)
             if answer is None or answer.at <= state.answered_at:
@@ -40,10 +40,10 @@ class Answers:
             if answer.is_purchase:
                 self.has_purchase = self.has_purchase or main_resource(task) == main
             else:
-                refused += 1
+                self.refused += 1
                 self.refusal, self.refused_at = answer.text or "no", min(self.refused_at, answer.at)
                 self.is_for_main = self.is_for_main and task.request is shortfall.task.request
-        if (self.has_purchase or state.is_confirmed) and len(pods) - refused >= len(shortfall.needed):
+        if (self.has_purchase or state.is_confirmed) and len(pods) - self.refused >= len(shortfall.needed):
             self.refusal = ""  # only pods above its minimum get no node
 
 

@@ -4,6 +4,9 @@ them, and knows nothing of gangs."""
 from __future__ import annotations
 
 from collections import Counter
+from functools import partial
+from itertools import islice
+from math import inf
 from typing import TYPE_CHECKING, Any, Final
 
 import numpy as np
@@ -12,27 +15,43 @@ from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.framework.autoscaling.shortfall import slots_of
 from vcsched.framework.plugin import UNSCHEDULABLE, Ask, Nodes, Plugin
 from vcsched.framework.reporting.needs import needed_tasks
+from vcsched.model.waiting.blocked import RetryHint
 from vcsched.model.waiting.hold import Hold
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
     from collections.abc import Hashable
 
-    from vcsched.columns.table import FloatArray
+    from vcsched.columns.table import BoolArray, FloatArray
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.scale_up import ScaleUp
+    from vcsched.model.task import Request
+    from vcsched.search.openings import Openings
 
 REASON: Final = "node(s) held for a gang that waits for more nodes"
 _PURPOSE: Final = "which waits for more nodes"
 
 
 class Arrivals:
-    """The holds of one session. A gang ignores those of the gangs after it, so they cannot block each other."""
+    """The holds of the current session. A gang ignores those of the gangs after it, so they cannot block each other."""
 
-    def __init__(self, ssn: Session, gangs: list[tuple[Job, ScaleUp]]) -> None:
-        self._ssn = ssn
+    _ssn: Session
+
+    def __init__(self) -> None:
         self._holds: dict[Job, Hold] = {}
+        self._before: dict[Job | None, int] = {}  # how many holds a gang must respect
+
+    def open(self, plugin: Plugin, ssn: Session, gangs: list[tuple[Job, ScaleUp]]) -> None:
+        """Divide the free slots among these gangs, and register the filter if they hold any."""
+        self._ssn, self._holds, self._before = ssn, {}, {}
+        if gangs:
+            self._divide(ssn, gangs)
+        if self._holds:
+            ssn.report_holds(self._unused)
+            ssn.predicate.add(plugin, vector=self._refuse, reads="job", version=self._version, hint=self._hint)
+
+    def _divide(self, ssn: Session, gangs: list[tuple[Job, ScaleUp]]) -> None:
         free = np.maximum(ssn.node_table.idle[:, : ssn.node_table.n], 0.0)
         awaiting = {job for job, _ in gangs}
         for hold in ssn.cache.withheld.table().holds:
@@ -41,10 +60,13 @@ class Arrivals:
         exhausted: set[Hashable] = set()
         for job, state in sorted(gangs, key=lambda each: precedence(*each)):
             kind = None if state.task is None else state.task.form, job.queue, state.domain
-            state.fitting = 0
-            self._holds[job] = Hold(job, _PURPOSE) if kind in exhausted else self._take(job, state, free)
+            had, state.fitting, self._before[job] = state.fitting, 0, len(self._holds)
+            if kind not in exhausted and (hold := self._take(job, state, free)).rows:
+                self._holds[job] = hold
             if state.fitting < state.pods:
                 exhausted.add(kind)
+            elif had < state.pods:
+                ssn.reconsider(job)  # it starts now, or learns that these nodes do not suit it
 
     def _take(self, job: Job, state: ScaleUp, free: FloatArray) -> Hold:
         """Take a gang's slots out of `free`, the newest nodes first."""
@@ -71,43 +93,50 @@ class Arrivals:
         amounts = np.array(list(held.values())) if held else None
         return Hold(job, _PURPOSE, ssn.now + state.deadline - ssn.steady, tuple(held), amounts)
 
-    def register(self, plugin: Plugin) -> None:
-        if self.holds():
-            self._ssn.report_holds(self.holds)
-            self._ssn.predicate.add(plugin, vector=self._refuse, reads="job", version=self._version)
-
-    def holds(self) -> list[Hold]:
+    def _unused(self) -> list[Hold]:
         """Return the holds of the gangs that have not been placed in this session."""
-        return [hold for job, hold in self._holds.items() if hold.rows and not job.is_pipelined()]
+        return [hold for job, hold in self._holds.items() if not job.is_pipelined()]
+
+    def _respected(self, ask: Ask) -> int:
+        """Return how many holds count for a pod: none if it completes a running gang, or has a nominated node."""
+        if ask.job is not None and (ask.job.partially_bound or nominated_node_name(ask.task)):
+            return 0
+        return self._before.get(ask.job, len(self._holds))
 
     def _version(self, ask: Ask) -> Hashable:
-        own = ask.job if ask.job in self._holds else None
-        return own, _goes_first(ask), self._ssn.uid, self._ssn.cluster.room_log.position
+        return self._respected(ask), self._ssn.uid, self._ssn.cluster.room_log.position
 
     def _refuse(self, ask: Ask, nodes: Nodes, verdict: Any) -> None:
-        if _goes_first(ask):
-            return
+        verdict.fail(self._closed(ask.request, self._respected(ask))[nodes.rows], REASON, UNSCHEDULABLE)
+
+    def _hint(self, ask: Ask, openings: Openings) -> RetryHint | None:
+        if self._respected(ask) < len(self._holds):
+            return None
+        return RetryHint(partial(self._room, ask.request, openings), 1.0, (REASON, openings))
+
+    def _room(self, request: Request, openings: Openings) -> float:
+        """Return an upper bound of the slots that all holds leave."""
+        if (room := openings.room()) in (0.0, inf) or not self._holds:
+            return room
+        closed = self._closed(request, len(self._holds))
+        return float(sum([pods for row, pods in openings.rows.items() if not closed[row]]))
+
+    def _closed(self, request: Request, count: int) -> BoolArray:
+        """Return by row whether the first holds leave too little for a pod."""
         table = self._ssn.node_table
         held = np.zeros((table.n, self._ssn.space.width))
-        for job, hold in self._holds.items():
-            if job is ask.job:
-                break
+        for job, hold in islice(self._holds.items(), count):
             if hold.amounts is not None and not job.is_pipelined():
                 held[list(hold.rows)] += hold.amounts
         refused = np.zeros(table.n, dtype=np.bool_)
-        for column, amount in ask.request.items:
+        for column, amount in request.items:
             if amount > 0:
                 refused |= (held[:, column] > 0) & (
                     table.future[column, : table.n] - held[:, column] <= amount - EPSILON
                 )
-        verdict.fail(refused[nodes.rows], REASON, UNSCHEDULABLE)
+        return refused
 
 
 def precedence(job: Job, state: ScaleUp) -> tuple[bool, int, float, float, str]:
     """Return the sort key by which jobs get the nodes that arrive."""
     return not job.partially_bound, -job.priority, state.since, job.created, job.key
-
-
-def _goes_first(ask: Ask) -> bool:
-    """Return whether a pod completes a running gang, or takes what was freed for it."""
-    return ask.job is not None and (ask.job.partially_bound or bool(nominated_node_name(ask.task)))

@@ -35,7 +35,7 @@ class Autoscaling(Plugin):
     def __init__(self, args: Arguments) -> None:
         super().__init__(args)
         self.was_on = False
-        self._scale_ups, self._replacements = ScaleUps(), Replacements()
+        self._scale_ups, self._arrivals, self._replacements = ScaleUps(), Arrivals(), Replacements()
 
     def open(self, ssn: Session) -> None:
         self.was_on = ssn.cache.autoscaler.is_on
@@ -47,8 +47,8 @@ class Autoscaling(Plugin):
         ssn.predicate.add(self, vector=self.refuse, reads="node")
         self._scale_ups.begin(ssn)
         awaiting = self._scale_ups.awaiting.items()
-        if gangs := [(job, state) for job, state in awaiting if state.is_confirmed and job.missing_pods() > 1]:
-            Arrivals(ssn, gangs).register(self)
+        gangs = [(job, state) for job, state in awaiting if state.is_confirmed and job.missing_pods() > 1]
+        self._arrivals.open(self, ssn, gangs)
 
     def close(self, ssn: Session) -> None:
         self._replacements.update(ssn)

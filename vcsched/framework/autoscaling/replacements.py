@@ -50,6 +50,9 @@ class Replacements:
         if new := [task for uid, task in there.items() if uid not in known]:
             until = ssn.steady + ssn.cache.options.node_wait_s
             known |= {each.task.uid: _Rank(each, until) for each in requests_in_place(ssn, job, new)}
+            for node in sorted({task.node_name for task in new if task.uid in known}):
+                text = f"node {node} is marked for removal, so another is requested; delete its pods to move them"
+                ssn.event(job, "Warning", "NodeLeaving", text)
         running = {uid: rank for uid, rank in known.items() if uid in there and there[uid].status != RELEASING}
         lost = [(uid, rank) for uid, rank in known.items() if uid not in running]
         return running | dict(lost[: max(0, job.min_available - readiness.valid(job.counts))])

@@ -19,7 +19,7 @@ from vcsched.framework.reporting.scale_ups import NODES_MAY_HELP, last_reported
 from vcsched.kube.keys import CLUSTER_AUTOSCALER
 from vcsched.model import readiness
 from vcsched.model.amounts.gpu_types import is_gpu
-from vcsched.model.scale_up import BACK_OFF, ScaleUp
+from vcsched.model.scale_up import BACK_OFF, DAY_S, ScaleUp
 from vcsched.model.status import ALLOCATED, PIPELINED
 from vcsched.model.waiting import codes, messages
 from vcsched.model.waiting.words import wait_text
@@ -67,9 +67,6 @@ class ScaleUps:
         if ssn.steady >= self._look_at or before != self._nodes_at:
             self._look_at = ssn.steady + LOOK_S
             self._look()
-        for job, state in self.awaiting.items() if before != self._nodes_at else ():
-            if state.task is not None and sum(self._room(job, state.task, state.label).free.values()) >= state.pods > 1:
-                ssn.reconsider(job)  # it starts now, or learns that these nodes do not suit it
 
     def end(self, ssn: Session) -> None:
         """Drop everything, because the autoscaler is gone."""
@@ -160,6 +157,12 @@ class ScaleUps:
         if has_arrived and state.uncharged_s:
             state.charge(self._ssn.steady)
             state.due = 0.0
+        is_recent = self._ssn.now < state.asked_at + self._ssn.cache.options.node_wait_s
+        state.has_new_nodes = (
+            has_arrived and is_recent and state.is_confirmed and max(room.capacity.values(), default=0.0) >= state.pods
+        )
+        if state.has_new_nodes and job.deferral is not None and (at := job.deferral.latest or 0.0) > self._ssn.now:
+            state.end_pause(self._ssn.steady + at - self._ssn.now)  # with these nodes it may evict then
         for domain in list(state.most):
             most = state.most[domain] = max(state.most[domain], room.capacity.get(domain, 0.0))
             used = room.used(domain)
@@ -233,7 +236,10 @@ class ScaleUps:
             state.due = state.pause.until
         is_alone = len(shortfall.needed) == 1 and (not room.free or found.code == codes.HELD)
         state.keeps_asking = is_alone and (state.was_refused or not state.is_confirmed)
-        state.asks = self._asks(job, state)
+        has_kept, state.asks = state.asks, self._asks(job, state)
+        if has_kept and not state.asks and room.newest >= state.asked_at:
+            state.uncharged_s += min(ssn.now - room.newest, ssn.cache.options.node_wait_s)
+            state.charge(ssn.steady)
         if not state.asks:
             return []
         if (
@@ -266,13 +272,19 @@ class ScaleUps:
         )
 
     def _asks(self, job: Job, state: ScaleUp) -> bool:
-        """A reservation keeps its empty nodes during a pause only if its start is near, or others would buy them."""
+        """Return whether a job asks. During a pause, a reservation keeps its empty nodes if its start is near, or
+        others would buy them. One that would end without them keeps them for one wait, or for good after a day."""
         if state.is_open or state.keeps_asking:
             return True
         if job.reserved is None or not state.cause or state.is_unhelped or state.is_denied:
             return False
-        is_near = job.reserved.at <= self._ssn.now + self._ssn.cache.options.node_wait_s
-        return (is_near and not job.reserved_by_guess) or any(True for _ in self._rivals(job, state))
+        now, wait_s = self._ssn.now, self._ssn.cache.options.node_wait_s
+        needs_them = state.task is not None and self._room(job, state.task, "").used("") < state.pods
+        if needs_them and (now < state.asked_at + wait_s or now > job.created + DAY_S):
+            return True
+        return (job.reserved.at <= now + wait_s and not job.reserved_by_guess) or any(
+            True for _ in self._rivals(job, state)
+        )
 
     def _rivals(self, job: Job, state: ScaleUp) -> Iterator[tuple[Job, ScaleUp]]:
         """Yield the other jobs that ask for nodes with the same resource and GPU types."""
@@ -324,7 +336,9 @@ class ScaleUps:
             return True
         if not (state.is_confirmed and state.pods > 1 and answers.is_for_main):
             return False
-        if any(precedence(other, theirs) > precedence(job, state) for other, theirs in self._rivals(job, state)):
+        own, rivals = precedence(job, state), self._rivals(job, state)
+        after = [other for other, its in rivals if its.asked_at <= answers.refused_at and precedence(other, its) > own]
+        if sum([len(other.pending) for other in after]) >= answers.refused:
             state.contested_at = answers.latest_at
         return answers.latest_at <= state.contested_at and self._ssn.cache.autoscaler.is_growing()
 
@@ -363,6 +377,9 @@ def _leave_domain(state: ScaleUp, shortfall: Shortfall) -> bool:
 
 def _compete(one: Task | None, other: Task | None) -> bool:
     if one is None or other is None or main_resource(one) != main_resource(other):
+        return False
+    selector = one.form.spec.node_selector
+    if any(selector.get(key, value) != value for key, value in other.form.spec.node_selector.items()):
         return False
     ours, theirs = one.request.types, other.request.types
     return ours is None or theirs is None or not (ours.scope and theirs.scope and ours.scope.isdisjoint(theirs.scope))

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import asyncio
 import re
+import textwrap
 from collections.abc import Callable
 from contextlib import suppress
 from datetime import datetime
@@ -33,7 +34,7 @@ WATCHED = _NODE_POOLS, KINDS[ConfigMap], _EVENTS
 _MAX_SIZE = re.compile(r"maxSize[:=] ?(\d+)")  # the status is YAML since 1.30, and free text before
 _REFUSALS = (REASON_FAILED_SCHEDULING, "NotTriggerScaleUp")
 _NEW_CLAIM = re.compile(r"nodeclaim/[^\s,]+$")  # a node that exists is named after its claim
-_MOST_TEXT = 300
+_MOST_CAUSES, _LONGEST_CAUSE = 3, 200
 
 
 class _NodeSpec(Wire, frozen=True, kw_only=True):
@@ -131,7 +132,18 @@ class AutoscalerWatches:
         is_purchase = is_new_claim or event.reason == "TriggeredScaleUp"
         if is_purchase or event.reason in _REFUSALS:
             pod, at = (event.metadata.namespace, event.involved_object.uid), event.last_timestamp.timestamp()
-            self._put(ScaleUpAnswer(pod, at, is_purchase, event.message[:_MOST_TEXT]))
+            self._put(ScaleUpAnswer(pod, at, is_purchase, _gist(event.message)))
+
+
+def _gist(message: str) -> str:
+    """Shorten a refusal. Karpenter gives a cause for each NodePool, and those that do not match the pod say least."""
+    causes = sorted(dict.fromkeys(message.removeprefix("Failed to schedule pod, ").split("; ")), key=_is_mismatch)
+    shown = [textwrap.shorten(cause, _LONGEST_CAUSE, placeholder=" …") for cause in causes[:_MOST_CAUSES]]
+    return "; ".join(shown + ["…"] * (len(causes) > _MOST_CAUSES))
+
+
+def _is_mismatch(cause: str) -> bool:
+    return cause.startswith(("incompatible requirements", "did not tolerate"))
 
 
 def _summary(objects: list[Object]) -> Autoscalers:

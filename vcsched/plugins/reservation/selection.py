@@ -284,6 +284,8 @@ class Selection:
         if job.queue is None or not (job.partially_bound or job.created <= ssn.now - self._after_s):
             return False
         backs_off = self._back_offs.get(job.uid, NO_PAUSE).lasts(ssn.steady)
+        if job.scale_up is not None and job.scale_up.has_new_nodes:
+            backs_off = False  # an autoscaler is about to remove them
         if job.key in self._table.all or backs_off:
             return False
         return _may_enter(ssn, job, job.queue) if job.pending_phase else _is_stuck(job)

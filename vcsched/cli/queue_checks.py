@@ -36,7 +36,7 @@ def without_effect(fields: Obj, daemon: str, token: str) -> str:
     settings += [("weight", "")] if fields.get("weight", 1) != 1 else []
     try:
         answer = ask(daemon, token, "/queues", {}) if settings else {}
-        groups = ask(daemon, token, "/nodes", {})["groups"] if any(is_typed(name) for _, name in settings) else []
+        nodes = ask(daemon, token, "/nodes", {}) if any(is_typed(name) for _, name in settings) else {}
         warnings = (
             [] if answer.get("autoscaled") else list(_above_cluster(fields, answer.get("offered", []), daemon, token))
         )
@@ -44,10 +44,11 @@ def without_effect(fields: Obj, daemon: str, token: str) -> str:
         click.echo(f"Warning: the scheduler has not checked the queue: {error.message}", err=True)
         return ""
     for field, name in settings:
-        if name and (flaw := _not_offered(name, answer.get("offered", [name]), groups)):
+        if name and (flaw := _not_offered(name, answer.get("offered", [name]), nodes.get("groups", []))):
             if not answer.get("autoscaled"):
                 return f"--{field}: {flaw}"
-            warnings.append(f"--{field}: at present {flaw}")
+            if set(split_name(name)[1]).isdisjoint(nodes.get("poolTypes") or ()):
+                warnings.append(f"--{field}: at present {flaw}")
         is_required = field == "deserved" and "guarantee" in fields  # admission wants it to cover the guarantee
         if not is_required and (cause := answer.get("ignored", {}).get(field)):
             return f"--{field} would be ignored: {cause}"

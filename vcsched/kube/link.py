@@ -90,11 +90,11 @@ class Measured(msgspec.Struct, gc=False):
 
 
 class Autoscalers(msgspec.Struct, gc=False, tag=True, array_like=True):
-    """The node autoscalers that are detected. `limits` changes with their pools, and `labels` has the values that these
-    are known to give to nodes."""
+    """The node autoscalers that are detected. `labels` has the values that they are known to give to nodes. `pools` has
+    the same for each pool, under a key that changes with its limits."""
 
     names: tuple[str, ...] = ()
-    limits: str = ""
+    pools: dict[str, dict[str, list[str]]] = {}
     labels: dict[str, list[str]] = {}
 
 

@@ -54,8 +54,7 @@ class ScaleUp:
         self.pause = NO_PAUSE
         self.was_refused = False
         self.has_new_nodes = False  # some have come all the same, and it would fit if the others were empty
-        self.most: dict[str, float] = {}  # by domain: the most slots since the autoscaler refused more
-        self.used: dict[str, float] = {}  # by domain: the slots that were in use then
+        self.peaks: dict[str, tuple[float, float]] | None = None  # of a full pool by domain: its slots, and used ones
         self.uncharged_s = 0.0  # the cost of the failed attempt, if its nodes turn out to stay empty
         self._wasted_s = 0.0
 
@@ -72,7 +71,7 @@ class ScaleUp:
         """Begin an attempt."""
         self.since, self.deadline, self.asked_at, self.running = steady, steady + wait_s, now, running
         self.awaits, self.is_confirmed, self.fitting = not self.cause, False, 0
-        self.most, self.uncharged_s, self.has_new_nodes = {}, 0.0, False
+        self.peaks, self.uncharged_s, self.has_new_nodes = None, 0.0, False
         self.end_pause()
 
     def rest(self) -> None:

@@ -105,6 +105,11 @@ class Cluster:
     def when(self, job):
         return self._scheduler.when(job)
 
+    def plan(self, name, team, **options):
+        job = Job(name, team, **options)
+        job.tasks = [job]
+        return self._scheduler.plan(manifests.indexed_job(job))
+
     def pod_reason(self, job):
         """Return the reason in `kubectl describe pod`, without Volcano's text before it."""
         return job.pending[0].condition("PodScheduled").get("message", "").partition(" — ")[2]

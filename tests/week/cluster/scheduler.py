@@ -15,6 +15,7 @@ from vcsched.daemon.options import settings
 from vcsched.daemon.options.flags import parse_options
 from vcsched.daemon.questions.explain import explain
 from vcsched.daemon.trials import outcome
+from vcsched.daemon.trials.plan import plan
 from vcsched.daemon.trials.when import when
 from vcsched.framework.scheduler import Scheduler
 from vcsched.kube.http.errors import ApiError
@@ -102,6 +103,10 @@ class Replica:
             return "\n".join(when_command._lines(msgspec.to_builtins(answer), wide=False))
 
         return in_a_fork(ask)
+
+    def plan(self, manifest):
+        """Return the answer to `kubectl vcsched plan -f` for one job."""
+        return in_a_fork(plan, self._cache, self._scheduler, {"manifest": msgspec.json.encode(manifest).decode()})[0]
 
     def _watch(self, reflector):
         self._watches.append(self._loop.spawn(reflector.run()))

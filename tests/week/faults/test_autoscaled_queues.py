@@ -169,6 +169,15 @@ def test_a_gang_buys_the_last_node_and_reclaims_the_rest_of_its_share(cluster_wi
     assert len(cluster.evicted) == 1
 
 
+def test_plan_names_the_victims_for_the_case_that_no_nodes_come(cluster_with):
+    cluster = cluster_with(Pool("gpu", 2))
+    running(cluster, "borrower", size=2, gpus=8)
+
+    why = cluster.plan("owner", "b", gpus=8).why
+
+    assert why.sentence == "it would ask the autoscaler for nodes; if none come, it evicts 2 pods of a/borrower"
+
+
 def test_later_jobs_do_not_keep_a_gang_above_the_maximum_from_giving_up(cluster_with):
     cluster = cluster_with(Pool("h100", 3), Pool("a100", 8, model="a100"))
     gang = cluster.submit("big", "a", size=4, gpus=8, model="h100")

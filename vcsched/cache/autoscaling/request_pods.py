@@ -115,6 +115,7 @@ class RequestPods:
         for name, (job, request) in granted.items():
             if name not in self._written:
                 self._written[name] = job
+                self.failures.pop(job, None)
                 self._send(name, self._manifest(name, job, request))
 
     def _granted(self) -> dict[str, tuple[Job, NodeRequest]]:

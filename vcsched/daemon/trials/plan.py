@@ -29,13 +29,16 @@ from vcsched.model.amounts import resources
 from vcsched.model.amounts.quantity import QuantityError, exact
 from vcsched.model.job_names import called
 from vcsched.model.rules.quota import shortfall
-from vcsched.model.waiting import dependencies
+from vcsched.model.waiting import dependencies, messages
 from vcsched.model.waiting.codes import QUOTA
+from vcsched.model.waiting.words import counted
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
     from vcsched.cache.cluster_state import ClusterState
     from vcsched.framework.scheduler import Scheduler
+    from vcsched.model.job import Job
+    from vcsched.model.scale_up import ScaleUp
 
 SESSIONS = 3
 """What other rules change shows in the first sessions: one admits and evicts, the next ones use the room."""
@@ -119,12 +122,24 @@ def _outcome(life: Life, key: str) -> Prediction:
     job = life.cache.cluster_state.jobs[key]
     runs = bool(job.tasks) and not job.pending and not any(task.assumed for task in job.tasks.values())
     found = outcome(life, key)
+    if job.scale_up is not None and job.scale_up.awaits:
+        return _without_new_nodes(life, job, job.scale_up)
     if found.starts and found.nodes:
         return replace(found, why=Reason("exists", "its pods have their nodes already")) if runs else found
     why = found.why or reason(life.scheduler.diagnoser.diagnose(job))
     if not job.tasks:
         why = Reason("no pods", "it has no pods" + (f": {why.sentence}" if why else ""))
     return replace(found, starts=False, why=why)
+
+
+def _without_new_nodes(life: Life, job: Job, state: ScaleUp) -> Prediction:
+    """The outcome of a job that would wait for nodes, with what it would evict if the autoscaler refused them."""
+    state.fail("a trial buys no nodes", life.cache.steady())
+    life.cache.accounting.touch(job)
+    found, why = outcome(life, job.key), messages.WOULD_ASK()
+    victims = ", ".join(f"{counted(pods, 'pod')} of {name}" for name, pods in found.evicts)
+    sentence = why.sentence + (f"; if none come, it evicts {victims}" if victims else "")
+    return replace(found, starts=False, nodes=[], domain="", why=Reason(why.stage, sentence))
 
 
 # ------------------------------------------------------------------ other rules

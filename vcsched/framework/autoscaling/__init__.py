@@ -3,7 +3,10 @@
 plugin        connects the parts to a session, and protects running jobs from scale-down
 admission     admits jobs whatever the cluster's size is
 scale_ups     when a job asks for nodes, and when it gives up
-answers       what the autoscaler has said to it
+pauses        what lengthens or ends the pause after that
+rivals        which jobs want the same nodes
+room          how many pods the nodes take
+answers       what the autoscaler has said to a job
 shortfall     which pods lack nodes, and where those must be
 manifests     the request pods that say so
 arrivals      keeps a gang's nodes until the last one is ready

@@ -12,7 +12,8 @@ from typing import TYPE_CHECKING, Any, Final
 import numpy as np
 
 from vcsched.cache.writes.nominations import nominated_node_name
-from vcsched.framework.autoscaling.shortfall import slots_of
+from vcsched.framework.autoscaling.rivals import precedence
+from vcsched.framework.autoscaling.room import slots_of
 from vcsched.framework.plugin import UNSCHEDULABLE, Ask, Nodes, Plugin
 from vcsched.framework.reporting.needs import needed_tasks
 from vcsched.model.waiting.blocked import RetryHint
@@ -135,8 +136,3 @@ class Arrivals:
                     table.future[column, : table.n] - held[:, column] <= amount - EPSILON
                 )
         return refused
-
-
-def precedence(job: Job, state: ScaleUp) -> tuple[bool, int, float, float, str]:
-    """Return the sort key by which jobs get the nodes that arrive."""
-    return not job.partially_bound, -job.priority, state.since, job.created, job.key

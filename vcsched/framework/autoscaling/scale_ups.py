@@ -7,31 +7,35 @@ Jobs are judged when a session closes, so a new one evicts nothing in its first 
 
 from __future__ import annotations
 
+import logging
 from math import floor, inf
 from typing import TYPE_CHECKING, Final
 
 from vcsched.cache.autoscaling.autoscaler import main_resource
 from vcsched.framework.autoscaling.answers import SETTLE_S, Answers
-from vcsched.framework.autoscaling.arrivals import precedence
-from vcsched.framework.autoscaling.shortfall import Room, Shortfall, requests_to_keep, room_of
+from vcsched.framework.autoscaling.pauses import follow_pause, keeps_reserved_nodes, refused_guarantees
+from vcsched.framework.autoscaling.rivals import could_use, precedence, rivals_of
+from vcsched.framework.autoscaling.room import Room, Rooms
+from vcsched.framework.autoscaling.shortfall import Shortfall, requests_to_keep
 from vcsched.framework.reporting.needs import needs_of
 from vcsched.framework.reporting.scale_ups import NODES_MAY_HELP, last_reported
 from vcsched.kube.keys import CLUSTER_AUTOSCALER
+from vcsched.kube.printable import printable
 from vcsched.model import readiness
 from vcsched.model.amounts.gpu_types import is_gpu
-from vcsched.model.scale_up import BACK_OFF, DAY_S, ScaleUp
+from vcsched.model.scale_up import BACK_OFF, ScaleUp
 from vcsched.model.status import ALLOCATED, PIPELINED
 from vcsched.model.waiting import codes, messages
 from vcsched.model.waiting.words import wait_text
 
 if TYPE_CHECKING:
-    from collections.abc import Hashable, Iterator
-
     from vcsched.cache.autoscaling.request_pods import NodeRequest
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.task import Task
     from vcsched.model.waiting.diagnosis import Diagnosis
+
+log = logging.getLogger(__name__)
 
 LOOK_S: Final = 3.0
 """The interval at which answers, deadlines and pauses are checked."""
@@ -49,11 +53,10 @@ class ScaleUps:
     def __init__(self) -> None:
         self._states: dict[Job, ScaleUp] = {}
         self.awaiting: dict[Job, ScaleUp] = {}
-        self._rooms: dict[Hashable, Room] = {}  # until the resources of a node change
-        self._rooms_at: Hashable = None
+        self._rooms = Rooms()
         self._look_at = -inf
         self._nodes_at = -1
-        self._limits = ""
+        self._pools: dict[str, dict[str, list[str]]] = {}  # as last seen
 
     def begin(self, ssn: Session) -> None:
         """Start a session, and have the jobs judged in it that are due."""
@@ -97,7 +100,7 @@ class ScaleUps:
         else:
             state.is_confirmed, state.asked_at = True, ssn.now - ssn.cache.options.node_wait_s  # nodes may still come
             state.fail("too few nodes came before the scheduler restarted", ssn.steady, was_refused=True)
-            _watch_pool(state, self._room(job, shortfall.task, state.label))
+            state.peaks = {}
 
     def _state_of(self, job: Job) -> ScaleUp:
         state, has_started = job.scale_up, job.has_started()
@@ -111,32 +114,29 @@ class ScaleUps:
         self.awaiting.pop(job, None)
         self._ssn.cache.autoscaler.request_pods.want(job, [])
 
-    def _room(self, job: Job, task: Task, label: str) -> Room:
-        ssn = self._ssn
-        if self._rooms_at != (at := (ssn.cluster_state.room_log.position, ssn.usable.pools())):
-            self._rooms_at, self._rooms = at, {}
-        key = task.form, ssn.usable.groups_of(job), ssn.cluster_state.health.runs_into(task), label
-        if key not in self._rooms:
-            self._rooms[key] = room_of(ssn, job, task, label)
-        return self._rooms[key]
-
     # ------------------------------------------------------------------ jobs that have not changed
 
     def _look(self) -> None:
         ssn, autoscaler = self._ssn, self._ssn.cache.autoscaler
         autoscaler.expire_answers()
-        before, self._limits = self._limits, autoscaler.found.limits or self._limits
+        changed = [labels for key, labels in autoscaler.found.pools.items() if self._pools and key not in self._pools]
+        self._pools = autoscaler.found.pools or self._pools
         exhausted: set[int] = set()
         for job, state in self._states.items():
-            if before not in ("", self._limits):
+            if changed and any(could_use(state.task, labels) for labels in changed):
                 state.refused_domains.clear()
                 state.end_pause()
             if state.task is not None and (state.pods > 1 or not state.asks):
-                self._observe(job, state, self._room(job, state.task, state.label))
+                self._observe(job, state, self._rooms.of(ssn, job, state.task, state.label))
             if state.due <= ssn.steady or (job.reserved is not None and state.asks != self._asks(job, state)):
                 ssn.cluster_state.touched[job.key] = job
-            if state.cause and job.queue is not None and job.queue.obj.spec.guarantee.resource:
-                exhausted.update(self._guaranteed(job, state, job.queue.row))
+            if (
+                state.cause
+                and state.task is not None
+                and job.queue is not None
+                and job.queue.obj.spec.guarantee.resource
+            ):
+                exhausted.update(refused_guarantees(ssn, job, state, self._rooms.of(ssn, job, state.task, "")))
         if exhausted != autoscaler.exhausted:
             autoscaler.exhausted = frozenset(exhausted)
             ssn.committed()
@@ -146,38 +146,13 @@ class ScaleUps:
 
     def _observe(self, job: Job, state: ScaleUp, room: Room) -> None:
         """Follow the nodes that come and go during an attempt or a pause."""
-        has_arrived = room.newest >= state.asked_at
-        if state.is_open:
-            if has_arrived and not state.is_confirmed:
-                self._confirm(job, state)
-                state.due = 0.0
-            elif state.label and not state.domain:
-                state.due = 0.0  # its first node may have shown a domain
-            return
-        if has_arrived and state.uncharged_s:
-            state.charge(self._ssn.steady)
+        if not state.is_open:
+            follow_pause(self._ssn, job, state, room)
+        elif room.newest >= state.asked_at and not state.is_confirmed:
+            self._confirm(job, state)
             state.due = 0.0
-        is_recent = self._ssn.now < state.asked_at + self._ssn.cache.options.node_wait_s
-        state.has_new_nodes = (
-            has_arrived and is_recent and state.is_confirmed and max(room.capacity.values(), default=0.0) >= state.pods
-        )
-        if state.has_new_nodes and job.deferral is not None and (at := job.deferral.latest or 0.0) > self._ssn.now:
-            state.end_pause(self._ssn.steady + at - self._ssn.now)  # with these nodes it may evict then
-        for domain in list(state.most):
-            most = state.most[domain] = max(state.most[domain], room.capacity.get(domain, 0.0))
-            used = room.used(domain)
-            if used < state.used[domain] and most - used >= state.pods > room.free.get(domain, 0.0):
-                state.domain, state.most = domain, {}
-                state.end_pause()
-                return
-
-    def _guaranteed(self, job: Job, state: ScaleUp, row: int) -> list[int]:
-        """Return the columns in which a job that would fit the nodes is within its queue's guarantee."""
-        task, cells = state.task, self._ssn.queue_table.cells
-        if task is None or sum(self._room(job, task, state.label).capacity.values()) < state.pods:
-            return []
-        wanted = [(column, amount * state.pods) for column, amount in task.request.items if amount]
-        return [c for c, amount in wanted if cells.charged[c][row] + amount <= cells.guarantee[c][row]]
+        elif state.label and not state.domain:
+            state.due = 0.0  # its first node may have shown a domain
 
     def _expect(self, state: ScaleUp) -> None:
         autoscaler = self._ssn.cache.autoscaler
@@ -215,17 +190,29 @@ class ScaleUps:
             return []
         shortfall = Shortfall(ssn, job)
         _describe(state, shortfall)
-        room = self._room(job, shortfall.task, shortfall.label)
+        room = self._rooms.of(ssn, job, shortfall.task, shortfall.label)
         helps = self._would_help(job, found, shortfall, room)
         denied = ssn.node_requests.ask(ssn, job) if helps else None
         state.is_unhelped = not helps and not ssn.diagnoser.over_capabilities(job, needs_of(job))
         state.is_denied = denied is not None and all(task.uid in denied.pods for task in shortfall.needed)
         if state.is_unhelped and state.is_open and state.is_confirmed:
-            state.fail("the new nodes do not suit it", ssn.steady)
-            self._observe(job, state, room)
+            self._fail(job, state, "the new nodes do not suit it", room)
         if not helps or state.is_denied:
             state.rest()
             return []
+        self._go_on(job, state, shortfall, room, is_held=found.code == codes.HELD)
+        if not state.asks:
+            return []
+        for name in job.reserved.nodes[:1] if job.reserved is not None and not state.is_open else ():
+            state.domain = ssn.nodes[name].labels.get(state.label, "") if name in ssn.nodes else ""
+        if not (state.domain and shortfall.has_choice):
+            state.domain = shortfall.next_domain(room, state.refused_domains)
+        allowed = [task for task in shortfall.tasks if denied is None or task.uid not in denied.pods]
+        return shortfall.requests(allowed, state.domain, state.refused_domains)
+
+    def _go_on(self, job: Job, state: ScaleUp, shortfall: Shortfall, room: Room, *, is_held: bool) -> None:
+        """Begin, follow or end the attempt of a job that nodes would help, and set whether it asks."""
+        ssn = self._ssn
         answers = Answers(ssn, job, state, shortfall)
         if not state.is_open and (not state.pause.lasts(ssn.steady) or (state.asks and answers.has_purchase)):
             self._begin(job, state)
@@ -234,24 +221,12 @@ class ScaleUps:
             self._follow(job, state, shortfall, answers, room)
         if not state.is_open:
             state.due = state.pause.until
-        is_alone = len(shortfall.needed) == 1 and (not room.free or found.code == codes.HELD)
+        is_alone = len(shortfall.needed) == 1 and (not room.free or is_held)
         state.keeps_asking = is_alone and (state.was_refused or not state.is_confirmed)
         has_kept, state.asks = state.asks, self._asks(job, state)
         if has_kept and not state.asks and room.newest >= state.asked_at:
             state.uncharged_s += min(ssn.now - room.newest, ssn.cache.options.node_wait_s)
             state.charge(ssn.steady)
-        if not state.asks:
-            return []
-        if (
-            job.reserved is not None
-            and not state.is_open
-            and (node := ssn.nodes.get(min(job.reserved.nodes, default="")))
-        ):
-            state.domain = node.labels.get(state.label, "")
-        if not (state.domain and shortfall.has_choice):
-            state.domain = shortfall.next_domain(room, state.refused_domains)
-        allowed = [task for task in shortfall.tasks if denied is None or task.uid not in denied.pods]
-        return shortfall.requests(allowed, state.domain, state.refused_domains)
 
     def _would_help(self, job: Job, found: Diagnosis, shortfall: Shortfall, room: Room) -> bool:
         """Return whether an autoscaler might buy nodes that start a job."""
@@ -272,25 +247,21 @@ class ScaleUps:
         )
 
     def _asks(self, job: Job, state: ScaleUp) -> bool:
-        """Return whether a job asks. During a pause, a reservation keeps its empty nodes if its start is near, or
-        others would buy them. One that would end without them keeps them for one wait, or for good after a day."""
+        """Return whether a job asks. Its reservation would be useless if others bought the drained nodes again."""
         if state.is_open or state.keeps_asking:
             return True
-        if job.reserved is None or not state.cause or state.is_unhelped or state.is_denied:
+        if job.reserved is None or state.task is None or not state.cause or state.is_unhelped or state.is_denied:
             return False
-        now, wait_s = self._ssn.now, self._ssn.cache.options.node_wait_s
-        needs_them = state.task is not None and self._room(job, state.task, "").used("") < state.pods
-        if needs_them and (now < state.asked_at + wait_s or now > job.created + DAY_S):
-            return True
-        return (job.reserved.at <= now + wait_s and not job.reserved_by_guess) or any(
-            True for _ in self._rivals(job, state)
+        is_contested = next(rivals_of(state, self._states), None) is not None
+        return is_contested or keeps_reserved_nodes(
+            self._ssn, job, state, self._rooms.of(self._ssn, job, state.task, "")
         )
 
-    def _rivals(self, job: Job, state: ScaleUp) -> Iterator[tuple[Job, ScaleUp]]:
-        """Yield the other jobs that ask for nodes with the same resource and GPU types."""
-        for other, theirs in self._states.items():
-            if other is not job and (theirs.is_open or theirs.keeps_asking) and _compete(state.task, theirs.task):
-                yield other, theirs
+    def _fail(self, job: Job, state: ScaleUp, cause: str, room: Room, *, was_refused: bool = False) -> None:
+        if not state.cause or state.is_confirmed:
+            log.info("job %s has not got its nodes: %s", job.key, printable(cause))
+        state.fail(cause, self._ssn.steady, was_refused=was_refused)
+        follow_pause(self._ssn, job, state, room)
 
     def _begin(self, job: Job, state: ScaleUp) -> None:
         ssn = self._ssn
@@ -312,10 +283,9 @@ class ScaleUps:
             state.running, state.deadline = running, ssn.steady + ssn.cache.options.node_wait_s
         state.due = state.deadline
         if shortfall.can_request and job in autoscaler.request_pods.failures:
-            state.fail(autoscaler.request_pods.failures[job], ssn.steady)
+            self._fail(job, state, autoscaler.request_pods.failures[job], room)
         elif ssn.steady >= state.deadline:
-            state.fail(f"its nodes were not ready within {wait_text(ssn.cache.options.node_wait_s)}", ssn.steady)
-            self._observe(job, state, room)
+            self._fail(job, state, f"its nodes were not ready within {wait_text(ssn.cache.options.node_wait_s)}", room)
             if _leave_domain(state, shortfall):
                 self._begin(job, state)
         elif answers.refusal and self._may_be_revised(job, state, answers):
@@ -323,11 +293,10 @@ class ScaleUps:
         elif answers.refusal:
             state.answered_at = answers.latest_at
             if not _leave_domain(state, shortfall):
-                state.fail(f'the autoscaler says "{answers.refusal}"', ssn.steady, was_refused=True)
-                if answers.is_for_main:
-                    _watch_pool(state, room)
+                state.peaks = {} if answers.is_for_main else None
+                self._fail(job, state, f'the autoscaler says "{answers.refusal}"', room, was_refused=True)
         if state.awaits:
-            self._limit_silence(state, shortfall.task, room)
+            self._limit_silence(job, state, shortfall.task, room)
 
     def _may_be_revised(self, job: Job, state: ScaleUp, answers: Answers) -> bool:
         """Return whether a refusal does not count yet. An autoscaler divides its last nodes among pods in its own
@@ -336,13 +305,13 @@ class ScaleUps:
             return True
         if not (state.is_confirmed and state.pods > 1 and answers.is_for_main):
             return False
-        own, rivals = precedence(job, state), self._rivals(job, state)
+        own, rivals = precedence(job, state), rivals_of(state, self._states)
         after = [other for other, its in rivals if its.asked_at <= answers.refused_at and precedence(other, its) > own]
         if sum([len(other.pending) for other in after]) >= answers.refused:
             state.contested_at = answers.latest_at
         return answers.latest_at <= state.contested_at and self._ssn.cache.autoscaler.is_growing()
 
-    def _limit_silence(self, state: ScaleUp, task: Task, room: Room) -> None:
+    def _limit_silence(self, job: Job, state: ScaleUp, task: Task, room: Room) -> None:
         """End the wait of a job that may get no answer: its pool is fixed, or its pods seem to fit held nodes."""
         steady, autoscaler = self._ssn.steady, self._ssn.cache.autoscaler
         if room.free.get(state.domain, 0.0) < state.pods and (state.is_confirmed or autoscaler.adds_nodes_for(task)):
@@ -350,7 +319,7 @@ class ScaleUps:
         if not state.is_confirmed and steady >= state.since + ANSWER_S:
             state.awaits, state.cause = False, "the autoscaler has ordered no node"
         elif state.is_confirmed and not autoscaler.is_growing():
-            state.fail("the autoscaler has ordered no further node", steady, was_refused=True)
+            self._fail(job, state, "the autoscaler has ordered no further node", room, was_refused=True)
         else:
             state.due = min(state.due, (steady if state.is_confirmed else state.since) + ANSWER_S)
 
@@ -358,11 +327,6 @@ class ScaleUps:
 def _describe(state: ScaleUp, shortfall: Shortfall) -> None:
     state.task, state.pods, state.by_type = shortfall.task, shortfall.pods, shortfall.by_type
     state.label, state.is_steered = shortfall.label, shortfall.is_steered
-
-
-def _watch_pool(state: ScaleUp, room: Room) -> None:
-    """Record the size and use of a pool that is at its maximum."""
-    state.most, state.used = dict(room.capacity), {domain: room.used(domain) for domain in room.capacity}
 
 
 def _leave_domain(state: ScaleUp, shortfall: Shortfall) -> bool:
@@ -373,13 +337,3 @@ def _leave_domain(state: ScaleUp, shortfall: Shortfall) -> bool:
     state.refused_domains.add(state.domain)
     state.domain = ""
     return True
-
-
-def _compete(one: Task | None, other: Task | None) -> bool:
-    if one is None or other is None or main_resource(one) != main_resource(other):
-        return False
-    selector = one.form.spec.node_selector
-    if any(selector.get(key, value) != value for key, value in other.form.spec.node_selector.items()):
-        return False
-    ours, theirs = one.request.types, other.request.types
-    return ours is None or theirs is None or not (ours.scope and theirs.scope and ours.scope.isdisjoint(theirs.scope))

@@ -4,11 +4,9 @@ from __future__ import annotations
 
 from itertools import islice
 from math import inf
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, Final
 
-import numpy as np
-
-from vcsched.cache.autoscaling.autoscaler import created, is_leaving, main_resource
+from vcsched.cache.autoscaling.autoscaler import main_resource
 from vcsched.framework.autoscaling.manifests import can_be_requested, request_for, terms_of
 from vcsched.framework.reporting.needs import needed_tasks
 from vcsched.kube import keys
@@ -19,7 +17,7 @@ from vcsched.model.status import ALLOCATED, PIPELINED
 
 if TYPE_CHECKING:
     from vcsched.cache.autoscaling.request_pods import NodeRequest
-    from vcsched.columns.table import FloatArray
+    from vcsched.framework.autoscaling.room import Room
     from vcsched.framework.session import Session
     from vcsched.framework.topology.layout import GangPart
     from vcsched.model.job import Job
@@ -32,41 +30,6 @@ _CHOSEN_LABELS: Final = frozenset({
     "cloud.google.com/gke-nodepool", "eks.amazonaws.com/nodegroup", "kubernetes.azure.com/agentpool",
 })  # fmt: skip
 """Labels whose values an autoscaler knows before it buys. Asked for a rack, it may buy until it reaches its maximum."""
-
-
-class Room(NamedTuple):
-    """By domain, how many pods of a form the nodes take when empty and now. `newest` is when the youngest node with a
-    free slot was created."""
-
-    capacity: dict[str, float]
-    free: dict[str, float]
-    newest: float
-
-    def used(self, domain: str) -> float:
-        return self.capacity.get(domain, 0.0) - self.free.get(domain, 0.0)
-
-
-def slots_of(ssn: Session, job: Job, task: Task, amounts: FloatArray) -> FloatArray:
-    """Return by row how many such pods fit `amounts` (float64[C, n]) on the nodes that they can use."""
-    state = ssn.cluster_state
-    slots = ssn.usable.pools().slots(task.form, ssn.usable.groups_of(job), amounts, state.health.runs_into(task))
-    slots[state.attribute(is_leaving).select(slice(state.nodes.n)).where(bool)] = 0.0
-    return slots
-
-
-def room_of(ssn: Session, job: Job, task: Task, label: str) -> Room:
-    """Return the room for a pod by the values of a label. Without a label, all nodes are in the domain ""."""
-    state, n = ssn.cluster_state, ssn.node_table.n
-    free = slots_of(ssn, job, task, np.maximum(state.nodes.idle[:, :n], 0.0))
-    column = state.label(label)
-
-    def by_domain(slots: FloatArray) -> dict[str, float]:
-        sums = np.bincount(column.ids[:n], weights=slots).tolist()
-        return {value or "": each for value, each in zip(column.values, sums, strict=False) if each}
-
-    nodes = [state.node_at[row] for row in np.flatnonzero(free).tolist()]
-    newest = max([created(node) for node in nodes if node is not None], default=0.0)
-    return Room(by_domain(slots_of(ssn, job, task, state.nodes.alloc[:, :n])), by_domain(free), newest)
 
 
 def domains_of(ssn: Session, job: Job) -> tuple[str, dict[Task, str]]:

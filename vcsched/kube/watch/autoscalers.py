@@ -148,18 +148,23 @@ def _is_mismatch(cause: str) -> bool:
 
 def _summary(objects: list[Object]) -> Autoscalers:
     names: set[str] = set()
-    limits: list[str] = []
-    labels: dict[str, set[str]] = {}
+    pools: dict[str, dict[str, list[str]]] = {}
     for obj in objects:
         if isinstance(obj, ConfigMap):
             names.add(CLUSTER_AUTOSCALER)
-            limits += sorted(_MAX_SIZE.findall(obj.data.get("status", "")))
+            if sizes := _MAX_SIZE.findall(obj.data.get("status", "")):  # it has none while it starts
+                pools[" ".join(sorted(sizes))] = {}
         elif isinstance(obj, _NodePool) and obj.spec.replicas is None:
             names.add(KARPENTER)
-            limits.append(repr(obj.spec))
-            for key, value in (obj.spec.template.metadata.labels | {KARPENTER_POOL: obj.metadata.name}).items():
-                labels.setdefault(key, set()).add(value)
-            for each in obj.spec.template.spec.requirements:
-                if each.operator == "In":
-                    labels.setdefault(each.key, set()).update(each.values)
-    return Autoscalers(tuple(sorted(names)), " ".join(limits), {key: sorted(each) for key, each in labels.items()})
+            pools[f"{obj.metadata.name} {obj.spec}"] = _labels_of(obj)
+    labels: dict[str, list[str]] = {}
+    for each in pools.values():
+        labels |= {key: sorted({*values, *labels.get(key, ())}) for key, values in each.items()}
+    return Autoscalers(tuple(sorted(names)), pools, labels)
+
+
+def _labels_of(pool: _NodePool) -> dict[str, list[str]]:
+    template = pool.spec.template
+    fixed = template.metadata.labels | {KARPENTER_POOL: pool.metadata.name}
+    listed = {each.key: list(each.values) for each in template.spec.requirements if each.operator == "In"}
+    return listed | {key: [value] for key, value in fixed.items()}

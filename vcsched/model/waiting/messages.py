@@ -225,6 +225,7 @@ RESERVED_OVERDUE: Final = Message(codes.RESERVED, _RESERVED)
 _DEADLINE: Final = "; this attempt ends at {time} at the latest"
 _REQUESTED: Final = "it waits for nodes{where}, which it has requested from the autoscaler"
 NODES_REQUESTED: Final = Message(codes.NEW_NODES, _REQUESTED + _DEADLINE, _REQUESTED)
+WOULD_ASK: Final = Message(codes.NEW_NODES, "it would ask the autoscaler for nodes")
 _ORDERED: Final = "it waits for nodes{where}, which the autoscaler is adding"
 NODES_ORDERED: Final = Message(codes.NEW_NODES, _ORDERED + "{progress}" + _DEADLINE, _ORDERED)
 NOMINATED: Final = Message(

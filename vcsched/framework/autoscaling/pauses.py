@@ -1,0 +1,61 @@
+"""What happens to a job between two attempts to get nodes."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from vcsched.model.scale_up import DAY_S
+
+if TYPE_CHECKING:
+    from vcsched.framework.autoscaling.room import Room
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.scale_up import ScaleUp
+
+
+def follow_pause(ssn: Session, job: Job, state: ScaleUp, room: Room) -> None:
+    """Lengthen a pause if nodes have come for nothing, and shorten it if a new attempt could start the job."""
+    has_arrived = room.newest >= state.asked_at
+    if has_arrived and state.uncharged_s:
+        state.charge(ssn.steady)
+        state.due = 0.0
+    would_fit = max(room.capacity.values(), default=0.0) >= state.pods
+    state.has_new_nodes = has_arrived and state.is_confirmed and would_fit and _is_recent(ssn, state)
+    if state.has_new_nodes and job.deferral is not None and (at := job.deferral.latest or 0.0) > ssn.now:
+        state.end_pause(ssn.steady + at - ssn.now)  # with these nodes it may evict then
+    if state.peaks is not None and (domain := _freed_domain(state.peaks, room, state.pods)) is not None:
+        state.domain, state.peaks = domain, None
+        state.end_pause()
+
+
+def _freed_domain(peaks: dict[str, tuple[float, float]], room: Room, pods: int) -> str | None:
+    """Update the peaks of a full pool, and return a domain that could buy enough again since pods have left it."""
+    for domain in sorted({*peaks, *room.capacity}):
+        size, most_used = peaks.get(domain, (0.0, 0.0))
+        size, used = max(size, room.capacity.get(domain, 0.0)), room.used(domain)
+        peaks[domain] = size, max(most_used, used)
+        if used < most_used and size - used >= pods > room.free.get(domain, 0.0):
+            return domain
+    return None
+
+
+def keeps_reserved_nodes(ssn: Session, job: Job, state: ScaleUp, room: Room) -> bool:
+    """Return whether a reservation is worth empty nodes that no other job wants. It is if its start is near. One that
+    would end without them keeps them for one wait, and for good once the job has waited for a day."""
+    if room.used("") < state.pods and (_is_recent(ssn, state) or ssn.now > job.created + DAY_S):
+        return True
+    soon = ssn.now + ssn.cache.options.node_wait_s
+    return job.reserved is not None and job.reserved.at <= soon and not job.reserved_by_guess
+
+
+def refused_guarantees(ssn: Session, job: Job, state: ScaleUp, room: Room) -> list[int]:
+    """Return the columns in which a job that would fit the nodes is within its queue's guarantee."""
+    if job.queue is None or state.task is None or sum(room.capacity.values()) < state.pods:
+        return []
+    cells, row = ssn.queue_table.cells, job.queue.row
+    wanted = [(column, amount * state.pods) for column, amount in state.task.request.items if amount]
+    return [c for c, amount in wanted if cells.charged[c][row] + amount <= cells.guarantee[c][row]]
+
+
+def _is_recent(ssn: Session, state: ScaleUp) -> bool:
+    return ssn.now < state.asked_at + ssn.cache.options.node_wait_s

@@ -1,0 +1,68 @@
+"""How many pods of one form the nodes take, by domain."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, NamedTuple
+
+import numpy as np
+
+from vcsched.cache.autoscaling.autoscaler import created, is_leaving
+
+if TYPE_CHECKING:
+    from collections.abc import Hashable
+
+    from vcsched.columns.table import FloatArray
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+
+
+class Room(NamedTuple):
+    """By domain, how many pods of a form the nodes take when empty and now. `newest` is when the youngest node with a
+    free slot was created."""
+
+    capacity: dict[str, float]
+    free: dict[str, float]
+    newest: float
+
+    def used(self, domain: str) -> float:
+        return self.capacity.get(domain, 0.0) - self.free.get(domain, 0.0)
+
+
+def slots_of(ssn: Session, job: Job, task: Task, amounts: FloatArray) -> FloatArray:
+    """Return by row how many such pods fit `amounts` (float64[C, n]) on the nodes that they can use."""
+    state = ssn.cluster_state
+    slots = ssn.usable.pools().slots(task.form, ssn.usable.groups_of(job), amounts, state.health.runs_into(task))
+    slots[state.attribute(is_leaving).select(slice(state.nodes.n)).where(bool)] = 0.0
+    return slots
+
+
+def _count(ssn: Session, job: Job, task: Task, label: str) -> Room:
+    """Return the room for a pod by the values of a label. Without a label, all nodes are in the domain ""."""
+    state, n = ssn.cluster_state, ssn.node_table.n
+    free = slots_of(ssn, job, task, np.maximum(state.nodes.idle[:, :n], 0.0))
+    column = state.label(label)
+
+    def by_domain(slots: FloatArray) -> dict[str, float]:
+        sums = np.bincount(column.ids[:n], weights=slots).tolist()
+        return {value or "": each for value, each in zip(column.values, sums, strict=False) if each}
+
+    nodes = [state.node_at[row] for row in np.flatnonzero(free).tolist()]
+    newest = max([created(node) for node in nodes if node is not None], default=0.0)
+    return Room(by_domain(slots_of(ssn, job, task, state.nodes.alloc[:, :n])), by_domain(free), newest)
+
+
+class Rooms:
+    """Cache of rooms by form, node groups, maintenance and label, until a node or its resources change."""
+
+    def __init__(self) -> None:
+        self._rooms: dict[Hashable, Room] = {}
+        self._version: Hashable = None
+
+    def of(self, ssn: Session, job: Job, task: Task, label: str) -> Room:
+        if self._version != (version := (ssn.cluster_state.room_log.position, ssn.usable.pools())):
+            self._version, self._rooms = version, {}
+        key = task.form, ssn.usable.groups_of(job), ssn.cluster_state.health.runs_into(task), label
+        if key not in self._rooms:
+            self._rooms[key] = _count(ssn, job, task, label)
+        return self._rooms[key]

@@ -64,6 +64,7 @@ compiled: native ## Run the session tests on that wheel
 	cd build/compiled && ../../$(BIN)/python -c 'import vcsched.framework.session as m; assert m.__file__.endswith(".so")'
 	cd build/compiled && PYTHONPATH=. ../../$(PYTEST) -m "$(NO_CLUSTER) and not inside" \
 		$(addprefix tests/,actions cache cases columns daemon/test_watchdog.py devices eviction framework matrix model plugins scheduling search topology) \
+		tests/week/faults/test_autoscaled_queues.py \
 		$(if $(wildcard ../shared/cases),--cases ../../../shared/cases)
 
 # GOGC lets the API server, etcd and kubectl collect garbage less often.

@@ -136,6 +136,7 @@ def _without_new_nodes(life: Life, job: Job, state: ScaleUp) -> Prediction:
     """The outcome of a job that would wait for nodes, with what it would evict if the autoscaler refused them."""
     state.fail("a trial buys no nodes", life.cache.steady())
     life.cache.accounting.touch(job)
+    life.cache.cluster_state.changes += 1
     found, why = outcome(life, job.key), messages.WOULD_ASK()
     victims = ", ".join(f"{counted(pods, 'pod')} of {name}" for name, pods in found.evicts)
     sentence = why.sentence + (f"; if none come, it evicts {victims}" if victims else "")

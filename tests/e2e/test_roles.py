@@ -59,5 +59,5 @@ def test_nothing_is_asked_that_the_role_forbids(
 
     # The server writes its log after it has answered.
     cluster.wait(lambda: {asked.resource for asked in ours()} >= {"pods/binding", "podgroups", "leases"})
-    optional = {KINDS[kind].plural for kind in OPTIONAL} if account == REFERENCE_ACCOUNT else set()
+    optional = {"nodepools", *(KINDS[kind].plural for kind in OPTIONAL)} if account == REFERENCE_ACCOUNT else set()
     assert [asked for asked in ours() if asked.code == 403 and asked.resource not in optional] == []

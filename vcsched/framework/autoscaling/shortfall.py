@@ -107,7 +107,7 @@ class Shortfall:
             self.label, self._homes = domains_of(ssn, job)
             self._groups = self._node_groups()
             self._count_types()
-        self.is_steered = bool(self.label or self._groups or self._pods_of_type)
+        self.is_steered: bool = bool(self.label or self._groups or self._pods_of_type)
         self.has_choice = any(self._homes.get(task) == "" for task in self.needed)
 
     def next_domain(self, room: Room, refused: set[str]) -> str:

@@ -30,6 +30,7 @@ class ScaleUp:
         self.keeps_asking = False  # during a pause, because a single pod can keep no node empty
         self.is_steered = False  # request pods ask in place of its own
         self.awaits = False
+        self.awaits_spare = False  # it was refused, but may get the nodes of a gang that cannot use them
         self.is_unhelped = False  # nodes would not start it, and no capability is the cause
         self.is_denied = False  # the jobs that ask before it would fill a capability
 
@@ -46,6 +47,7 @@ class ScaleUp:
         self.due = inf  # when it is judged again although it has not changed
         self.asked_at = inf  # the start of the latest attempt as a unix time
         self.answered_at = -inf  # the unix time of the last answer that has been dealt with
+        self.refused_at = -inf  # that of a refusal that does not count yet
         self.contested_at = -inf  # that of the last refusal that other jobs may have caused
         self.running = 0  # its pods on nodes when the attempt began
         self.is_confirmed = False  # nodes have been ordered in the latest attempt
@@ -65,7 +67,7 @@ class ScaleUp:
 
     @property
     def may_evict(self) -> bool:
-        return self.is_unhelped or (bool(self.cause) and not self.awaits)
+        return self.is_unhelped or (bool(self.cause) and not (self.awaits or self.awaits_spare))
 
     def begin(self, steady: float, now: float, wait_s: float, running: int) -> None:
         """Begin an attempt."""

@@ -178,6 +178,17 @@ def test_plan_names_the_victims_for_the_case_that_no_nodes_come(cluster_with):
     assert why.sentence == "it would ask the autoscaler for nodes; if none come, it evicts 2 pods of a/borrower"
 
 
+@pytest.mark.parametrize("later_s", [0, 20])
+def test_nobody_is_evicted_while_nodes_come_for_a_gang_above_the_maximum(cluster_with, later_s):
+    cluster = cluster_with(Pool("gpu", 7))
+    running(cluster, "borrower", size=4, gpus=8)
+    cluster.submit("huge", "a", size=8, gpus=8, cpu=2)
+    cluster.run(later_s)
+
+    assert cluster.starts(cluster.submit("owner", "b", size=2, gpus=8), 2 * PURCHASE_S)
+    assert cluster.evicted == []
+
+
 def test_later_jobs_do_not_keep_a_gang_above_the_maximum_from_giving_up(cluster_with):
     cluster = cluster_with(Pool("h100", 3), Pool("a100", 8, model="a100"))
     gang = cluster.submit("big", "a", size=4, gpus=8, model="h100")

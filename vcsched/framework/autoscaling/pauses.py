@@ -48,6 +48,15 @@ def keeps_reserved_nodes(ssn: Session, job: Job, state: ScaleUp, room: Room) -> 
     return job.reserved is not None and job.reserved.at <= soon and not job.reserved_by_guess
 
 
+def leaves_spare_nodes(ssn: Session, state: ScaleUp) -> bool:
+    """Return whether a gang has been refused a part of its nodes, while the others may still be on their way."""
+    if not (state.is_confirmed and state.pods > 1):
+        return False
+    if state.is_open:
+        return state.refused_at >= state.asked_at
+    return state.was_refused and _is_recent(ssn, state) and ssn.cache.autoscaler.is_growing()
+
+
 def refused_guarantees(ssn: Session, job: Job, state: ScaleUp, room: Room) -> list[int]:
     """Return the columns in which a job that would fit the nodes is within its queue's guarantee."""
     if job.queue is None or state.task is None or sum(room.capacity.values()) < state.pods:

@@ -26,6 +26,11 @@ def rivals_of(state: ScaleUp, states: dict[Job, ScaleUp]) -> Iterator[tuple[Job,
             yield other, theirs
 
 
+def may_inherit(state: ScaleUp, gangs: list[ScaleUp]) -> bool:
+    """Return whether a job might use the nodes that were bought for one of these gangs."""
+    return any(gang is not state and _compete(state.task, gang.task) for gang in gangs)
+
+
 def could_use(task: Task | None, labels: dict[str, list[str]]) -> bool:
     """Return whether a pod's node selector does not contradict the labels of a pool."""
     selector = {} if task is None else task.form.spec.node_selector

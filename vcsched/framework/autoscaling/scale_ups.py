@@ -13,8 +13,13 @@ from typing import TYPE_CHECKING, Final
 
 from vcsched.cache.autoscaling.autoscaler import main_resource
 from vcsched.framework.autoscaling.answers import SETTLE_S, Answers
-from vcsched.framework.autoscaling.pauses import follow_pause, keeps_reserved_nodes, refused_guarantees
-from vcsched.framework.autoscaling.rivals import could_use, precedence, rivals_of
+from vcsched.framework.autoscaling.pauses import (
+    follow_pause,
+    keeps_reserved_nodes,
+    leaves_spare_nodes,
+    refused_guarantees,
+)
+from vcsched.framework.autoscaling.rivals import could_use, may_inherit, precedence, rivals_of
 from vcsched.framework.autoscaling.room import Room, Rooms
 from vcsched.framework.autoscaling.shortfall import Shortfall, requests_to_keep
 from vcsched.framework.reporting.needs import needs_of
@@ -53,6 +58,7 @@ class ScaleUps:
     def __init__(self) -> None:
         self._states: dict[Job, ScaleUp] = {}
         self.awaiting: dict[Job, ScaleUp] = {}
+        self._sparing: list[ScaleUp] = []  # the gangs whose new nodes may go to others
         self._rooms = Rooms()
         self._look_at = -inf
         self._nodes_at = -1
@@ -121,6 +127,7 @@ class ScaleUps:
         autoscaler.expire_answers()
         changed = [labels for key, labels in autoscaler.found.pools.items() if self._pools and key not in self._pools]
         self._pools = autoscaler.found.pools or self._pools
+        self._sparing = [state for state in self._states.values() if leaves_spare_nodes(ssn, state)]
         exhausted: set[int] = set()
         for job, state in self._states.items():
             if changed and any(could_use(state.task, labels) for labels in changed):
@@ -128,6 +135,8 @@ class ScaleUps:
                 state.end_pause()
             if state.task is not None and (state.pods > 1 or not state.asks):
                 self._observe(job, state, self._rooms.of(ssn, job, state.task, state.label))
+            if state.cause and (self._sparing or state.awaits_spare):
+                self._note_spare(job, state)
             if state.due <= ssn.steady or (job.reserved is not None and state.asks != self._asks(job, state)):
                 ssn.cluster_state.touched[job.key] = job
             if (
@@ -153,6 +162,12 @@ class ScaleUps:
             state.due = 0.0
         elif state.label and not state.domain:
             state.due = 0.0  # its first node may have shown a domain
+
+    def _note_spare(self, job: Job, state: ScaleUp) -> None:
+        if state.awaits_spare != may_inherit(state, self._sparing):
+            state.awaits_spare = not state.awaits_spare
+            self._ssn.reconsider(job)
+            self._ssn.committed()
 
     def _expect(self, state: ScaleUp) -> None:
         autoscaler = self._ssn.cache.autoscaler
@@ -262,6 +277,7 @@ class ScaleUps:
             log.info("job %s has not got its nodes: %s", job.key, printable(cause))
         state.fail(cause, self._ssn.steady, was_refused=was_refused)
         follow_pause(self._ssn, job, state, room)
+        self._look_at = self._ssn.steady  # before it may evict
 
     def _begin(self, job: Job, state: ScaleUp) -> None:
         ssn = self._ssn
@@ -281,7 +297,7 @@ class ScaleUps:
             self._confirm(job, state)
         if state.has_started and (running := readiness.holding(job.counts)) > state.running:
             state.running, state.deadline = running, ssn.steady + ssn.cache.options.node_wait_s
-        state.due = state.deadline
+        state.due, state.refused_at = state.deadline, answers.refused_at if answers.refusal else -inf
         if shortfall.can_request and job in autoscaler.request_pods.failures:
             self._fail(job, state, autoscaler.request_pods.failures[job], room)
         elif ssn.steady >= state.deadline:

@@ -39,6 +39,8 @@ def with_scale_up(found: Diagnosis, state: ScaleUp, now: float, steady: float) -
         found.notes.append(
             messages.ASKS_LATER(cause=state.cause, time=time_text(now + state.pause.until - steady, now))
         )
+    if state.awaits_spare and not state.awaits:
+        found.notes.append(messages.SPARE_NODES())
     found.asks = state.asks and not state.is_steered
     return found
 

@@ -278,6 +278,7 @@ _NOT_GROWN: Final = "the node pool did not grow enough"
 NOT_GROWN: Final = Message("", _NOT_GROWN + ": {cause}", _NOT_GROWN)
 STILL_ASKS: Final = Message("", _NOT_GROWN + ": {cause}; it keeps asking", _NOT_GROWN + ", and it keeps asking")
 ASKS_LATER: Final = Message("", _NOT_GROWN + ": {cause}; it asks again by {time}", _NOT_GROWN)
+SPARE_NODES: Final = Message("", "it evicts nobody while it may get nodes that were bought for another job", "")
 RECLAIM_OFF: Final = Message("", "reclaim is off, so it waits for their pods to end", "")
 PAUSED: Final = Message("", "{cause}, so it is tried again in {wait}", "")
 OVERTAKEN: Final = Message(

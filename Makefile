@@ -16,7 +16,7 @@ test test-slow test-all lowest compiled: export PYTHONHASHSEED ?= 1
 test test-slow test-all lowest compiled e2e fuzz soak week week-bounds: export OPENBLAS_NUM_THREADS = 1
 
 .DEFAULT_GOAL := help
-.PHONY: help venv demo test test-slow test-all lowest lint native compiled e2e e2e-scale operators-test cluster-test page screenshots fuzz soak week week-bounds bench bench-check bench-full bench-campus bench-worlds bench-e2e docs site format clean
+.PHONY: help venv demo test test-slow test-all lowest lint native compiled e2e e2e-scale operators-test cluster-test page screenshots fuzz soak week week-bounds bench bench-check bench-full bench-campus bench-worlds bench-e2e bench-chart docs site format clean
 
 help: ## Show this list
 	@sed -n 's/^\([a-z0-9-]*\):.*## \(.*\)/\1|\2/p' $(MAKEFILE_LIST) \
@@ -121,6 +121,9 @@ bench-worlds: $(READY) ## Measure seven other workloads (ONLY=backlog BASELINE=m
 
 bench-e2e: $(READY) ## Measure the daemon on a real kube-apiserver and etcd
 	$(BIN)/python -m benchmarks e2e
+
+bench-chart: $(READY) ## Compare the whole installation with kube-scheduler on that server; needs helm (ARGS="--runs 1")
+	$(BIN)/python -m benchmarks.installation $(ARGS)
 
 docs: $(READY) ## Regenerate the generated parts of the manual
 	$(BIN)/python -m tests.docs

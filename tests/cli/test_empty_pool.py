@@ -50,7 +50,7 @@ def test_a_queue_limits_gpus_that_no_node_has_yet(run):
 def test_a_job_waits_for_nodes_until_the_autoscaler_refuses(run, server):
     done = run("submit --name train --image i --gpus 8 --gpu-type h100")
     assert (done.exit_code, "it waits for nodes" in done.output) == (0, True), done.output
-    assert "only if the autoscaler adds nodes of the type h100" in done.stderr
+    assert "only if the autoscaler adds nodes with nvidia.com/gpu.product=h100" in done.stderr
     assert "GPU" in run("jobs").stdout.splitlines()[0]
     assert "starts when its new nodes are ready" in run("when train").stdout
     (pod,) = [pod for pod in server.objects("Pod") if pod["metadata"]["name"].startswith("train")]
@@ -81,3 +81,11 @@ def test_request_pods_are_no_jobs_and_go_with_their_gang(run, server):
     server.delete("jobs", "zonal", group="batch")
 
     wait(request_pods, 0)
+
+
+@pytest.mark.parametrize(("zone", "is_doubted"), [("a", False), ("aa", True)])
+def test_a_selector_that_no_node_or_pool_has_gets_a_note(run, zone, is_doubted):
+    done = run(f"submit --dry-run --image i --gpus 8 --selector {ZONE}={zone}")
+
+    assert "would ask the autoscaler" in done.stderr
+    assert (f"{ZONE}={zone}; the known values are a" in done.stderr) == is_doubted

@@ -24,8 +24,8 @@ def nodes(by: str, selector: str, daemon: str, token: str, output: str) -> None:
     """Show free and used resources by GPU type and domain.
 
     IDLE nodes have all their GPUs free, or all their CPUs in a cluster without GPUs. DOWN nodes are cordoned, not
-    ready, set aside or in maintenance, and nothing on them counts as free. HELD is the part of FREE that is withheld
-    for waiting jobs. Nodes with a fault or a planned maintenance are named below the table.
+    ready, set aside, in maintenance or marked for removal, and nothing on them counts as free. HELD is the part of FREE
+    that is withheld for waiting jobs. Nodes that boot, have a fault or await maintenance are named below the table.
     """
     answer = ask(daemon, token, "/nodes", {"by": by, "selector": selector})
     show(answer, output, _lines)

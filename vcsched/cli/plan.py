@@ -91,9 +91,11 @@ def job_lines(jobs: list[dict[str, Any]], wide: bool) -> Iterator[str]:
             name += f" (gang {seen[name]} of {gangs[name]})"
         if job["queue"]:
             name += f"  queue {job['queue']}"
+        notes = [f"       note: {job['note']}"] if job.get("note") else []
         if not job["starts"]:
             would = "may start" if job["stopped"] else "would wait"
             yield f"{name}  {would}: {(job['why'] or {}).get('sentence', 'its turn has not come')}"
+            yield from notes
             continue
         if job["why"]:
             yield f"{name}  {job['why']['sentence']}: {counted(job['nodes'], most)}"
@@ -102,8 +104,7 @@ def job_lines(jobs: list[dict[str, Any]], wide: bool) -> Iterator[str]:
         which = "" if placed == job["pods"] else f" with {placed:,} of its {job['pods']:,} pods"
         where = f" in {job['domain']}" if job.get("domain") else ""
         yield f"{name}  would start now{which}{where} on {counted(job['nodes'], most)}"
-        if job.get("note"):
-            yield f"       note: {job['note']}"
+        yield from notes
         if job["evicts"]:
             yield f"       would evict: {counted(job['evicts'], most)}"
         if lost := hours_text(job.get("gpuHoursLost", 0.0), job.get("cpuHoursLost", 0.0)):

@@ -29,6 +29,7 @@ class ScaleUp:
         self.asks = False
         self.keeps_asking = False  # during a pause, because a single pod can keep no node empty
         self.is_steered = False  # request pods ask in place of its own
+        self.forbidden_until = -inf  # the API server has refused its request pods, so only its own ask
         self.awaits = False
         self.awaits_spare = False  # it was refused, but may get the nodes of a gang that cannot use them
         self.is_unhelped = False  # nodes would not start it, and no capability is the cause
@@ -44,6 +45,7 @@ class ScaleUp:
 
         self.since = inf  # the start of the attempt; infinity outside of one
         self.deadline = inf
+        self.first_deadline = inf  # that of the attempt that failed first
         self.due = inf  # when it is judged again although it has not changed
         self.asked_at = inf  # the start of the latest attempt as a unix time
         self.answered_at = -inf  # the unix time of the last answer that has been dealt with
@@ -84,6 +86,7 @@ class ScaleUp:
     def fail(self, cause: str, steady: float, *, was_refused: bool = False) -> None:
         """End the attempt with a pause."""
         self.uncharged_s = steady - self.since + _SCALE_DOWN_S if self.is_confirmed else 0.0
+        self.first_deadline = min(self.first_deadline, self.deadline)
         self.cause, self.was_refused, self.pause = cause, was_refused, BACK_OFF.after(self.pause, cause, steady)
         self._lengthen_pause(steady)
         self.rest()

@@ -61,6 +61,10 @@ class Cluster:
         amounts = {GPU: str(gpus)}
         self._api.patch(self.queues()[team], {"spec": {"guarantee": {"resource": amounts}, "deserved": amounts}})
 
+    def set_node_groups(self, team, *groups):
+        affinity = {"nodeGroupAffinity": {manifests.REQUIRED: list(groups)}}
+        self._api.patch(self.queues()[team], {"spec": {"affinity": affinity}})
+
     def set_protection_limit(self, team, limit):
         self._api.patch(self.queues()[team], {"metadata": {"annotations": {"vcsched.io/protection-limit": limit}}})
 
@@ -98,6 +102,9 @@ class Cluster:
         """Return the `why` line of `explain`."""
         answer = self.explain(job)
         return answer.why.sentence if answer and answer.why else ""
+
+    def capacity(self):
+        return self._scheduler.capacity()
 
     def helps(self, job):
         return self._scheduler.helps(job)

@@ -5,6 +5,7 @@ from copy import deepcopy
 from tests.week.cluster.api import VOLCANO
 from tests.week.objects import GPU, MODEL, RACK, ZONE
 
+REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
 _INDEX = "batch.kubernetes.io/job-completion-index"
 
 
@@ -92,6 +93,9 @@ def pod_template(job):
         "tolerations": [{"key": GPU, "operator": "Exists"}] if job.gpus and job.tolerates else [],
         "containers": [{"name": "main", "image": "work", "resources": resources}],
     }
+    if job.zones:
+        term = {"matchExpressions": [{"key": ZONE, "operator": "In", "values": list(job.zones)}]}
+        spec["affinity"] = {"nodeAffinity": {REQUIRED: {"nodeSelectorTerms": [term]}}}
     if job.tolerates_all:
         spec["tolerations"] = [{"operator": "Exists"}]
     return {"metadata": {"annotations": _non_empty(annotations) | job.annotations}, "spec": spec}

@@ -13,6 +13,7 @@ from vcsched.cli import when as when_command
 from vcsched.conf.reader import parse
 from vcsched.daemon.options import settings
 from vcsched.daemon.options.flags import parse_options
+from vcsched.daemon.questions.capacity import capacity
 from vcsched.daemon.questions.explain import explain
 from vcsched.daemon.trials import outcome
 from vcsched.daemon.trials.plan import plan
@@ -84,6 +85,10 @@ class Replica:
         """Return the answer to `kubectl vcsched explain job/NAME`, without its advice."""
         key = f"{job.team}/{job.array or job.name}"
         return explain(self._cache, self._scheduler, {"kind": "job", "key": key, "owner": "Job"})
+
+    def capacity(self):
+        """Return the answer to `kubectl vcsched nodes`."""
+        return capacity(self._cache, self._scheduler, {})
 
     def helps(self, job):
         """Return the `helps` lines of that command."""

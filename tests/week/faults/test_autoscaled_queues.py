@@ -6,7 +6,7 @@ from tests.week.clock import HOUR, MINUTE
 from tests.week.cluster.client import MemoryClient
 from tests.week.cluster.scheduler import CONFIGURATIONS
 from tests.week.faults import test_autoscalers
-from tests.week.faults.test_autoscalers import PURCHASE_S, has_pods, running, settled_size, zonal
+from tests.week.faults.test_autoscalers import DEADLINE_S, PURCHASE_S, has_pods, running, settled_size, zonal
 from tests.week.objects import GPU
 from tests.week.scaling.cloud import Pool
 from vcsched.kube.http.errors import ApiError
@@ -21,6 +21,7 @@ FURTHER = {
     "gangreclaim": SHARING.replace("reclaim,", "gangreclaim,"),
     "preempt": SHARING.replace("allocate, ", "allocate, preempt, "),
     "eager": SHARING.replace("name: reservation", "{name: reservation, arguments: {after: 30s}}"),
+    "nodegroup": SHARING.replace("- name: proportion", "- name: proportion\n  - name: nodegroup"),
     "reference": SHARING + "compatibility: {profile: reference}\n",
 }
 EACH_PLUGIN = pytest.mark.parametrize("conf", ["impatient", "capacity", "tree"], indirect=True)
@@ -228,3 +229,118 @@ def test_the_reference_profile_detects_no_autoscaler(cluster_with):
     cluster.run(10)
 
     assert f"no node offers {GPU}" in cluster.why(gang)
+
+
+def test_a_quota_that_refuses_the_request_pods_of_one_gang_leaves_others_theirs(cluster_with, monkeypatch):
+    async def create(client, path, body, *options):
+        if path.endswith("/volcano-system/pods") and b'"cpu":"64"' in body:
+            raise ApiError(403, "Forbidden", "exceeded quota")
+        return await client.request("POST", path, body)
+
+    monkeypatch.setattr(MemoryClient, "create", create)
+    cluster = cluster_with(*zonal(a=4, b=4))
+    cluster.submit("large", "a", size=2, cpu=64, one_zone=True)
+    cluster.run(20)
+
+    running(cluster, "train", "b", size=3, gpus=8, one_zone=True)
+
+    assert len(cluster.cloud.bought) == 3
+
+
+@pytest.mark.parametrize("conf", ["shipped"], indirect=True)
+def test_a_broken_gang_gets_its_one_new_node_before_a_queue_that_has_nothing(cluster_with):
+    cluster = cluster_with(Pool("gpu", 3, boots_s=(90, 90, 90, 8 * MINUTE)))
+    gang = running(cluster, "train", size=3, gpus=8)
+    cluster.cloud.terminate(gang.pods[0].node)
+    cluster.run(2 * MINUTE)
+
+    cluster.submit("small", "b", gpus=1, priority="high")
+
+    assert cluster.starts(gang, 8 * MINUTE)
+
+
+def forge_purchase(cluster, pod, ahead_s=0):
+    cluster.autoscaler.events.send(pod, "Normal", "TriggeredScaleUp", "forged", ahead_s)
+
+
+def test_purchases_for_unknown_pods_do_not_delay_a_reclaim(cluster_with):
+    cluster = cluster_with(Pool("gpu", 4))
+    running(cluster, "borrower", size=3, gpus=8)
+    cluster.submit("huge", "a", size=8, gpus=8, cpu=2)
+    cluster.run(MINUTE)
+    for at_s in range(1, HOUR, MINUTE):
+        cluster.clock.after(at_s, forge_purchase, cluster, {"metadata": {"namespace": "a", "name": "x", "uid": "x"}})
+
+    assert cluster.starts(cluster.submit("owner", "b", size=2, gpus=6), 10 * MINUTE)
+
+
+@pytest.mark.parametrize(("gangs", "ahead_s", "within_s"), [(1, HOUR, 10 * MINUTE), (9, 0, DEADLINE_S + PURCHASE_S)])
+def test_forged_purchases_for_huge_gangs_do_not_prevent_a_reclaim(cluster_with, gangs, ahead_s, within_s):
+    cluster = cluster_with(Pool("gpu", 2))
+    running(cluster, "borrower", size=2, gpus=8)
+
+    def submit(name):
+        huge = cluster.submit(name, "a", size=3, gpus=8)
+        cluster.clock.after(6, lambda: forge_purchase(cluster, huge.pods[0].obj, ahead_s))
+
+    for number in range(gangs):
+        cluster.clock.after(1 + number * 3 * MINUTE, submit, f"huge-{number}")
+    cluster.run(MINUTE)
+
+    assert cluster.starts(cluster.submit("owner", "b", gpus=8), within_s)
+
+
+def test_a_job_does_not_wait_for_spare_nodes_that_its_affinity_excludes(cluster_with):
+    cluster = cluster_with(Pool("a", 2), Pool("b", 1, zones=("b",), boots_s=(10 * MINUTE,)))
+    running(cluster, "borrower", size=2, gpus=8, zone="a")
+    cluster.submit("huge", "a", size=8, gpus=8, zones=("b", "c"))
+
+    assert cluster.starts(cluster.submit("owner", "b", gpus=8, zones=("a",)), PURCHASE_S)
+
+
+@pytest.mark.parametrize("conf", ["nodegroup"], indirect=True)
+def test_each_queue_buys_only_in_its_node_group(cluster_with):
+    cluster = cluster_with(*(Pool(team, 4, group=team) for team in "ab"))
+
+    for team in "ba":
+        cluster.set_node_groups(team, team)
+        assert cluster.starts(cluster.submit("train", team, size=2, gpus=6), PURCHASE_S)
+
+    assert [machine.pool.name for machine in cluster.cloud.bought] == ["b", "b", "a", "a"]
+
+
+@pytest.mark.parametrize("conf", ["nodegroup"], indirect=True)
+def test_a_gang_starts_although_the_autoscaler_does_not_know_its_node_group(cluster_with, monkeypatch):
+    cluster = cluster_with(Pool("gpu", 4))
+    cluster.set_node_groups("a", "a")
+    buy, late = cluster.cloud.buy, Pool("gpu", 4, group="a").labels
+    monkeypatch.setattr(cluster.cloud, "buy", lambda pool, zone, labels, final: buy(pool, zone, labels, final | late))
+
+    assert cluster.starts(cluster.submit("train", "a", size=2, gpus=8), 10 * MINUTE)
+
+
+@pytest.mark.parametrize("conf", ["shipped"], indirect=True)
+def test_a_fixed_pool_that_was_extended_keeps_its_guarantee_over_a_restart(cluster_with):
+    cluster = cluster_with(Pool("cpu", 8, model=""))
+    cluster.set_guarantee("b", 8)
+    cluster.nodes.add("h0", "h100", zone="a")
+    gang = cluster.submit("train", "a", size=2, gpus=8)
+    cluster.run(20 * MINUTE)
+    for name in "h1", "h2":
+        cluster.nodes.add(name, "h100", zone="a")
+    assert cluster.starts(gang, MINUTE)
+
+    cluster.restart_scheduler()
+
+    assert not cluster.starts(cluster.submit("more", "a", gpus=8), PURCHASE_S)
+
+
+@pytest.mark.parametrize("conf", ["shipped"], indirect=True)
+def test_a_pool_that_scales_lends_a_guarantee_after_a_restart(cluster_with):
+    cluster = cluster_with(Pool("gpu", 8))
+    cluster.set_guarantee("b", 8)
+    running(cluster, "first", gpus=4)
+
+    cluster.restart_scheduler()
+
+    assert cluster.starts(cluster.submit("more", "a", gpus=4), 10)

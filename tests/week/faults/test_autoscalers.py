@@ -10,7 +10,7 @@ import pytest
 
 from tests.week.clock import DAY, HOUR, MINUTE
 from tests.week.faults.marks import require
-from tests.week.objects import ZONE
+from tests.week.objects import GPU, ZONE
 from tests.week.scaling.cloud import Pool
 from tests.week.scaling.cluster import AUTOSCALERS, ScalingCluster
 
@@ -189,6 +189,8 @@ def test_the_commands_say_that_a_gang_waits_for_nodes_while_they_boot(cluster_wi
     assert "will not start" not in cluster.when(gang)
     assert "not-ready" not in f"{cluster.why(gang)} {cluster.helps(gang)}"
     assert "waiting for nodes" in str(cluster.explain(gang).why)
+    assert cluster.capacity().marked == {"booting": ["gpu-0", "gpu-1"]}
+    assert not any(group.down for group in cluster.capacity().groups)
 
 
 # -- topology
@@ -468,13 +470,15 @@ def test_a_gang_above_the_maximum_releases_its_nodes_after_a_restart(cluster_wit
 @pytest.mark.parametrize(("conf", "taint"), [("shipped", "REMOVAL_TAINT"), ("sharing", "SPOT_TAINT")])
 def test_a_marked_node_takes_no_new_gang_even_if_it_tolerates_every_taint(cluster_with, taint):
     cluster = cluster_with(Pool("gpu", 4))
-    marked = running(cluster, "first", gpus=1).pods[0].node
+    marked = (first := running(cluster, "first", gpus=1)).pods[0].node
     cluster.cloud.mark(cluster.cloud.machines[marked], getattr(cluster.autoscaler, taint))
 
     gang = cluster.submit("train", "a", size=2, gpus=2, tolerates_all=True)
 
     assert cluster.starts(gang, PURCHASE_S)
     assert marked not in {pod.node for pod in gang.pods}
+    assert f"node {marked} is marked for removal" in cluster.explain(first).warnings[0]
+    assert (cluster.capacity().groups[-1].free[GPU], cluster.capacity().groups[-1].down) == ("4", 1)
 
 
 def test_the_replacement_of_a_spot_node_is_bought_at_its_notice(cluster_with):

@@ -3,7 +3,7 @@
 from dataclasses import dataclass, field
 
 from tests.week.cluster import manifests
-from tests.week.objects import GPU, RACK
+from tests.week.objects import GPU, MODEL, RACK
 from tests.week.scaling.packing import controller_of
 
 NOT_READY = "node.kubernetes.io/not-ready"
@@ -22,9 +22,16 @@ class Pool:
     memory_gi: int = 256
     boots_s: tuple[int, ...] = (90,)  # from the purchase until a node is ready and has its GPUs
     racks: tuple[str, ...] = ("rack-0",)  # not known before that
+    group: str = ""  # for the plugin nodegroup
+
+    @property
+    def labels(self):
+        return {key: value for key, value in ((MODEL, self.model), ("volcano.sh/nodegroup-name", self.group)) if value}
 
     def template(self, zone, name="template"):
-        return manifests.node(name, self.model, rack="", cpu=self.cpu, memory_gi=self.memory_gi, zone=zone)
+        node = manifests.node(name, self.model, rack="", cpu=self.cpu, memory_gi=self.memory_gi, zone=zone)
+        node["metadata"]["labels"] |= self.labels
+        return node
 
 
 @dataclass(eq=False)

@@ -24,8 +24,8 @@ class Recorder:
         self._quiet_until[key] = self._clock.now + quiet_s
         return True
 
-    def send(self, pod, kind, reason, message):
-        meta, now = pod["metadata"], stamp(self._clock.now)
+    def send(self, pod, kind, reason, message, ahead_s=0):
+        meta, now = pod["metadata"], stamp(self._clock.now + ahead_s)
         if event := self._events.get((meta["uid"], message)):
             change = {"count": event["count"] + 1, "lastTimestamp": now}
             self._api.patch(event, change)

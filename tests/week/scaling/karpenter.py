@@ -2,7 +2,7 @@
 
 from tests.week.clock import MINUTE
 from tests.week.cluster.manifests import api_object, definition
-from tests.week.objects import GPU, MODEL, ZONE
+from tests.week.objects import GPU, ZONE
 from tests.week.scaling.autoscaler import Autoscaler
 from tests.week.scaling.packing import SELECTOR, TAINT, requests
 
@@ -25,7 +25,7 @@ class Karpenter(Autoscaler):
         self._api.create(definition(_VERSION, "NodePool", "Cluster"))
         for pool in self._cloud.pools:
             template = {
-                "metadata": {"labels": {MODEL: pool.model} if pool.model else {}},
+                "metadata": {"labels": pool.labels},
                 "spec": {
                     "requirements": [{"key": ZONE, "operator": "In", "values": list(pool.zones)}],
                     "taints": pool.template("")["spec"]["taints"],

@@ -31,15 +31,22 @@ _REMOVAL_TAINTS: Final = frozenset({
     "aws-node-termination-handler/spot-itn",
     "aws-node-termination-handler/asg-lifecycle-termination",
     "cloud.google.com/impending-node-termination",
+    "remediator.kubernetes.azure.com/unschedulable",
 })  # fmt: skip
 _QUIET_S: Final = 300.0  # an ordered node registers, and a ready one gets its GPUs, within this time
-_IDLE_TAINT: Final = "DeletionCandidateOfClusterAutoscaler"
+_IDLE_TAINT: Final = "DeletionCandidateOfClusterAutoscaler"  # only in node groups above their minimum
+_SKEW_S: Final = 60.0  # users can write events too, and one that is dated ahead would hide all later ones
 
 
 def is_leaving(node: Node) -> bool:
     """Return whether a node is marked for removal, or is a spot node that has got its notice."""
     obj = node.obj
     return obj.metadata.deletion_timestamp is not None or any(each.key in _REMOVAL_TAINTS for each in obj.spec.taints)
+
+
+def removal_warning(name: str) -> str:
+    """Return what the owner of a job on a leaving node is told."""
+    return f"node {name} is marked for removal; delete the job's pods there to move them"
 
 
 def main_resource(task: Task) -> str:
@@ -83,16 +90,19 @@ class Autoscaler:
             self._gone_at = self._cache.steady() + self._cache.options.node_wait_s
 
     def _take_answer(self, answer: ScaleUpAnswer) -> None:
+        answer.at = min(answer.at, self._cache.clock() + _SKEW_S)
         known = self.answers.get(answer.pod)
         if known is not None and (known.at, not known.is_purchase) > (answer.at, not answer.is_purchase):
             return
         self.answers[answer.pod] = answer
-        if answer.is_purchase:
-            self._active_at = max(self._active_at, answer.at)
         task = self._cache.cluster_state.tasks.get(answer.pod[1])
         job = self.request_pods.job_of(answer.pod[1]) if task is None else task.job
         if job is not None and job.scale_up is not None and (job.scale_up.is_open or answer.is_purchase):
             job.scale_up.due = 0.0
+
+    def note_order(self, at: float) -> None:
+        """Record that a node was ordered for a pending job at a unix time."""
+        self._active_at = max(self._active_at, at)
 
     def expire_answers(self) -> None:
         oldest = self._cache.clock() - self._cache.options.node_wait_s
@@ -123,14 +133,15 @@ class Autoscaler:
         state = self._cache.cluster_state
         log.info("node autoscaler: %s", (" and ".join(self.found.names) or "declared") if is_on else "none")
         self.is_on, self._version, self.scaling = is_on, None, frozenset()
-        self.leaving, self._bought, self._expected_at = {}, {}, {}
+        self.leaving, self._bought, self._expected_at, self._booting = {}, {}, {}, {}
         state.global_version += 1
         state.gpu_types.configure()
         state.queue_log.invalidate()
         state.touched.update(state.pending_jobs())
         for node in state.nodes_by_name.values() if is_on else ():
-            if any(task.job is not None and 0 < task.created < created(node) for task in node.tasks.values()):
-                self._expected_at[node.name] = frozenset([True, False])  # a pod has waited for it
+            waits_s = [created(node) - task.job.created for task in node.tasks.values() if task.job is not None]
+            if any(0 < each < self._cache.options.node_wait_s for each in waits_s):
+                self._expected_at[node.name] = frozenset([True, False])  # it came in a job's first attempt
             self.node_changed(node)
 
     def node_changed(self, node: Node) -> None:
@@ -141,9 +152,9 @@ class Autoscaler:
         self._bought.pop(node.name, None)
         if self._is_bought(node):
             self._bought[node.name] = node
-        if unready_condition(node.obj) is not None:
+        if (ready := unready_condition(node.obj)) is not None and ready.status == "False":  # a dead node has Unknown
             self._booting[node.name] = created(node)
-        elif self._booting.pop(node.name, None) is not None:
+        elif self._booting.pop(node.name, None) is not None and ready is None:
             self._active_at = self._cache.clock()
 
     def _is_bought(self, node: Node) -> bool:
@@ -163,8 +174,11 @@ class Autoscaler:
 
     def is_growing(self) -> bool:
         """Return whether some node may be on its way."""
-        now, wait_s = self._cache.clock(), self._cache.options.node_wait_s
-        return now < self._active_at + _QUIET_S or any(now < at + wait_s for at in self._booting.values())
+        return self._cache.clock() < self._active_at + _QUIET_S or any(map(self.is_booting, self._booting))
+
+    def is_booting(self, name: str) -> bool:
+        """Return whether a node is new and not ready yet."""
+        return self._cache.clock() < self._booting.get(name, -inf) + self._cache.options.node_wait_s
 
     def adds_nodes_for(self, task: Task) -> bool:
         """Return whether a pod's main resource, and one of its GPU types, is not that of a fixed pool."""

@@ -57,13 +57,7 @@ class RequestPods:
         self._uids: dict[str, str] = {}  # by name, as the watch shows them
         self._names: dict[str, str] = {}  # by uid
         self._due = inf  # the steady time of the next comparison
-        self._forbidden_until = -inf
         self.failures: dict[Job, str] = {}
-
-    @property
-    def are_forbidden(self) -> bool:
-        """Whether the API server has lately refused the right to create them."""
-        return self._cache.steady() < self._forbidden_until
 
     def want(self, job: Job, requests: list[NodeRequest], purpose: str = "") -> None:
         """Replace the request pods that a job has for a purpose."""
@@ -160,8 +154,8 @@ class RequestPods:
         if (job := self._written.pop(name, None)) is None:
             self._uids.setdefault(name, "")  # it may exist
             return
-        if wrote.status == 403:
-            self._forbidden_until = self._cache.steady() + _FORBIDDEN_S
+        if wrote.status == 403 and job.scale_up is not None:
+            job.scale_up.forbidden_until = self._cache.steady() + _FORBIDDEN_S
         self._fail(job, f"a request pod could not be created: {wrote.reason}")
 
     def _fail(self, job: Job, cause: str) -> None:

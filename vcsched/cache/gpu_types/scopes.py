@@ -162,7 +162,7 @@ class Scopes:
 def _would_accept(rule: NodeRule, name: str) -> bool:
     """Return whether a rule names a type, or leaves it open. Any label but the zone may stand for another type."""
     gpu_type = split_name(name)[1][0]
-    for parts in [rule.selector] if rule.terms is None else [rule.selector + term.labels for term in rule.terms]:
+    for parts in rule.alternatives:
         of_type = [part for part in parts if part.key == GPU_PRODUCT]
         if all(part.accepts(gpu_type) for part in of_type) and (of_type or all(part.key == ZONE for part in parts)):
             return gpu_type != UNKNOWN

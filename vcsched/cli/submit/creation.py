@@ -115,4 +115,6 @@ def say_start(wanted: Obj, planned: Obj) -> None:
     elif "unchecked" in planned:
         say(f"Warning: the scheduler has not checked the job: {planned['unchecked']}")
     else:
+        if planned.get("note") and not planned["starts"]:
+            say(f"Warning: {planned['note']}")
         say(checks.expected_start(wanted, planned))

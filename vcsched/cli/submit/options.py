@@ -14,11 +14,9 @@ import click
 from vcsched.cli import suggestions
 from vcsched.cli.asking import SCHEDULER, ask
 from vcsched.cli.durations import whole_seconds
-from vcsched.cli.gpu_types import type_advice
 from vcsched.cli.options import NAMESPACE, checked_name, default_namespace, together
 from vcsched.cli.submit import files, launcher
 from vcsched.kube import keys
-from vcsched.kube.printable import printable
 from vcsched.kube.workloads.after import dependencies_in
 from vcsched.kube.workloads.arrays import MOST_TASKS, Array, numbers_of
 from vcsched.kube.workloads.outline import FieldError, Obj
@@ -209,8 +207,6 @@ def gpu_types(asked: str, wanted: Obj) -> tuple[set[str], set[str]]:
     types = {each["gpuType"] for each in answer["groups"]}.union(answer.get("poolTypes") or ()) - {""}
     meant = {asked} & types or {each for each in types if _words(asked) <= _words(each)}
     if len(meant) != 1 and answer.get("poolTypes") is not None:  # the autoscaler may know it, so the job is not refused
-        doubt = f"the job starts only if the autoscaler adds nodes of the type {asked}"
-        click.echo(printable(f"Warning: {doubt}; {type_advice(asked, meant or types)}"), err=True)
         return {asked}, types
     return meant, types
 

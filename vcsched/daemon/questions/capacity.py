@@ -20,6 +20,8 @@ if TYPE_CHECKING:
     from vcsched.framework.scheduler import Scheduler
     from vcsched.model.node import Node
 
+_BOOTING, _LEAVING = "booting", "marked for removal"
+
 
 def capacity(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> Capacity:
     """The nodes that match `args["selector"]`, grouped by GPU type and by their label `args["by"]`."""
@@ -30,8 +32,8 @@ def capacity(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> Ca
     for node in state.nodes_by_name.values():
         if rule.matches(node.labels):
             groups[type_of_node(state.devices.inventory, node), node.labels.get(by, "")].append(node)
-            if closure_of(node) == NOT_READY:
-                marked.setdefault(NOT_READY, []).append(node.name)
+            if (closure := _closure(cache, node)) in (NOT_READY, _BOOTING, _LEAVING):
+                marked.setdefault(closure, []).append(node.name)
             for mark, detail in node.health.marks().items():
                 marked.setdefault(f"{mark} ({detail})", []).append(node.name)
     alloc, index = state.nodes.alloc[:, : state.nodes.n], state.space.index
@@ -44,9 +46,16 @@ def capacity(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> Ca
     found = []
     for (gpu_type, domain), nodes in sorted(groups.items()):
         rows = [node.row for node in nodes]
-        usable = [node.row for node in nodes if not closure_of(node)]
+        usable = [node.row for node in nodes if not _closure(cache, node)]
+        down = sum(_closure(cache, node) not in ("", _BOOTING) for node in nodes)
         idle = int(((free[main, usable] >= alloc[main, usable]) & (alloc[main, usable] > 0)).sum())
         amounts = summed(alloc, rows), summed(used, rows), summed(free, usable), summed(held, usable)
-        found.append(NodeGroup(gpu_type, domain, len(rows), len(rows) - len(usable), idle, *amounts))
+        found.append(NodeGroup(gpu_type, domain, len(rows), down, idle, *amounts))
     pool_types = cache.autoscaler.found.labels.get(GPU_PRODUCT, []) if cache.autoscaler.is_on else None
     return Capacity(by, shown, found, marked, pool_types)
+
+
+def _closure(cache: SchedulerCache, node: Node) -> str:
+    if node.name in cache.autoscaler.leaving:
+        return _LEAVING
+    return _BOOTING if cache.autoscaler.is_booting(node.name) else closure_of(node)

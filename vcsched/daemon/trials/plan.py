@@ -20,7 +20,7 @@ from vcsched.daemon.trials.conf_check import as_meant
 from vcsched.daemon.trials.defaults import check_weight
 from vcsched.daemon.trials.life import Life, upserts
 from vcsched.daemon.trials.manifest import ManifestError, read_manifest
-from vcsched.daemon.trials.never import never
+from vcsched.daemon.trials.never import never, unknown_label
 from vcsched.daemon.trials.outcome import outcome, unfinished
 from vcsched.daemon.trials.workloads import caveat
 from vcsched.framework.reporting.needs import needed_tasks
@@ -88,7 +88,7 @@ def _of_manifest(life: Life, args: Mapping[str, Any]) -> list[Planned]:
     def told(key: str, found: Prediction) -> Planned:
         job = cluster_state.jobs[key]
         name = names[key] or called(job)
-        note = caveats.get(name, "") if found.starts and job.pending else ""
+        note = caveats.get(name, "") if found.starts and job.pending else unknown_label(life.cache, job)
         lasting = "" if found.starts else job.denial or obstacle  # only a session checks the access
         if job.awaited is not None and job.awaited.message is not dependencies.WAITS:
             lasting = lasting or job.awaited.sentence

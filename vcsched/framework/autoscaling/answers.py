@@ -22,7 +22,8 @@ SETTLE_S: Final = 3.0
 
 class Answers:
     """The new answers to a job's pods. `refusal` is the text of one that leaves it too few nodes, or "". It dates from
-    the unix time `refused_at`, and `is_for_main` if only pods like the job's dearest were refused."""
+    the unix time `refused_at`, and `is_for_main` if only pods like the job's dearest were refused. `ordered_at` is the
+    unix time of the last purchase."""
 
     def __init__(self, ssn: Session, job: Job, state: ScaleUp, shortfall: Shortfall) -> None:
         autoscaler, main = ssn.cache.autoscaler, main_resource(shortfall.task)
@@ -32,6 +33,7 @@ class Answers:
         self.has_purchase, self.is_for_main = False, True
         self.refusal, self.refused_at, self.latest_at = "", inf, state.answered_at
         self.refused = 0  # pods
+        self.ordered_at = -inf
         for pod, task in pods.items():
             answer = autoscaler.answers.get(pod)
             if answer is None or answer.at <= state.answered_at:
@@ -39,6 +41,7 @@ class Answers:
             self.latest_at = max(self.latest_at, answer.at)
             if answer.is_purchase:
                 self.has_purchase = self.has_purchase or main_resource(task) == main
+                self.ordered_at = max(self.ordered_at, answer.at)
             else:
                 self.refused += 1
                 self.refusal, self.refused_at = answer.text or "no", min(self.refused_at, answer.at)

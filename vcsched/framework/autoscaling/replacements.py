@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from vcsched.cache.autoscaling.autoscaler import removal_warning
 from vcsched.cache.autoscaling.request_pods import NodeRequest
 from vcsched.cache.job_states import STOPPED, state_of
 from vcsched.framework.autoscaling.shortfall import requests_in_place
@@ -51,8 +52,7 @@ class Replacements:
             until = ssn.steady + ssn.cache.options.node_wait_s
             known |= {each.task.uid: _Rank(each, until) for each in requests_in_place(ssn, job, new)}
             for node in sorted({task.node_name for task in new if task.uid in known}):
-                text = f"node {node} is marked for removal, so another is requested; delete its pods to move them"
-                ssn.event(job, "Warning", "NodeLeaving", text)
+                ssn.event(job, "Warning", "NodeLeaving", f"{removal_warning(node)}. Another node is requested")
         running = {uid: rank for uid, rank in known.items() if uid in there and there[uid].status != RELEASING}
         lost = [(uid, rank) for uid, rank in known.items() if uid not in running]
         return running | dict(lost[: max(0, job.min_available - readiness.valid(job.counts))])

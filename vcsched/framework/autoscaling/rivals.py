@@ -5,6 +5,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from vcsched.cache.autoscaling.autoscaler import main_resource
+from vcsched.model.rules.node_affinity import rule_of
+from vcsched.model.rules.selectors import IN
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -12,6 +14,11 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
     from vcsched.model.scale_up import ScaleUp
     from vcsched.model.task import Task
+
+
+def keeps_arrivals(job: Job) -> bool:
+    """Return whether the nodes that arrive for a job are held for it: it is a gang below its minimum."""
+    return job.min_available > 1 and job.missing_pods() > 0
 
 
 def precedence(job: Job, state: ScaleUp) -> tuple[bool, int, float, float, str]:
@@ -32,15 +39,18 @@ def may_inherit(state: ScaleUp, gangs: list[ScaleUp]) -> bool:
 
 
 def could_use(task: Task | None, labels: dict[str, list[str]]) -> bool:
-    """Return whether a pod's node selector does not contradict the labels of a pool."""
-    selector = {} if task is None else task.form.spec.node_selector
-    return all(value in labels.get(key, [value]) for key, value in selector.items())
+    """Return whether a pod's node selector and affinity do not contradict the labels of a pool."""
+    return task is None or any(
+        all(any(map(part.accepts, labels[part.key])) for part in parts if part.key in labels)
+        for parts in rule_of(task.form).alternatives
+    )
 
 
 def _compete(one: Task | None, other: Task | None) -> bool:
     if one is None or other is None or main_resource(one) != main_resource(other):
         return False
-    if not could_use(one, {key: [value] for key, value in other.form.spec.node_selector.items()}):
+    pools = [{p.key: list(p.values) for p in parts if p.operator == IN} for parts in rule_of(other.form).alternatives]
+    if not any(could_use(one, labels) for labels in pools):
         return False
     ours, theirs = one.request.types, other.request.types
     return ours is None or theirs is None or not (ours.scope and theirs.scope and ours.scope.isdisjoint(theirs.scope))

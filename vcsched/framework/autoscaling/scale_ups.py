@@ -19,7 +19,7 @@ from vcsched.framework.autoscaling.pauses import (
     leaves_spare_nodes,
     refused_guarantees,
 )
-from vcsched.framework.autoscaling.rivals import could_use, may_inherit, precedence, rivals_of
+from vcsched.framework.autoscaling.rivals import could_use, keeps_arrivals, may_inherit, precedence, rivals_of
 from vcsched.framework.autoscaling.room import Room, Rooms
 from vcsched.framework.autoscaling.shortfall import Shortfall, requests_to_keep
 from vcsched.framework.reporting.needs import needs_of
@@ -58,7 +58,6 @@ class ScaleUps:
     def __init__(self) -> None:
         self._states: dict[Job, ScaleUp] = {}
         self.awaiting: dict[Job, ScaleUp] = {}
-        self._sparing: list[ScaleUp] = []  # the gangs whose new nodes may go to others
         self._rooms = Rooms()
         self._look_at = -inf
         self._nodes_at = -1
@@ -127,16 +126,16 @@ class ScaleUps:
         autoscaler.expire_answers()
         changed = [labels for key, labels in autoscaler.found.pools.items() if self._pools and key not in self._pools]
         self._pools = autoscaler.found.pools or self._pools
-        self._sparing = [state for state in self._states.values() if leaves_spare_nodes(ssn, state)]
+        sparing = [state for state in self._states.values() if leaves_spare_nodes(ssn, state)]
         exhausted: set[int] = set()
         for job, state in self._states.items():
             if changed and any(could_use(state.task, labels) for labels in changed):
                 state.refused_domains.clear()
                 state.end_pause()
-            if state.task is not None and (state.pods > 1 or not state.asks):
+            if state.task is not None and (keeps_arrivals(job) or not state.asks):
                 self._observe(job, state, self._rooms.of(ssn, job, state.task, state.label))
-            if state.cause and (self._sparing or state.awaits_spare):
-                self._note_spare(job, state)
+            if state.cause and (sparing or state.awaits_spare):
+                self._note_spare(job, state, sparing)
             if state.due <= ssn.steady or (job.reserved is not None and state.asks != self._asks(job, state)):
                 ssn.cluster_state.touched[job.key] = job
             if (
@@ -163,8 +162,9 @@ class ScaleUps:
         elif state.label and not state.domain:
             state.due = 0.0  # its first node may have shown a domain
 
-    def _note_spare(self, job: Job, state: ScaleUp) -> None:
-        if state.awaits_spare != may_inherit(state, self._sparing):
+    def _note_spare(self, job: Job, state: ScaleUp, sparing: list[ScaleUp]) -> None:
+        """Have a job wait for the nodes that these gangs cannot use. A series of them must not delay it for ever."""
+        if state.awaits_spare != (self._ssn.steady < state.first_deadline and may_inherit(state, sparing)):
             state.awaits_spare = not state.awaits_spare
             self._ssn.reconsider(job)
             self._ssn.committed()
@@ -293,6 +293,7 @@ class ScaleUps:
     def _follow(self, job: Job, state: ScaleUp, shortfall: Shortfall, answers: Answers, room: Room) -> None:
         """Go on with an attempt, or end it."""
         ssn, autoscaler = self._ssn, self._ssn.cache.autoscaler
+        autoscaler.note_order(answers.ordered_at)
         if answers.has_purchase and not state.is_confirmed:
             self._confirm(job, state)
         if state.has_started and (running := readiness.holding(job.counts)) > state.running:
@@ -319,7 +320,7 @@ class ScaleUps:
         order, so one says little while nodes are coming and jobs ask that would get them after this gang."""
         if self._ssn.now < answers.refused_at + SETTLE_S:
             return True
-        if not (state.is_confirmed and state.pods > 1 and answers.is_for_main):
+        if not (state.is_confirmed and keeps_arrivals(job) and answers.is_for_main):
             return False
         own, rivals = precedence(job, state), rivals_of(state, self._states)
         after = [other for other, its in rivals if its.asked_at <= answers.refused_at and precedence(other, its) > own]

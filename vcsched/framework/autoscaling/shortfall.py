@@ -95,9 +95,8 @@ class Shortfall:
         self.pods = len([task for task in self.needed if task.request is self.task.request])
         further = [task for task in islice(job.pending.values(), _FURTHER_PODS) if not task.gated]
         self.tasks = list(dict.fromkeys(self.needed + further))
-        self.can_request = not ssn.cache.autoscaler.request_pods.are_forbidden and all(
-            can_be_requested(task) for task in self.needed
-        )
+        is_forbidden = job.scale_up is not None and ssn.steady < job.scale_up.forbidden_until
+        self.can_request = not is_forbidden and all(can_be_requested(task) for task in self.needed)
         self.label = ""
         self._homes: dict[Task, str] = {}
         self._groups: list[Requirement] = []
@@ -144,13 +143,13 @@ class Shortfall:
         return any(all(part.accepts(value) for part in term if part.key == label) for term in terms_of(self._ssn, task))
 
     def _node_groups(self) -> list[Requirement]:
-        """Return the queue's node groups, if an autoscaler could take another node for a fitting one."""
-        ssn, groups = self._ssn, self._ssn.usable.groups_of(self._job)
+        """Return the queue's node groups. An autoscaler may not know their label while it has no such node, so a
+        refused job then asks for any."""
+        ssn, groups, state = self._ssn, self._ssn.usable.groups_of(self._job), self._job.scale_up
         if not groups or None in groups:
             return []
-        pools, form = ssn.usable.pools(), self.task.form
-        fits_others = pools.reach(form, None).slots > pools.reach(form, groups).slots
-        if not fits_others and keys.NODE_GROUP not in ssn.cache.autoscaler.found.labels:
+        is_unknown = state is not None and state.cause and keys.NODE_GROUP not in ssn.cache.autoscaler.found.labels
+        if is_unknown and not ssn.usable.pools().reach(self.task.form, None).slots:
             return []
         return [requirement(keys.NODE_GROUP, IN, [group for group in groups if group])]
 

@@ -63,6 +63,11 @@ class NodeRule(NamedTuple):
         return bool(self.selector) or self.terms is not None
 
     @property
+    def alternatives(self) -> list[tuple[Requirement, ...]]:
+        """The sets of conditions of which a node's labels must meet one."""
+        return [self.selector] if self.terms is None else [self.selector + term.labels for term in self.terms]
+
+    @property
     def is_contradictory(self) -> bool:
         """Whether every term names a node and none can be met: `pod affinity terms conflict`."""
         return self.pinned is not None and not self.pinned

@@ -12,6 +12,8 @@ validation:
   anchors: warn
 nav:
   - Overview: README.md
+  - Start here:
+      - Tutorial: docs/tasks/tutorial.md
   - Concepts:
       - Gangs: docs/concepts/gangs.md
       - Workloads as gangs: docs/concepts/workloads.md

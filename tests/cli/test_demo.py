@@ -21,10 +21,9 @@ from rich.console import Console
 
 from tests.harness import wire
 from tests.simulator.conftest import eventually
-from vcsched.cli import shipped
+from vcsched.cli import sandbox, shipped
 from vcsched.cli.controllers import controllers
 from vcsched.cli.demo.audience import Audience, Row
-from vcsched.cli.demo.command import NEXT
 from vcsched.cli.demo.stage import controllers_arguments, scheduler_arguments
 from vcsched.cli.demo.story import Story
 from vcsched.cli.demo.view import table
@@ -111,8 +110,14 @@ def test_the_demo_changes_only_addresses_and_paths_of_the_chart_s_flags() -> Non
     assert differences(scheduler_arguments(kubeconfig, fast=True)) == of_scheduler | {"schedule_period"}
 
 
-@pytest.mark.parametrize("text", ["\n".join(NEXT), SIMULATOR_PAGE.read_text()], ids=["hints", "manual"])
-def test_the_commands_for_the_simulator_schedule_as_the_chart_does(text: str) -> None:
+def test_the_sandbox_changes_only_addresses_and_paths_of_the_chart_s_flags() -> None:
+    arguments = sandbox.arguments(Path("folder/kubeconfig"), "127.0.0.1:1")
+
+    assert differences(arguments) == ADDRESSES | {"page_address", "scheduler_conf", "cache_dump_dir"}
+
+
+def test_the_commands_for_the_simulator_schedule_as_the_chart_does() -> None:
+    text = SIMULATOR_PAGE.read_text()
     commands = re.findall(r"(?m)^vcsched ((?:run|controllers) .*) &$", text.replace("\\\n", " "))
     harmless = ADDRESSES | {"page_address", "scheduler_conf", "enable_metrics", "v"}
 
@@ -140,6 +145,7 @@ def test_the_demo_places_what_fits_and_nothing_else(tmp_path: Path) -> None:
     assert (sets["tune"]["bound"], sets["mpi"]["bound"]) == (3, 3)
     assert 1.6 < sets["train"]["bound"] / sets["crunch"]["bound"] < 2.6
     assert "vcsched explain" in done.stdout
+    assert done.stdout.endswith("vcsched sandbox\n")
     assert "while the demo runs: http://127.0.0.1:" in done.stdout
 
 

@@ -25,6 +25,7 @@ from tests.programs import program
 
 BIN = Path(sys.executable).parent
 PAGES = [ROOT / "README.md", *sorted((ROOT / "docs/tasks").glob("*.md"))]
+TUTORIAL = ROOT / "docs/tasks/tutorial.md"
 PATIENCE_S = 90
 
 
@@ -39,7 +40,10 @@ class Block(NamedTuple):
 
     @property
     def needs(self):
-        """What it takes to run the block: `tools` of the host, `kubelets`, a `control plane`, or the `simulator`."""
+        """What it takes to run the block: `tools` of the host, `kubelets`, a `control plane`, the `simulator`, or the
+        tutorial's `sandbox`. Another page may quote a block of the tutorial."""
+        if self in blocks_of(TUTORIAL):
+            return "sandbox"
         if any(re.match("(pip|make|docker) ", command) for command in self.commands):
             return "tools"
         if any(re.search(" rollout status | exec .*deployment/", command) for command in self.commands):
@@ -59,6 +63,11 @@ def blocks_of(page, heading=None):
         for (language, text), after in zip(found, [*found[1:], ("", "")], strict=False)
         if language != "text"
     ]
+
+
+def _pattern(line):
+    """Match a line of output, in which `…` stands for the generated part of a name."""
+    return re.escape(" ".join(line.split())).replace("…", r"\S+")
 
 
 class Shell:
@@ -101,14 +110,14 @@ class Shell:
         elif command.endswith("&"):
             self._serve(command.removesuffix("&"))
         else:
-            is_question = re.search(r"vcsched (explain|jobs|plan|when)\b", command)
+            is_question = re.search(r"vcsched (explain|jobs|nodes|plan|queues|when)\b", command)
             give_up = time.monotonic() + (PATIENCE_S if is_question else 0)  # the scheduler may not have seen it yet
             while problem := self._try(command, output):
                 assert time.monotonic() < give_up, f"$ {command}\n{problem}"
                 time.sleep(0.3)
 
-    def _try(self, command, output):
-        done = subprocess.run(
+    def execute(self, command):
+        return subprocess.run(
             ["bash", "-o", "pipefail", "-c", command],
             cwd=self.folder,
             env=self.environment,
@@ -116,8 +125,11 @@ class Shell:
             capture_output=True,
             text=True,
         )
+
+    def _try(self, command, output):
+        done = self.execute(command)
         printed = " ".join(done.stdout.split())
-        missing = [line for line in output.splitlines() if " ".join(line.split()) not in printed]
+        missing = [line for line in output.splitlines() if not re.search(_pattern(line), printed)]
         return f"{done.stdout}{done.stderr}status {done.returncode}, missing {missing}" * bool(
             done.returncode or missing
         )

@@ -18,6 +18,7 @@ _COMMANDS = {
     "controllers": "Run the controllers of vcjobs, queues, PodGroups, HyperNodes, CronJobs and JobFlows.",
     "history": "Run the process that records job history.",
     "demo": "Run a demonstration on an embedded cluster, in under a minute.",
+    "sandbox": "Open a shell on a simulated GPU cluster.",
     "simulate": "Serve a Kubernetes API from memory, with nodes and pods that run.",
     "submit": "Submit a gang of pods.",
     "shell": "Open a shell in a running job, or in a new one that ends with it.",

@@ -20,7 +20,7 @@ import click
 from rich.console import Console
 
 from vcsched.cli.demo.audience import Audience, Row
-from vcsched.cli.demo.stage import Program, controllers_arguments, scheduler_arguments, submit
+from vcsched.cli.demo.stage import Program, check_running, controllers_arguments, scheduler_arguments, submit
 from vcsched.cli.demo.story import LEAST_NODES, Story
 from vcsched.cli.demo.view import View, summary, view_for
 from vcsched.kube.http.client import Client
@@ -31,15 +31,6 @@ from vcsched.kube.watch.reflector import Reflector
 from vcsched.simulator.process import ApiServerProcess
 
 PATIENCE_S = 120.0
-NEXT = (
-    "vcsched simulate --nodes 100 --node-cpu 8 --kubeconfig-out sim.kubeconfig &",
-    "vcsched examples shipped > scheduler.conf",
-    "vcsched controllers --kubeconfig sim.kubeconfig --healthz-address= --listen-address= &",
-    "vcsched run --kubeconfig sim.kubeconfig --scheduler-conf scheduler.conf --gangs-from groups,owners \\",
-    "    --schedule-at-once --enable-healthz --healthz-address 127.0.0.1:11251 --page-address 127.0.0.1:8090 &",
-    "vcsched examples job | kubectl --kubeconfig sim.kubeconfig apply -f -",
-    "vcsched explain   # or http://127.0.0.1:8090 in a browser",
-)
 
 
 @click.command(epilog="Example: vcsched demo --nodes 1000 --json summary.json")
@@ -87,7 +78,7 @@ async def _perform(story: Story, kubeconfig: Path, stack: ExitStack, console: Co
             view.show((), f"{len(story.nodes):,} nodes; submitting {story.pods:,} pods")
             await submit(client, story.submitted)
             while not audience.is_grouped() and time.monotonic() - began < PATIENCE_S:
-                _check(controllers)
+                check_running(controllers)
                 await asyncio.sleep(0.1)
             view.show(audience.rows(), f"submitted in {time.monotonic() - began:.1f} s; starting the scheduler")
             scheduler = stack.enter_context(Program("scheduler", scheduler_arguments(kubeconfig, fast), folder))
@@ -98,13 +89,6 @@ async def _perform(story: Story, kubeconfig: Path, stack: ExitStack, console: Co
             task.cancel()
         await asyncio.gather(*following, return_exceptions=True)
         await client.close()
-
-
-def _check(*programs: Program) -> None:
-    """Raise `ClickException` if one of the programs has ended."""
-    for program in programs:
-        if ended := program.ended():
-            raise click.ClickException(ended)
 
 
 async def _watch(
@@ -127,7 +111,7 @@ async def _watch(
             rate = (count - bound) / (now - shown)
             view.show(rows, f"{now - began:5.1f} s  {count:,} pods bound  {rate:,.0f} pods/s")
             shown, bound = now, count
-        _check(scheduler, controllers)
+        check_running(scheduler, controllers)
         if now - good_since >= settled_s or now - began > PATIENCE_S:
             return rows
 
@@ -144,11 +128,9 @@ def _sum_up(story: Story, audience: Audience, rows: Sequence[Row], console: Cons
     )
     if not ok:
         console.print("[red]Some results differ from what was expected.[/]")
-    console.print("Next, run this set-up yourself. Wait for `simulator ready`, and later for `all initial lists`:")
-    folder = shlex.quote(str(Path(sys.executable).parent))
-    on_path = [] if shutil.which("vcsched") else [f'export PATH={folder}:"$PATH"']
-    for line in (*on_path, *NEXT):
-        console.print(f"  {line}", highlight=False, markup=False, soft_wrap=True)
+    program = "vcsched" if shutil.which("vcsched") else shlex.quote(str(Path(sys.executable).with_name("vcsched")))
+    console.print("Next, try `vcsched submit` and `vcsched explain` (docs/tasks/tutorial.md) in:", highlight=False)
+    console.print(f"  {program} sandbox", highlight=False, markup=False, soft_wrap=True)
     return {
         "ok": ok,
         "nodes": len(story.nodes),

@@ -16,6 +16,7 @@ from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import Self
 
+import click
 import msgspec
 
 from vcsched.cli import shipped
@@ -95,6 +96,13 @@ class Program:
 
     def __exit__(self, *_: object) -> None:
         self.stop()
+
+
+def check_running(*programs: Program) -> None:
+    """Raise `ClickException` if one of the programs has ended."""
+    for program in programs:
+        if ended := program.ended():
+            raise click.ClickException(ended)
 
 
 async def submit(client: Client, objects: Iterable[Obj]) -> None:

@@ -1,0 +1,106 @@
+"""`vcsched sandbox`: a shell on a simulated GPU cluster, in which docs/tasks/tutorial.md is played."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+from contextlib import ExitStack
+from datetime import UTC, datetime
+from pathlib import Path
+
+import click
+import yaml
+
+from vcsched.cli import shipped
+from vcsched.cli.demo.stage import Program, check_running, controllers_arguments, scheduler_arguments
+from vcsched.kube.keys import NVIDIA_GPU
+from vcsched.simulator.process import ApiServerProcess
+from vcsched.simulator.world import World
+
+_GPUS = 8
+_START_S = 120.0
+_NOT_INHERITED = ("ENV", "BASH_ENV", "PROMPT_COMMAND", "VCSCHED_TOKEN", "VCSCHED_NAMESPACE")
+
+
+@click.command(epilog="Example: vcsched sandbox --nodes 20")
+@click.option("--nodes", type=click.IntRange(min=1), default=4, show_default=True, help="Number of nodes with 8 GPUs.")
+def sandbox(nodes: int) -> None:
+    """Open a shell on a simulated GPU cluster.
+
+    The scheduler and the controllers run as the chart installs them, with reclaim turned on and without the job
+    history. In the shell, vcsched and kubectl use this cluster. No container runs, and everything is discarded when
+    you exit.
+    """
+    for number in (signal.SIGTERM, signal.SIGHUP):  # so that the processes and their files are cleaned up
+        signal.signal(number, signal.default_int_handler)
+    world = World(start=datetime.now(UTC))
+    world.nodes(nodes, cpu=64, memory="512Gi", resources={NVIDIA_GPU: _GPUS})
+    with ExitStack() as stack:
+        folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="vcsched-sandbox-")))
+        kubeconfig = stack.enter_context(ApiServerProcess(world.objects())).write_kubeconfig(folder / "kubeconfig")
+        (folder / "scheduler.conf").write_text(configuration())
+        address = _free_address()
+        controllers = stack.enter_context(Program("controllers", controllers_arguments(kubeconfig), folder))
+        scheduler = stack.enter_context(Program("scheduler", arguments(kubeconfig, address), folder))
+        _await_start(scheduler, controllers)
+        click.echo(f"A simulated cluster with {nodes * _GPUS:,} GPUs is ready. Try `vcsched nodes`; `exit` removes it.")
+        click.echo(f"Web page: {scheduler.page()}")
+        status = _run_shell(kubeconfig, address)
+        check_running(scheduler, controllers)
+    raise SystemExit(status)
+
+
+def configuration() -> str:
+    """Return the scheduler configuration that the chart installs with `custom.scheduler_reclaim_enable`."""
+    conf = yaml.safe_load(shipped.CONFIGURATION.read_text())
+    conf["actions"] = conf["actions"].replace("allocate", "allocate, reclaim")
+    (gang,) = [plugin for tier in conf["tiers"] for plugin in tier["plugins"] if plugin["name"] == "gang"]
+    gang["enableReclaimable"] = False
+    return yaml.safe_dump(conf)
+
+
+def arguments(kubeconfig: Path, address: str) -> list[str]:
+    """Return the command line of a scheduler that answers on `address`. Its configuration is beside the kubeconfig."""
+    conf = kubeconfig.with_name("scheduler.conf")
+    return [*scheduler_arguments(kubeconfig, fast=False), f"--scheduler-conf={conf}", f"--healthz-address={address}"]
+
+
+def _free_address() -> str:
+    with socket.socket() as probe:
+        probe.bind(("127.0.0.1", 0))
+        return f"127.0.0.1:{probe.getsockname()[1]}"
+
+
+def _await_start(scheduler: Program, controllers: Program) -> None:
+    """Return when both programs have read the cluster. Raises `ClickException` if one ends or takes too long."""
+    give_up = time.monotonic() + _START_S
+    while not (scheduler.page() and "all initial lists" in scheduler.log and "controllers started" in controllers.log):
+        check_running(scheduler, controllers)
+        if time.monotonic() > give_up:
+            logs = f"{scheduler.log[-1000:]}\n{controllers.log[-1000:]}"
+            raise click.ClickException(f"the sandbox did not start within {_START_S:.0f} s:\n{logs}")
+        time.sleep(0.1)
+
+
+def _run_shell(kubeconfig: Path, address: str) -> int:
+    """Run a shell whose commands go to the simulated cluster, and return its exit status.
+
+    It reads no startup file. One that exports KUBECONFIG would send the user's experiments to a real cluster.
+    """
+    environment = {name: value for name, value in os.environ.items() if name not in _NOT_INHERITED}
+    environment |= {
+        "KUBECONFIG": str(kubeconfig),
+        "KUBECACHEDIR": str(kubeconfig.with_name("cache")),
+        "HISTFILE": str(kubeconfig.with_name("history")),  # with its default size, bash would truncate the user's
+        "VCSCHED_DAEMON": f"http://{address}",
+        "PATH": os.pathsep.join([str(Path(sys.executable).parent), *os.get_exec_path()]),
+        "PS1": "(sandbox) $ ",
+    }
+    bash = shutil.which("bash")
+    return subprocess.run([bash, "--norc"] if bash else ["/bin/sh"], env=environment, check=False).returncode

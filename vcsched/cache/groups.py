@@ -10,7 +10,7 @@ from collections.abc import Callable
 from sys import intern
 from typing import TYPE_CHECKING
 
-from vcsched.cache.history import History
+from vcsched.cache.succeeded_pods import History
 from vcsched.kube.keys import GROUP_NAME, QUEUE_NAME
 from vcsched.kube.workloads.queues import queue_of
 from vcsched.model import podflags

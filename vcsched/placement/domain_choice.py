@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from vcsched.model.subjob import SubJob
-from vcsched.placement.packing import fill_order
+from vcsched.placement.domain_packing import fill_order
 
 if TYPE_CHECKING:
     from vcsched.columns.table import BoolArray, IntArray

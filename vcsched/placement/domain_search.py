@@ -25,7 +25,7 @@ from vcsched.model.status import PENDING, PIPELINED
 from vcsched.placement.backtracking import Backtracking
 from vcsched.placement.demand import Demand
 from vcsched.placement.domain_choice import candidates
-from vcsched.placement.packing import Packer, by_rank, fill_order, order_by_rank
+from vcsched.placement.domain_packing import Packer, by_rank, fill_order, order_by_rank
 from vcsched.placement.pod_run import Mode, PodRun, give_up
 
 if TYPE_CHECKING:

@@ -31,7 +31,7 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
     from vcsched.model.subjob import SubJob
     from vcsched.model.task import Task
-    from vcsched.placement.packing import Packer
+    from vcsched.placement.domain_packing import Packer
     from vcsched.placement.reasons import Reasons
     from vcsched.search.rules import Ask
 

@@ -27,7 +27,7 @@ from vcsched.daemon.questions.names import owned_by
 from vcsched.daemon.trials.branch import Branch, UnusableError
 from vcsched.daemon.trials.plan import plan
 from vcsched.kube import keys
-from vcsched.kube.link import Bind, Event, PodStatus, QueueStatus
+from vcsched.kube.link import Bind, Event, PodGroupStatus, PodStatus, QueueStatus
 from vcsched.kube.workloads import kinds
 from vcsched.model.job_names import called
 from vcsched.model.work import min_runtime_s
@@ -270,6 +270,20 @@ def test_a_podgroup_that_is_generated_after_the_gang_was_derived_is_no_pending_j
         assert world.create(*objects) == 0
 
     assert [each.min_available for each in world.cache.cluster_state.pending_jobs().values()] == [3]
+
+
+@pytest.mark.parametrize(("cpus", "written"), [(2, []), (3, [("Running", "False")])])
+def test_a_generated_podgroup_that_has_waited_without_pods_runs_with_its_gang(world, cpus, written):
+    world.nodes(1, cpu=cpus)
+    obj, *pods = everything(job(indexed(3)))
+    group = made(keys.SCHEDULING_API, "PodGroup", f"podgroup-{obj['metadata']['uid']}", {"minMember": 1})
+    group["status"] = {"phase": "Pending", "conditions": [{"type": "Unschedulable", "status": "True"}]}
+    for each in pods:
+        each["metadata"]["annotations"][keys.GROUP_NAME] = group["metadata"]["name"]
+
+    world.create(group, obj, *pods)
+
+    assert [(each.status.phase, each.status.conditions[0].status) for each in world.of_type(PodGroupStatus)] == written
 
 
 def test_plain_pods_of_kueue_are_a_gang(world):

@@ -14,6 +14,7 @@ from msgspec.structs import replace
 from vcsched.cache.derived import ray, stages, vcjobs
 from vcsched.cache.derived.membership import Member, Workloads, name_of, parent_of
 from vcsched.cache.derived.podgroup import Obstacle, completed, derive, is_of_operator, leaves
+from vcsched.cache.derived.unused_phases import UnusedPhases
 from vcsched.cache.handlers import podgroups, pods
 from vcsched.kube import keys
 from vcsched.kube.generated_groups import generated_name
@@ -41,6 +42,7 @@ class DerivedGangs:
         self.workloads = Workloads(cache.options.gangs_from)
         self.admission = AdmissionRules()
         self.unused: dict[str, PodGroup | None] = {}
+        self.unused_phases = UnusedPhases(cache, self.unused)
         self._cache = cache
         self._readers: dict[Name, list[Job]] = {}  # the jobs whose pods looked a name up
         self._read: dict[Job, list[Name]] = {}  # the same by job
@@ -88,8 +90,10 @@ class DerivedGangs:
         """Note a new or changed pod of a derived gang. A controller names its generated PodGroup on the pod some time
         after the pod was created."""
         self._stale[job] = None
-        if (generated := podflags.job_key(pod)) and generated not in self.unused:
-            self._set_aside(generated)
+        if generated := podflags.job_key(pod):
+            self.unused_phases.add(job, generated)
+            if generated not in self.unused:
+                self._set_aside(generated)
 
     def _track(self, job: Job) -> None:
         for name in self.workloads.looked_up:
@@ -100,6 +104,7 @@ class DerivedGangs:
     def _dropped(self, job: Job) -> None:
         self._stale.pop(job, None)
         self._given.pop(job, None)
+        self.unused_phases.drop(job)
         self._cache.placeholders.drop(job)
         for name in self._read.pop(job, ()):
             self._readers[name].remove(job)
@@ -121,6 +126,7 @@ class DerivedGangs:
         """Keep a PodGroup if it is one of `unused`, and return whether it is."""
         if is_unused := key_of(group) in self.unused:
             self.unused[key_of(group)] = group
+            self.unused_phases.group_changed(key_of(group))
         return is_unused
 
     # ---------------------------------------------------------------- PodGroups of operators

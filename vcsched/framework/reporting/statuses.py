@@ -50,6 +50,7 @@ def write_statuses(ssn: Session) -> None:
             ssn.faults.caught(error, f"the status of job {job.key} is not written")
     for cap in ssn.node_requests.caps_that_changed(ssn):
         _rebalance(ssn, cap)
+    ssn.cache.derived.unused_phases.write()
     if ssn.cache.options.is_live:
         ssn.review.advance(ssn)
         ssn.cache.autoscaler.request_pods.advance()
@@ -112,6 +113,8 @@ def _write_job(ssn: Session, job: Job) -> None:
     told = is_pending and bool(why.causes or whole) and is_due(ssn, job, why, is_setback=is_setback)
     written = False
     has_object = job.obj is not None and job.derived is None
+    if job.derived is not None:
+        ssn.cache.derived.unused_phases.gang_changed(job)
     if job.derived is not None and job.derived.groups:
         write_group_conditions(ssn, job, why, told=told and unready)
     elif has_object:

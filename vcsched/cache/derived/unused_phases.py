@@ -1,0 +1,89 @@
+"""Writes the phase of the generated PodGroups whose pods are in derived gangs.
+
+No job has such a PodGroup, but queues count it, and close only when it is Completed. One PodGroup can have the pods of
+several gangs, as that of a Workflow, and one gang several PodGroups, as a JobSet. Counts of pods and reasons are not
+written: the owner and the pods have them.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from vcsched.kube import link
+from vcsched.kube.keys import REASON_SCHEDULED, REASON_UNSCHEDULABLE
+from vcsched.kube.objects import PodGroup, PodGroupStatus
+
+if TYPE_CHECKING:
+    from collections.abc import Collection, Mapping
+
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.model.job import Job
+
+
+class UnusedPhases:
+    """Follows `DerivedGangs.unused`, whose keys are used throughout."""
+
+    def __init__(self, cache: SchedulerCache, groups: Mapping[str, PodGroup | None]) -> None:
+        self._cache = cache
+        self._groups = groups
+        self._gangs: dict[str, set[Job]] = {}
+        self._keys: dict[Job, dict[str, None]] = {}  # the same by gang
+        self._stale: dict[str, None] = {}
+        self._in_flight: set[str] = set()
+
+    def add(self, job: Job, key: str) -> None:
+        """Note that a pod of a gang names a PodGroup."""
+        self._gangs.setdefault(key, set()).add(job)
+        self._keys.setdefault(job, {})[key] = self._stale[key] = None
+
+    def drop(self, job: Job) -> None:
+        """Forget a gang that has no pods left."""
+        for key in self._keys.pop(job, ()):
+            self._gangs[key].remove(job)
+            if not self._gangs[key]:
+                del self._gangs[key]
+            self._stale[key] = None
+
+    def gang_changed(self, job: Job) -> None:
+        self._stale.update(self._keys.get(job, ()))
+
+    def group_changed(self, key: str) -> None:
+        self._stale[key] = None
+
+    def write(self) -> None:
+        """Send the phases that differ from what their PodGroups show. One with a write in flight waits for its end."""
+        stale, self._stale = self._stale, {}
+        for key in stale:
+            if key in self._in_flight:
+                self._stale[key] = None
+            elif (group := self._groups.get(key)) is not None:
+                phase = _phase(self._gangs.get(key, ()), group.status.phase)
+                if phase != group.status.phase:
+                    self._send(key, group, phase)
+
+    def _send(self, key: str, group: PodGroup, phase: str) -> None:
+        """Write a phase. A PodGroup that has waited without pods, as for another job, is no longer `Unschedulable`."""
+        ended = () if phase == "Pending" else (REASON_UNSCHEDULABLE,)
+        conditions = tuple(
+            replace(each, status="False", reason=REASON_SCHEDULED, message="") if each.type in ended else each
+            for each in group.status.conditions
+        )
+        meta, outbox, status = group.metadata, self._cache.outbox, PodGroupStatus(phase=phase, conditions=conditions)
+        number, version = outbox.number(self._written, key), meta.resource_version
+        outbox.send(link.PodGroupStatus(number, meta.namespace, meta.name, meta.uid, version, status, said=ended))
+        self._in_flight.add(key)
+
+    def _written(self, key: str, wrote: link.Wrote) -> None:
+        self._in_flight.discard(key)
+        if not wrote.ok and wrote.status not in (403, 404, 422):
+            self._stale[key] = None
+
+
+def _phase(gangs: Collection[Job], shown: str) -> str:
+    """Return the phase for these gangs. Admission is left out, which saves a write for each job."""
+    if any(job.phase in ("Running", "Unknown") for job in gangs):
+        return "Running"
+    is_over = all(job.phase == "Completed" for job in gangs) if gangs else shown == "Completed"
+    return "Completed" if is_over else "Pending"

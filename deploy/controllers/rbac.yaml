@@ -143,6 +143,10 @@ rules:
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [get]
+  # podgroup: the same without a request for each group
+  - apiGroups: [""]
+    resources: [namespaces]
+    verbs: [list, watch]
   # hypernode
   - apiGroups: [""]
     resources: [nodes]

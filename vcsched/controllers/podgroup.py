@@ -2,12 +2,16 @@
 
 The scheduler groups such pods by itself; this controller is for tools that expect the objects. It reads the same pod
 annotations as the scheduler, so that a pod gets the same gang and queue with and without it.
+
+A pod's bind carries the annotation that names its group (`kube.watch.ungrouped`). The controller patches only the pods
+that the scheduler leaves waiting, binds without it, or does not decide on in time.
 """
 
 from __future__ import annotations
 
 import asyncio
 from fractions import Fraction
+from typing import NamedTuple
 
 import msgspec
 
@@ -37,9 +41,9 @@ from vcsched.controllers.settings import Settings
 from vcsched.controllers.watches import Outlines, Reflection
 from vcsched.controllers.workqueue import WorkQueue
 from vcsched.kube import keys
-from vcsched.kube.generated_groups import generated_name
+from vcsched.kube.generated_groups import SCALED_OWNERS, generated_name
 from vcsched.kube.http.errors import ApiError
-from vcsched.kube.objects import Object, ObjectMeta, ReplicaSet, StatefulSet, Workload
+from vcsched.kube.objects import Namespace, Object, ObjectMeta, ReplicaSet, StatefulSet, Workload
 from vcsched.kube.workloads.kinds import JOB
 from vcsched.kube.workloads.queues import queue_of
 from vcsched.model import generated_group
@@ -49,6 +53,17 @@ _SCALED = (kinds.REPLICA_SET, kinds.STATEFUL_SET)
 _OWNERS = (*_SCALED, kinds.DAEMON_SET, kinds.BATCH_JOB)
 _GATHER_S = 0.05  # pods of one owner that arrive within this time share the requests for their group
 _BATCH = 16
+BIND_S = 5.0
+"""How long a new pod is left for its bind. Volcano's scheduler and older ones of ours wait for the annotation, the
+latter for up to `ungrouped.WAIT_S`."""
+
+
+class _Ungrouped(NamedTuple):
+    """A pod without the annotation, the key of its group, and the time of the loop at which to patch it."""
+
+    pod: Obj
+    key: str
+    due: float
 
 
 def group_name(pod: Obj) -> str:
@@ -135,6 +150,12 @@ def _has_scaled_owner(obj: Obj) -> bool:
     return any(refers_to(controller_of(obj), resource) for resource in _SCALED)
 
 
+def _may_get_it_with_bind(pod: Obj) -> bool:
+    """Whether the scheduler takes a pod without the annotation, and has yet to decide on it."""
+    is_decided = any(each.get("type") == keys.POD_SCHEDULED for each in at(pod, "status", "conditions") or ())
+    return not (is_decided or at(pod, "spec", "nodeName") or at(controller_of(pod), "kind") in SCALED_OWNERS)
+
+
 def _followed(owner: Obj | None) -> tuple[object, ...]:
     return at(owner, "spec"), _replicas(owner), min_member(owner), min_runtime.inherited(owner)
 
@@ -162,7 +183,9 @@ class PodGroupController:
         self._settings = settings
         self._groups = cluster.stores[kinds.POD_GROUP]
         self._work = WorkQueue("podgroup", self._reconcile)
-        self._ungrouped: dict[str, dict[str, Obj]] = {}  # key of the group -> pods to annotate, by UID
+        self._ungrouped: dict[str, _Ungrouped] = {}  # by UID
+        self._members: dict[str, dict[str, _Ungrouped]] = {}  # the same by the key of their group
+        self._namespaces = Outlines(Namespace)
         self._moved: dict[str, Obj] = {}  # key of the group -> its Job, which has named another queue
         self._needs_owners = asyncio.Event()
         self._needs_jobs = asyncio.Event()
@@ -177,11 +200,12 @@ class PodGroupController:
             self._outlines[kinds.BATCH_JOB].store.subscribe(self._job_changed)
         self._groups.subscribe(self._group_changed)
         self._deferred = DeferredJobs(cluster, settings, self._group_for)
-        pods.on_ungrouped = self._pod_seen
+        pods.on_ungrouped, pods.on_settled = self._pod_seen, self._forget
 
     async def run(self) -> None:
         work = self._work.run(self._settings.workers)
-        await asyncio.gather(work, self._watch_owners(), self._watch_jobs(), self._deferred.run())
+        namespaces = Reflection(self._cluster.client, self._namespaces, vital=False)  # an older role may only get them
+        await asyncio.gather(work, namespaces.run(), self._watch_owners(), self._watch_jobs(), self._deferred.run())
 
     async def _watch_owners(self) -> None:
         await self._needs_owners.wait()  # clusters that run only batch jobs never pay for these watches
@@ -217,13 +241,18 @@ class PodGroupController:
         if not has_own_group(pod) and is_name(group_name(pod)):
             key = f"{namespace_of(pod)}/{group_name(pod)}"
             pod["metadata"].pop("managedFields", None)
-            self._ungrouped.setdefault(key, {})[uid_of(pod)] = pod
+            uid = uid_of(pod)
+            due = self._ungrouped[uid].due if uid in self._ungrouped else asyncio.get_running_loop().time() + BIND_S
+            self._forget(uid)
+            entry = _Ungrouped(pod, key, due if _may_get_it_with_bind(pod) else 0.0)
+            self._ungrouped[uid] = self._members.setdefault(key, {})[uid] = entry
             self._work.add(key, _GATHER_S)
 
     async def _reconcile(self, key: str) -> None:
-        pods = list(self._ungrouped.get(key, {}).values())
-        if pods:
-            await self._group(key, pods)
+        if members := self._members.get(key):
+            seen = list(members.values())
+            await self._group(key, seen[-1].pod)
+            await self._annotate_due(key, seen)
         elif (group := self._groups.get(key)) and _has_scaled_owner(group) and (owner := await self._owner_of(group)):
             if at(owner, "spec", "replicas") == 0:
                 await self._cluster.delete(kinds.POD_GROUP, group)
@@ -245,7 +274,7 @@ class PodGroupController:
         sample = pods[0] if pods else at(await self._owner_of(group), "spec", "template")
         if annotations_of(sample).get(keys.QUEUE_NAME):
             return
-        queue = annotations_of(job).get(keys.QUEUE_NAME) or await self._cluster.namespace_queue(job) or "default"
+        queue = annotations_of(job).get(keys.QUEUE_NAME) or await self._namespace_queue(job) or "default"
         try:
             await self._cluster.patch(kinds.POD_GROUP, group, {"spec": {"queue": queue}})
         except ApiError as error:
@@ -262,36 +291,33 @@ class PodGroupController:
                     return min_runtime.changes(group, owner)
         return {}
 
-    async def _group(self, key: str, pods: list[Obj]) -> None:
-        sample = pods[-1]
+    async def _group(self, key: str, sample: Obj) -> None:
         group = self._groups.get(key)
         is_from_template = group is not None and keys.AUTO_RESUME in labels_of(group)
         if group is None or is_from_template or _has_scaled_owner(sample):
-            owner = await self._owner_of(sample) if self._settings.inherit_owner_annotations else None
+            owner = await self._inherited_from(sample)
             if group is None:
-                await self._create(key, sample, owner)
+                await self._create(sample, owner)
             elif is_from_template:
                 await self._cluster.patch(kinds.POD_GROUP, group, _for_first_pod(group, sample, owner))
             else:
                 await self._update(group, pod_group(sample, owner), owner)
-        for start in range(0, len(pods), _BATCH):
-            await asyncio.gather(*(self._annotate(key, pod) for pod in pods[start : start + _BATCH]))
 
     async def _group_for(self, pod: Obj, job: Obj) -> Obj | None:
         if has_own_group(pod) or annotations_of(pod).get(keys.GROUP_NAME):
             return None
         owner = job if self._settings.inherit_owner_annotations else None
-        return pod_group(pod, owner, await self._cluster.namespace_queue(pod))
+        return pod_group(pod, owner, await self._namespace_queue(pod))
 
-    async def _create(self, key: str, pod: Obj, owner: Obj | None) -> None:
-        wanted = pod_group(pod, owner, await self._cluster.namespace_queue(pod))
+    async def _create(self, pod: Obj, owner: Obj | None) -> None:
+        wanted = pod_group(pod, owner, await self._namespace_queue(pod))
         try:
             group, _ = await self._cluster.ensure(kinds.POD_GROUP, wanted)
         except ApiError as error:
             if not error.worth_a_retry:
                 self._cluster.record(kinds.POD, pod, Note("PodGroupError", error.message))
                 if at(await self._cluster.get(kinds.POD, key_of(pod)), "metadata", "uid") != uid_of(pod):
-                    self._done(key, pod)
+                    self._forget(uid_of(pod))
             raise
         self._warn_if_clamped(group, owner)
 
@@ -305,8 +331,17 @@ class PodGroupController:
             text = f"{keys.GROUP_MIN_MEMBER} is {asked}, but the owner has {least} replicas; minMember is {least}"
             self._cluster.record(kinds.POD_GROUP, group, Note("MinMemberClamped", text))
 
-    async def _annotate(self, key: str, pod: Obj) -> None:
+    async def _annotate_due(self, key: str, entries: list[_Ungrouped]) -> None:
+        now = asyncio.get_running_loop().time()
+        if later := [each.due - now for each in entries if each.due > now]:
+            self._work.add(key, max(min(later), _GATHER_S))
+        due = [each for each in entries if each.due <= now]
+        for start in range(0, len(due), _BATCH):
+            await asyncio.gather(*map(self._annotate, filter(self._is_current, due[start : start + _BATCH])))
+
+    async def _annotate(self, entry: _Ungrouped) -> None:
         """Annotate the version of a pod that was seen. If there is a newer one without a group, the watch brings it."""
+        pod = entry.pod
         meta = {
             "resourceVersion": pod["metadata"]["resourceVersion"],
             "annotations": {keys.GROUP_NAME: group_name(pod)},
@@ -316,14 +351,32 @@ class PodGroupController:
         except ApiError as error:
             if error.status not in (404, 409, 422):  # the pod is gone or has changed
                 raise
-        self._done(key, pod)
+        if self._is_current(entry):
+            self._forget(uid_of(pod))
 
-    def _done(self, key: str, pod: Obj) -> None:
-        waiting = self._ungrouped.get(key, {})
-        if waiting.get(uid_of(pod)) is pod:
-            del waiting[uid_of(pod)]
-        if not waiting:
-            self._ungrouped.pop(key, None)
+    def _is_current(self, entry: _Ungrouped) -> bool:
+        return self._ungrouped.get(uid_of(entry.pod)) is entry
+
+    def _forget(self, uid: str) -> None:
+        if (entry := self._ungrouped.pop(uid, None)) is not None:
+            del self._members[entry.key][uid]
+            if not self._members[entry.key]:
+                del self._members[entry.key]
+
+    async def _namespace_queue(self, obj: Obj) -> str:
+        if (namespace := self._namespaces.store.get(namespace_of(obj))) is None:
+            return await self._cluster.namespace_queue(obj)
+        return annotations_of(namespace).get(keys.QUEUE_NAME, "")
+
+    async def _inherited_from(self, pod: Obj) -> Obj | None:
+        """Return the owner whose annotations a pod's group inherits. The watch of Jobs has it, unless that lags: it
+        then lacks the Job, or shows it as suspended."""
+        if not self._settings.inherit_owner_annotations or (reference := controller_of(pod)) is None:
+            return None
+        job = self._outlines[kinds.BATCH_JOB].store.get(f"{namespace_of(pod)}/{reference['name']}")
+        if job is not None and uid_of(job) == reference["uid"] and not at(job, "spec", "suspend"):
+            return job
+        return await self._owner_of(pod)
 
     async def _owner_of(self, obj: Obj) -> Obj | None:
         """Read the live owner: a cached one may be older than its pods, and would give too small a gang."""

@@ -74,14 +74,16 @@ class Pods(Known[Pod]):
 
     The listeners are set by the controllers that need them:
     `on_change(job key, departed pod or None)`, `on_ungrouped(pod JSON)` for an unfinished pod of one of
-    `scheduler_names` that names no PodGroup, `on_volcano()` for a pod with `VOLCANO_LABEL`, `on_judged(pod, whether
-    it exists)` for one with `keys.JUDGE_FAILURES`, and `on_listed(keys of all pods)` after each list.
+    `scheduler_names` that names no PodGroup, `on_settled(uid)` for any other or deleted pod, `on_volcano()` for a pod
+    with `VOLCANO_LABEL`, `on_judged(pod, whether it exists)` for one with `keys.JUDGE_FAILURES`, and `on_listed(keys of
+    all pods)` after each list.
     """
 
     def __init__(self, scheduler_names: Iterable[str] = ()) -> None:
         super().__init__(Pod, lambda _: None)
         self.on_change: Callable[[str, JobPod | None], None] | None = None
         self.on_ungrouped: Callable[[bytes], None] | None = None
+        self.on_settled: Callable[[str], None] = lambda _: None
         self.on_volcano: Callable[[], None] = lambda: None
         self.on_judged: Callable[[WatchedPod, bool], None] = lambda *_: None
         self.on_listed: Callable[[Container[str]], None] = lambda _: None
@@ -121,6 +123,8 @@ class Pods(Known[Pod]):
             self._put_pod(pod, owner, watched=True)
         elif self.on_ungrouped is not None and self._is_ungrouped(pod):
             self.on_ungrouped(bytes(raw))
+        else:
+            self.on_settled(meta.uid)
         if owner is None and meta.annotations and keys.JOB_NAME in meta.annotations:  # orphaned
             self._forget(f"{meta.namespace}/{meta.annotations[keys.JOB_NAME]}", meta.name, meta.uid)
         return f"{meta.namespace}/{meta.name}", meta.resource_version
@@ -130,6 +134,7 @@ class Pods(Known[Pod]):
         meta = pod.metadata
         if self._is_judged(pod):
             self.on_judged(pod, False)
+        self.on_settled(meta.uid)
         if (owner := _job_of(pod)) is not None:
             self._put_pod(pod, owner, watched=True)  # its last state may be news
             self._deleted.add(meta.uid)

@@ -104,6 +104,7 @@ class _Meta(TypedDict, total=False):
 
 class _Spec(TypedDict, total=False):
     replicas: int | None
+    suspend: bool | None
 
 
 class _Outline(TypedDict, total=False):
@@ -115,7 +116,7 @@ _OUTLINE: msgspec.json.Decoder[Any] = msgspec.json.Decoder(_Outline)
 
 
 class Outlines(Known[Any]):
-    """Feeds a store with the names, labels, annotations and `spec.replicas` of the objects of one kind."""
+    """Feeds a store with the names, labels, annotations, `spec.replicas` and `spec.suspend` of one kind."""
 
     def __init__(self, kind: type[Object]) -> None:
         super().__init__(kind, lambda _: None)

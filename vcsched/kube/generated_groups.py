@@ -5,6 +5,8 @@ from __future__ import annotations
 from vcsched.kube.objects import ObjectMeta
 
 _PREFIX = "podgroup-"
+SCALED_OWNERS = ("ReplicaSet", "StatefulSet")
+"""The controller updates the PodGroup of such an owner for each new pod, and then annotates the pod to say so."""
 
 
 def generated_name(uid: str) -> str:

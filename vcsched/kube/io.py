@@ -26,7 +26,7 @@ from vcsched.kube.http.login import Login
 from vcsched.kube.http.tally import Figures
 from vcsched.kube.lease import Election
 from vcsched.kube.link import Deleted, Inbound, Link, Upsert
-from vcsched.kube.objects import KINDS, Node, Object, Pod, Queue, Workload
+from vcsched.kube.objects import KINDS, Node, Object, Pod, PodGroup, Queue, Workload
 from vcsched.kube.settings import IOSettings, Stats
 from vcsched.kube.watch.autoscalers import AutoscalerWatches
 from vcsched.kube.watch.filters import Filter, own_or_bound, own_part
@@ -80,7 +80,7 @@ class IO:
             lambda each: self._spawn(self._reflect(each)),
             settings.pace,
         )
-        self._ungrouped = UngroupedPods(self._workloads.gate.put if settings.gangs_from else link.put)
+        self._ungrouped = UngroupedPods(self._workloads.gate.put if settings.gangs_from else link.put, link.put)
         self._stateless: set[str] = set()  # own queues whose state no controller had set when they were last seen
         own_names = settings.own_names
         self._recorder = Recorder(self._client, own_names[0] if len(own_names) == 1 else "volcano")
@@ -215,7 +215,11 @@ class IO:
         if self._writer is None:
             for queue in list(self._own_queues):
                 await self._look_for_controller(queue)
-        puts: dict[type[Object], Callable[[Inbound], None]] = {Queue: self._put_queue, Pod: self._ungrouped.put}
+        puts: dict[type[Object], Callable[[Inbound], None]] = {
+            Queue: self._put_queue,
+            Pod: self._ungrouped.put,
+            PodGroup: self._ungrouped.put_group,
+        }
         followed = {Workload, *(reflector.kind for reflector in self._reflectors)}
         filters = self._filters()
         new = [
@@ -241,7 +245,9 @@ class IO:
             self._spawn(self._reflect(reflector))
 
     def _begin_to_write(self, known: dict[type[Object], Known[Any]]) -> None:
-        applier = Applier(self._client, known, self._recorder.record, verbs=self._verbs)
+        applier = Applier(
+            self._client, known, self._recorder.record, verbs=self._verbs, replied=self._ungrouped.replied
+        )
         self._writer = Writer(self._link, applier, self._recorder, self.fence, patience=self._settings.patience)
         self._link.on_send = self._writer.wake
         if self._election is not None:

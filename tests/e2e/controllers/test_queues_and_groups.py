@@ -82,6 +82,9 @@ def plain_pod(user, name, owner=None, resource=None, annotations=None, scheduler
 
 
 def group_of(user, pod):
+    """Leave a pod waiting, as a scheduler would, and return the PodGroup that it then names."""
+    waits = {"status": {"conditions": [{"type": keys.POD_SCHEDULED, "status": "False"}]}}
+    user.patch(kinds.POD, pod, waits, "status")
     return user.get(
         kinds.POD_GROUP, wait(lambda: user.field(kinds.POD, pod, "metadata", "annotations", keys.GROUP_NAME))
     )

@@ -8,16 +8,19 @@ import msgspec
 import pytest
 
 from tests.kube.stage import pod, until
-from vcsched.kube.keys import GROUP_NAME, OWN_FAILURE, POD_SCHEDULED
+from vcsched.kube.keys import AUTO_RESUME, GROUP_NAME, OWN_FAILURE, POD_SCHEDULED
 from vcsched.kube.link import Deleted, Upsert
-from vcsched.kube.objects import Pod
+from vcsched.kube.objects import Pod, PodGroup
 from vcsched.kube.watch import ungrouped
 from vcsched.kube.watch.ungrouped import UngroupedPods
 
 
 def upsert(name: str, group: str = "", **spec: Any) -> Upsert:
     raw = pod(name, **spec)
-    raw["metadata"] |= {"annotations": {GROUP_NAME: group} if group else {}, "ownerReferences": [{"uid": "job"}]}
+    raw["metadata"] |= {
+        "annotations": {GROUP_NAME: group} if group else {},
+        "ownerReferences": [{"uid": "job", "controller": True}],
+    }
     return Upsert(msgspec.convert(raw, Pod))
 
 
@@ -60,3 +63,38 @@ async def test_pods_go_on_when_the_controller_is_gone(monkeypatch: pytest.Monkey
     pods.put(upsert("c"))
 
     assert told == [deleted, upsert("a", priority=1), upsert("c")]
+
+
+def generated(kind: str = "Job", labels: dict[str, str] | None = None) -> Upsert:
+    owner = {"kind": kind, "uid": "job", "controller": True}
+    meta = {"namespace": "ns", "name": "podgroup-job", "labels": labels or {}, "ownerReferences": [owner]}
+    return Upsert(msgspec.convert({"metadata": meta}, PodGroup))
+
+
+@pytest.mark.parametrize(
+    ("group", "joins"),
+    [(generated(), True), (generated("ReplicaSet"), False), (generated(labels={AUTO_RESUME: "true"}), False)],
+)
+async def test_pods_follow_their_podgroup_unless_the_controller_has_yet_to_update_it(group, joins):
+    told: list[Any] = []
+    pods = UngroupedPods(told.append)
+    pods.has_controller = True
+
+    pods.put(upsert("a"))
+    pods.put_group(group)
+    pods.put(upsert("b"))
+
+    assert told == [group] + [upsert("a", "podgroup-job"), upsert("b", "podgroup-job")] * joins
+
+
+async def test_a_pod_is_plain_again_when_the_controller_and_its_podgroup_are_gone(monkeypatch):
+    monkeypatch.setattr(ungrouped, "WAIT_S", 0.02)
+    told: list[Any] = []
+    pods = UngroupedPods(told.append)
+    pods.has_controller = True
+    pods.put_group(generated())
+    pods.put(upsert("a"))
+
+    pods.put_group(Deleted(PodGroup, "ns/podgroup-job", ""))
+
+    await until(lambda: told[-1] == upsert("a"))

@@ -21,7 +21,7 @@ from vcsched.daemon.trials.when import when
 from vcsched.framework.scheduler import Scheduler
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.link import Event, Wrote
-from vcsched.kube.objects import Pod, Workload
+from vcsched.kube.objects import Pod, PodGroup, Workload
 from vcsched.kube.queues import ensure_queue
 from vcsched.kube.watch.autoscalers import AutoscalerWatches
 from vcsched.kube.watch.reflector import Reflector
@@ -53,8 +53,11 @@ class Replica:
         self._clock, self._loop = clock, loop
         self._cache = SchedulerCache(options=cache_options, clock=clock, steady=clock)
         self._scheduler = Scheduler(self._cache, parse(CONFIGURATIONS[conf]), seed=seed)
-        reflectors = _reflectors(client, settings.kinds_of(options, gates), self._cache.link.put)
-        self._applier = Applier(client, {each.kind: each.known for each in reflectors}, record=lambda _: None)
+        ungrouped = UngroupedPods(self._cache.link.put)
+        ungrouped.has_controller = True
+        reflectors = _reflectors(client, settings.kinds_of(options, gates), self._cache.link.put, ungrouped)
+        known = {each.kind: each.known for each in reflectors}
+        self._applier = Applier(client, known, record=lambda _: None, replied=ungrouped.replied)
         loop.spawn(ensure_queue(client, "root", reclaimable=False))
         loop.spawn(ensure_queue(client, options.default_queue, reclaimable=True))
         self._watches = [loop.spawn(each.run()) for each in reflectors]
@@ -130,13 +133,12 @@ class Replica:
                 self._cache.link.put(Wrote(write.no, *result))
 
 
-def _reflectors(client, kinds, put):
-    pods = UngroupedPods(put)
-    pods.has_controller = True
+def _reflectors(client, kinds, put, ungrouped):
+    puts = {Pod: ungrouped.put, PodGroup: ungrouped.put_group}
     owners = []
     for source in workloads.SPARK, workloads.JOB:
         api_version = f"{source.group}/{source.versions[0]}"
         if client.serves(api_version, source.kind):
             owners.append(Reflector(client, Workload, put, resource=source.resource(source.versions[0])))
             owners[-1].known.decode = partial(workloads.read, source, api_version)
-    return [*owners, *(Reflector(client, kind, pods.put if kind is Pod else put) for kind in kinds)]
+    return [*owners, *(Reflector(client, kind, puts.get(kind, put)) for kind in kinds)]

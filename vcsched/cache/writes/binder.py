@@ -19,7 +19,8 @@ from vcsched.cache.writes.node_locks import NodeLocks
 from vcsched.cache.writes.refusing import RefusingNodes, is_refusal
 from vcsched.cache.writes.stalled import StalledJobs
 from vcsched.cache.writes.volume_binds import PreBindFailure, VolumeBinds
-from vcsched.kube.keys import REASON_SCHEDULER_ERROR
+from vcsched.kube.generated_groups import is_generated
+from vcsched.kube.keys import GROUP_NAME, REASON_SCHEDULER_ERROR
 from vcsched.kube.link import Bind, Wrote
 from vcsched.model.status import BINDING
 from vcsched.model.waiting import messages
@@ -101,6 +102,9 @@ class Binder:
         for kind in task.held:
             if own := kind.annotations(task):
                 annotations = {**annotations, **own} if annotations else own
+        meta = task.pod.metadata
+        if (group := meta.annotations.get(GROUP_NAME)) and is_generated(group, meta):
+            annotations = {GROUP_NAME: group, **(annotations or {})}  # it may be assumed (`kube.watch.ungrouped`)
         message = Bind(
             no=number,
             namespace=task.namespace,

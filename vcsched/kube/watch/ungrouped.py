@@ -4,6 +4,9 @@ Volcano's PodGroup controller reads the gang's minimum from the pod's owner, and
 namespace (spec 08 §1). A pod that is bound before that has happened starts without its gang, or outside its queue.
 Without such a controller nothing is withheld, and the cache groups the pods itself.
 
+A pod goes on as soon as its PodGroup is ready, with the annotation that the controller would write. Its bind carries
+that annotation, so our controller need not patch a pod that starts promptly.
+
 The controller is taken to run once it has grouped a pod, or has set the state of a queue. These traces outlive it, so
 the wait is bounded, and after a wait without any sign of it the controller is taken to be gone.
 """
@@ -15,10 +18,13 @@ import logging
 import time
 from collections.abc import Callable
 
-from vcsched.kube.generated_groups import is_generated
-from vcsched.kube.keys import GROUP_NAME, POD_SCHEDULED
+from msgspec.structs import replace
+
+from vcsched.kube.generated_groups import SCALED_OWNERS, generated_name, is_generated
+from vcsched.kube.keys import AUTO_RESUME, GROUP_NAME, POD_SCHEDULED
 from vcsched.kube.link import Deleted, Inbound, Unreadable, Upsert
-from vcsched.kube.objects import Pod
+from vcsched.kube.objects import ObjectMeta, Pod, key_of
+from vcsched.kube.workloads.references import controller_uid
 
 log = logging.getLogger(__name__)
 
@@ -30,12 +36,16 @@ LONGEST_WAIT_S = 300.0
 
 
 class UngroupedPods:
-    """Stands between the reflector of pods and the link. All methods belong to the I/O loop."""
+    """Stands between the reflectors of pods and PodGroups and the link. All methods belong to the I/O loop."""
 
-    def __init__(self, put: Callable[[Inbound], None]) -> None:
+    def __init__(self, put: Callable[[Inbound], None], put_group: Callable[[Inbound], None] | None = None) -> None:
         self.has_controller = False
         self._put = put
-        self._held: dict[str, tuple[float, Upsert]] = {}  # by uid, oldest first: since when, and the newest version
+        self._put_group = put_group or put
+        self._pods: dict[str, Pod] = {}  # by uid: those that are withheld, or whose annotation is assumed
+        self._members: dict[str, dict[str, Pod]] = {}  # the same by the key of their PodGroup
+        self._ready: set[str] = set()  # keys of the PodGroups that a new pod can join
+        self._held: dict[str, float] = {}  # by uid, oldest first: since when
         self._grouped_at = -WAIT_S  # when a withheld pod last got its PodGroup
         self._timer: asyncio.TimerHandle | None = None
 
@@ -44,21 +54,60 @@ class UngroupedPods:
         if type(message) is Upsert:
             pod = message.obj
             meta = pod.metadata
+            was_waiting = self._forget(meta.uid)
             if group := meta.annotations.get(GROUP_NAME):
                 self.has_controller = self.has_controller or is_generated(group, meta)
-            elif self.has_controller and _is_new(pod) and _needs_one(pod):
-                self._hold(meta.uid, message)
-                return
-            if meta.uid in self._held:
-                del self._held[meta.uid]
-                if group:
-                    self._grouped_at = time.monotonic()
+            elif _needs_one(pod) and (was_waiting or (self.has_controller and _is_new(pod))):
+                if _group_key(meta) in self._ready:
+                    self._remember(pod)
+                    message, group = Upsert(_annotated(pod)), _group_name(meta)
+                elif self.has_controller and _is_new(pod):
+                    self._hold(pod)
+                    return
+            if self._held.pop(meta.uid, None) is not None and group:
+                self._grouped_at = time.monotonic()
         elif isinstance(message, Deleted | Unreadable):
+            self._forget(message.uid)
             self._held.pop(message.uid, None)
         self._put(message)
 
-    def _hold(self, uid: str, message: Upsert) -> None:
-        self._held[uid] = self._held[uid][0] if uid in self._held else time.monotonic(), message
+    def put_group(self, message: Inbound) -> None:
+        """Pass on a message about a PodGroup, and then the pods for which it is news."""
+        self._put_group(message)
+        if type(message) is Upsert:
+            key, is_ready = key_of(message.obj), _is_ready(message.obj.metadata)
+        elif type(message) is Deleted:
+            key, is_ready = message.key, False
+        else:
+            return
+        if is_ready != (key in self._ready):
+            self._ready ^= {key}
+            for pod in list(self._members.get(key, {}).values()):
+                self.put(Upsert(pod))
+
+    def replied(self, pod: Pod) -> Pod:
+        """Return the pod in the reply to a write as the scheduler is to see it: an assumed annotation stays."""
+        meta = pod.metadata
+        if meta.uid in self._held or not self._forget(meta.uid) or meta.annotations.get(GROUP_NAME):
+            return pod
+        self._remember(pod)
+        return _annotated(pod)
+
+    def _remember(self, pod: Pod) -> None:
+        self._pods[pod.metadata.uid] = self._members.setdefault(_group_key(pod.metadata), {})[pod.metadata.uid] = pod
+
+    def _forget(self, uid: str) -> bool:
+        """Forget a pod, and return whether it was known."""
+        if (pod := self._pods.pop(uid, None)) is not None:
+            key = _group_key(pod.metadata)
+            del self._members[key][uid]
+            if not self._members[key]:
+                del self._members[key]
+        return pod is not None
+
+    def _hold(self, pod: Pod) -> None:
+        self._remember(pod)
+        self._held.setdefault(pod.metadata.uid, time.monotonic())
         if self._timer is None:
             self._timer = asyncio.get_running_loop().call_later(WAIT_S, self._release)
 
@@ -67,22 +116,43 @@ class UngroupedPods:
         self._timer, now = None, time.monotonic()
         if not self._held:
             return
-        if now - max(next(iter(self._held.values()))[0], self._grouped_at) >= WAIT_S:
+        if now - max(next(iter(self._held.values())), self._grouped_at) >= WAIT_S:
             self.has_controller = False
             log.warning("no controller has made a PodGroup for %g s; new pods no longer wait for one", WAIT_S)
-        for uid, (since, message) in list(self._held.items()):
+        for uid, since in list(self._held.items()):
             if not self.has_controller or now - since >= LONGEST_WAIT_S:
                 del self._held[uid]
-                self._put(message)
+                self._put(Upsert(self._pods[uid]))
+                self._forget(uid)
         if self._held:
             self._timer = asyncio.get_running_loop().call_later(WAIT_S / 10, self._release)
 
 
 def _is_new(pod: Pod) -> bool:
     """Whether no scheduler has decided on a pod. Controllers may have written other conditions."""
-    return not pod.spec.node_name and all(each.type != POD_SCHEDULED for each in pod.status.conditions)
+    return all(each.type != POD_SCHEDULED for each in pod.status.conditions)
 
 
 def _needs_one(pod: Pod) -> bool:
-    """Whether a controller makes a PodGroup for a pod. One that names a group of Kubernetes keeps that."""
-    return pod.spec.scheduling_group is None and pod.spec.workload_ref is None
+    """Whether a pod needs a PodGroup to be scheduled. One that names a group of Kubernetes keeps that."""
+    return not pod.spec.node_name and pod.spec.scheduling_group is None and pod.spec.workload_ref is None
+
+
+def _is_ready(group: ObjectMeta) -> bool:
+    """Whether a PodGroup is generated, and a new pod does not change it. That of a deferred Job is made from the
+    template, and has its label until the controller has seen a pod."""
+    is_scaled = any(owner.controller and owner.kind in SCALED_OWNERS for owner in group.owner_references)
+    return is_generated(group.name, group) and not is_scaled and AUTO_RESUME not in group.labels
+
+
+def _group_name(pod: ObjectMeta) -> str:
+    return generated_name(controller_uid(pod) or pod.uid)
+
+
+def _group_key(pod: ObjectMeta) -> str:
+    return f"{pod.namespace}/{_group_name(pod)}"
+
+
+def _annotated(pod: Pod) -> Pod:
+    meta = pod.metadata
+    return replace(pod, metadata=replace(meta, annotations=meta.annotations | {GROUP_NAME: _group_name(meta)}))

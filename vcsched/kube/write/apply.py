@@ -62,7 +62,7 @@ class Applier:
     """Carries out single tries.
 
     `known` has what the reflectors know by kind (may lack kinds); `record` takes events; `try_s` is the
-    deadline of one request.
+    deadline of one request. `replied` completes the pod in the reply to a write, as its watch would.
     """
 
     def __init__(
@@ -72,12 +72,14 @@ class Applier:
         record: Callable[[Event], None],
         try_s: float = 10.0,
         verbs: Verbs | None = None,
+        replied: Callable[[Pod], Pod] = lambda pod: pod,
     ) -> None:
         self.verbs = verbs or Verbs(client)
         self.tally = client.tally
         self._client = client
         self._known = known
         self._record = record
+        self._replied = replied
         self._try_s = try_s
         self._features = FeatureWriter(client, known, self._fresh, try_s)
         self._pods = KINDS[Pod]
@@ -86,6 +88,10 @@ class Applier:
 
     async def apply(self, job: PendingWrite) -> WriteResult:
         """Try once. Raises `ApiError` and `FencedError`."""
+        result = await self._apply(job)
+        return result._replace(obj=self._replied(result.obj)) if type(result.obj) is Pod else result
+
+    async def _apply(self, job: PendingWrite) -> WriteResult:
         message = job.message
         if isinstance(message, Bind):
             return await self._bind(job, message)

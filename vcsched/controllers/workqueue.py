@@ -31,6 +31,7 @@ class WorkQueue:
         self._ready: dict[str, deque[str]] = {}  # by namespace, in the order of their turns
         self._busy: Counter[str] = Counter()  # workers by namespace
         self._has_work = asyncio.Event()
+        self._is_next = asyncio.Lock()  # held by the one idle worker that a new key wakes
         self._dirty: set[str] = set()
         self._active: set[str] = set()
         self._timers: dict[str, asyncio.TimerHandle] = {}
@@ -78,9 +79,10 @@ class WorkQueue:
 
     async def _work(self, common_workers: int) -> None:
         while True:
-            while (key := self._take(common_workers)) is None:
-                self._has_work.clear()
-                await self._has_work.wait()
+            async with self._is_next:
+                while (key := self._take(common_workers)) is None:
+                    self._has_work.clear()
+                    await self._has_work.wait()
             self._busy[_namespace_of(key)] += 1
             self._dirty.discard(key)
             self._active.add(key)

@@ -7,6 +7,7 @@ import logging
 import signal
 from contextlib import AsyncExitStack, suppress
 
+import uvloop
 from aiohttp import web
 from prometheus_client import generate_latest
 
@@ -27,7 +28,7 @@ def main(settings: Settings) -> int:
     """Run until SIGTERM or SIGINT; returns the exit code."""
     logging.getLogger("alembic").setLevel(logging.WARNING)
     try:
-        asyncio.run(_run(settings))
+        uvloop.run(_run(settings))
     except (UnusableDatabaseError, LoginError, OSError) as error:
         log.critical("cannot start: %s", error)
         return 1

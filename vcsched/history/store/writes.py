@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from functools import cache
 from typing import Any
 
 import msgspec
-from sqlalchemy import Connection, Engine, Table, bindparam, exists, func, select, true
+from sqlalchemy import Connection, Engine, Insert, Table, bindparam, exists, func, select, true
 from sqlalchemy.dialects import postgresql, sqlite
 
 from vcsched.history.records import OPEN, Batch, JobRecord, RunRecord
@@ -32,9 +33,14 @@ def _put(db: Connection, table: Table, by_key: Mapping[Any, object]) -> None:
     if gone := [{"gone": each} for each, row in by_key.items() if row is None]:
         db.execute(table.delete().where(key == bindparam("gone")), gone)
     if rows := [row for row in by_key.values() if row is not None]:
-        insert = sqlite.insert(table) if db.dialect.name == "sqlite" else postgresql.insert(table)
-        upsert = insert.on_conflict_do_update(index_elements=[key], set_=dict(insert.excluded.items()))
-        db.execute(upsert, msgspec.to_builtins(rows))
+        db.execute(_upsert(db.dialect.name, table), msgspec.to_builtins(rows))
+
+
+@cache
+def _upsert(dialect: str, table: Table) -> Insert:
+    """Return a table's statement, which never changes. Building it takes longer than writing a usual batch."""
+    insert = sqlite.insert(table) if dialect == "sqlite" else postgresql.insert(table)
+    return insert.on_conflict_do_update(index_elements=table.primary_key, set_=dict(insert.excluded.items()))
 
 
 def tracked(engine: Engine) -> Batch:

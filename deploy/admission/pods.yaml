@@ -14,6 +14,10 @@ spec:
   matchConditions:
     - name: ours
       expression: object.spec.?schedulerName.orValue('') in ['volcano']
+    - name: has-a-budget # the API server converts a pod anew for each further step
+      expression: >-
+        ['volcano.sh/jdb-min-available', 'volcano.sh/jdb-max-unavailable'].exists(a,
+          a in object.metadata.?annotations.orValue({}))
   variables:
     - name: budgets
       expression: >-

@@ -14,6 +14,7 @@
 {{- range $file := $files }}
 {{- $text := $.Files.Get (print "files/admission/" $file) | replace "in ['volcano']" (printf "in ['%s']" (join "', '" $names)) }}
 {{- $text = replace "volcano-system:vcsched-scheduler" (printf "%s:%s-scheduler" $.Release.Namespace $.Release.Name) $text }}
+{{- $text = replace "metadata.name: volcano-system" (printf "metadata.name: %q" $.Release.Namespace) $text }}
 {{- range splitList "\n---\n" $text }}
 {{- $object := fromYaml . }}
 {{- if not (and $ignoresLists (eq $object.metadata.name "vcsched-allowed-namespaces")) }}

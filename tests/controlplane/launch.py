@@ -111,6 +111,11 @@ class ControlPlane:
             text = reply.read()
             return json.loads(text) if reply.headers.get_content_type() == "application/json" else text
 
+    @property
+    def pids(self) -> list[int]:
+        """The process ids of etcd and the API server."""
+        return [process.pid for process in self._running.values()]
+
     def asked(self) -> list[audit.Request]:
         """What ServiceAccounts have asked so far, with the answers."""
         return audit.read(self._audit_log)

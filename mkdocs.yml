@@ -62,13 +62,26 @@ nav:
       - Use the simulator: docs/tasks/simulator.md
       - Write a plugin: docs/tasks/plugins.md
       - Call an extender: docs/tasks/extender.md
+  - Detailed rules:
+      - Gangs and workloads: docs/reference/gangs.md
+      - Queues and GPU types: docs/reference/queues.md
+      - Admission and reservation: docs/reference/reservation.md
+      - Evictions: docs/reference/eviction.md
+      - Dependencies: docs/reference/dependencies.md
+      - DRA devices: docs/reference/devices.md
+      - Shared GPUs: docs/reference/shared-gpus.md
+      - Controllers and vcjobs: docs/reference/controllers.md
+      - Job history: docs/reference/history.md
+      - Search limits and timers: docs/reference/timers.md
   - Reference:
       - Command line: docs/reference/cli.md
+      - Job commands: docs/reference/job-commands.md
       - explain, when, plan and replay: docs/reference/questions.md
       - Configuration: docs/reference/configuration.md
       - Plugin arguments: docs/reference/plugin-arguments.md
       - Annotations and labels: docs/reference/annotations.md
       - Operations: docs/reference/operations.md
+      - Security: docs/reference/security.md
       - Metrics: docs/reference/metrics.md
       - Alert runbook: docs/reference/runbook.md
       - Limits: docs/reference/limits.md

@@ -13,7 +13,7 @@ from typing import NamedTuple
 import msgspec
 import yaml
 
-from tests.docs import reference, results
+from tests.docs import reference, results, timers
 from vcsched.conf.action_arguments import DECLARE
 from vcsched.conf.arguments import Arguments
 from vcsched.conf.compat import CompatibilitySwitch
@@ -197,6 +197,7 @@ FILES = {
     "docs/reference/limits.md": reference.limits,
     "docs/reference/metrics.md": reference.metrics,
     "docs/reference/plugin-arguments.md": plugin_arguments,
+    "docs/reference/timers.md": timers.timers,
 }
 """Files that are written as a whole."""
 

@@ -10,6 +10,7 @@ import yaml
 
 from benchmarks.releases import COMMITS
 from tests.deploy.rendering import VERSION
+from tests.docs import diagrams
 from tests.docs.generated import FILES, PARTS, ROOT, is_read, renewed, sources, specified
 from vcsched.conf.compat import SWITCHES
 from vcsched.conf.loader import BUILT_IN
@@ -80,6 +81,10 @@ def test_files_of_the_code_are_where_a_page_says(path: Path) -> None:
     named = [name for name in ticked(path.read_text()) if re.fullmatch(r"[\w/]+/\w+\.py", name)]
 
     assert [name for name in named if not any((home / name).exists() for home in (ROOT, ROOT / "vcsched"))] == []
+
+
+def test_the_diagrams_are_rendered_from_their_sources() -> None:
+    assert [source.name for source in diagrams.SOURCES if not diagrams.is_current(source)] == [], "run: make docs"
 
 
 def test_every_specified_action_and_plugin_is_built() -> None:
@@ -195,6 +200,13 @@ def test_flags_that_are_named_exist() -> None:
     named = set(re.findall(r"`(--[a-z-]+[a-z])", page("reference/operations.md")))
 
     assert named - known == set()
+
+
+def test_the_chart_values_on_the_security_page_exist() -> None:
+    values = yaml.safe_load((ROOT / "deploy/chart/values.yaml").read_text())
+    named = re.findall(r"`(custom|network_policy)\.(\w+)", page("reference/security.md"))
+
+    assert [(section, key) for section, key in named if key not in values[section]] == []
 
 
 def test_metrics_that_are_named_exist() -> None:

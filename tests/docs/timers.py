@@ -1,0 +1,124 @@
+"""The reference table of search limits and timers. Each row names its constant, from which the value is read."""
+
+from tests.docs.reference import constant, page, table
+from vcsched.model.waiting.pause import BackOff
+
+ROWS = {
+    "[Search budget](../design.md#the-search-budget)": {
+        "framework.search_budget.LEAST_STEPS": "Steps, such as tentative evictions, for a session's failed searches",
+        "framework.search_budget.STEPS_PER_S": "The same for each second since the last session, if that is more",
+        "eviction.search.MANY_STEPS": "Steps after which a failed victim search is not repeated at every change",
+        "eviction.failures.MAX_AGE_S": "Time after which a failed victim search is repeated in any case",
+        "eviction.best_case.MOST_REMOVED": "Possible victims beyond which a job is admitted to evict without a dry run",
+        "placement.backtracking.SEARCH_BUDGET": "Placements tried in one exhaustive search for a gang's nodes",
+        "placement.backtracking.SESSION_BUDGET": "Placements tried in one session to rearrange gangs that do not fit",
+    },
+    "[Victim search](eviction.md)": {
+        "eviction.search.ENOUGH_NODES": "Working plans after which the search for one pod ends",
+        "eviction.search.PRICED_NODES": "Nodes that cost more than the best plan, after which it also ends",
+        "eviction.reprieve.MOST_REPACKED": "Preemptors that are rearranged to spare a victim",
+        "eviction.committer.BATCH": "Victims and preemptors that are collected before the evictions are committed",
+        "eviction.whole_gangs.selection.FEW_OFFERS": "Most gangs and surplus pods whose combinations are enumerated",
+        "eviction.whole_gangs.planner.JOB_BUDGET": "Combinations that are enumerated for one job",
+        "eviction.whole_gangs.planner.SESSION_BUDGET": "The same for all jobs of one action",
+        "eviction.whole_gangs.planner.LONG_STEPS": "Steps after which no further combination is enumerated",
+    },
+    "[Evictions](eviction.md#how-evictions-are-carried-out)": {
+        "eviction.patience.AT_ONCE_S": "Reclaim is not deferred if it loses less work than a wait of this length",
+        "framework.queues.requests.REMEMBERED_S": "Least time for which lost pods count for a queue's share in reclaim",
+        "cache.writes.evictions._AFTER_REFUSAL": "Pause after the API server has refused an eviction",
+        "cache.writes.evictions._TRUCE": "Pause before a queue takes back what was reclaimed from it",
+        "cache.writes.overtaken._BACK_OFF": "Pause in a job's evictions after another scheduler took what they freed",
+        "cache.writes.evictor.FREED_FOR_S": "Time after an eviction in which a crashing preemptor keeps its resources",
+    },
+    "[Holds](../concepts/waiting.md#why-idle-resources-are-held)": {
+        "cache.lingering.OVERDUE_S": "Wait for a terminating pod beyond its grace period",
+        "cache.lingering.AT_MOST_S": "Longest wait for a terminating pod, whatever its grace period",
+        "cache.successors.WITHIN_S": "Wait for the replacement of a lost pod, once that is gone",
+        "cache.successors.MOST_JOB_PAUSE_S": "Longest back-off of the Job controller that extends this wait",
+        "plugins.predicates.nominated.HELD_S": "Hold for a pod that another scheduler has nominated",
+        "cache.volumes.attachments.DETACH_S": "Wait for a victim's volume to be detached",
+        "cache.devices.allocations.DEALLOCATION_S": "Wait for a victim's ResourceClaim to be deallocated",
+        "cache.stages.placeholders.MOST_IN_GANG": "Placeholders for the later stages of one gang",
+        "cache.stages.placeholders.MOST_IN_ALL": "The same for all gangs",
+    },
+    "[Reservations](reservation.md)": {
+        "plugins.reservation.selection.LOOK_S": "Interval between searches for jobs that are due to reserve",
+        "plugins.reservation.selection.BACK_OFF": "Pause after no nodes were found for a job",
+        "plugins.reservation.selection.AGAIN_S": "Pause for a job that did not start although its nodes were free",
+        "plugins.reservation.plan.LOOKED_AT": "Nodes that a plan compares, or twice the gang's pods if that is more",
+        "plugins.reservation.plan.DOMAINS": "Zones or other domains that are tried for a gang with pod affinity",
+        "plugins.reservation.upkeep.CHECK_S": "Interval between checks of an unchanged reservation",
+        "plugins.reservation.upkeep.MOVES": "Reservations that one session plans again because resources were freed",
+        "plugins.reservation.budget.FEW": "Part of all nodes that further borrowers may reserve together",
+        "plugins.reservation.budget.MOST": "The same for a queue's first, without `proportion` or `capacity`",
+        "plugins.reservation.budget.OWED": "Reservations within a queue's own share, or `FEW` of the nodes if more",
+        "plugins.reservation.budget.MANY": "Part of its usable nodes from which a borrower counts as large",
+        "plugins.reservation.rank.HORIZON_S": "Initial horizon of a large borrower",
+        "plugins.reservation.turns.FRACTION": "A turn's part of the job's wait, and of the time to the next turn",
+        "plugins.reservation.turns.SHORTEST_S": "Least time that a turn allows",
+    },
+    "[Run times](reservation.md#unknown-and-wrong-run-times)": {
+        "model.lengths.TOLERATED": "Part of its running estimate by which a pod may exceed it",
+        "model.lengths.TOLERATED_S": "Time that is tolerated in addition",
+        "model.lengths.NO_CREDIT_S": "Time for which a namespace's estimates are ignored after an overrun",
+    },
+    "[Gangs](gangs.md)": {
+        "kube.watch.owner_gate.WAIT_S": "Wait of a new pod for its owner to appear in the watch",
+        "kube.watch.ungrouped.WAIT_S": "Wait for a PodGroup controller that groups none of the waiting pods",
+        "kube.watch.ungrouped.LONGEST_WAIT_S": "Longest wait of a pod for that controller",
+        "kube.workloads.after.REPLACEMENT_S": "Time in which a deleted dependency can be replaced under its name",
+        "controllers.deferred.FIRST_POD_S": "Time for which quota is kept for a resumed Job that has no pod",
+    },
+    "Placement and binds": {
+        "cache.gpu_types.charges.MOST_SETS": "Combinations of GPU types for which shares are computed",
+        "plugins.fragmentation.mix.JOBS": "Recent jobs from which `fragmentation` predicts demand",
+        "plugins.fragmentation.plugin.SHARING_JOBS": "The same with shared GPUs",
+        "plugins.network_topology_aware.scores._NODES_A_CHANGE": (
+            "Domain scores are recomputed when one pod has come or gone for every so many nodes"
+        ),
+        "cache.writes.binder._BACK_OFF": "Pause after a failed bind",
+        "cache.writes.stalled.PAUSE_TIMEOUTS": "Pause after a wait for volumes timed out, in multiples of the timeout",
+        "cache.writes.claim_writes.STRANDED_S": "Time for which a pod keeps its DRA devices after a failed bind",
+        "cache.writes.node_locks.ADMISSION_S": "Wait for a kubelet to admit a pod with a shared GPU",
+    },
+    "[Node failures](../tasks/node-failures.md)": {
+        "cache.stranded.UNREACHABLE_S": "Time for which a node is unreachable before its pods are force-deleted",
+        "cache.stranded.LARGE": "Part of the nodes whose outage stops all force deletions",
+        "cache.health.failures.REPEATED": "Failed pods in a row after which a node is tried last",
+        "cache.health.failures.MEMORY_S": "Time for which a failure counts against a node",
+        "cache.health.failures._BACK_OFF": "Time for which a node that rejects pods is set aside",
+        "model.maintenance.MARGIN_S": "Least time between a pod's end and the maintenance of its node",
+    },
+}
+
+
+def duration(seconds):
+    size, unit = next((each for each in ((3600, "h"), (60, "min")) if seconds % each[0] == 0), (1, "s"))
+    return f"{seconds / size:g} {unit}"
+
+
+def shown(path):
+    """The value of a constant, with the unit that its type or name implies."""
+    value = constant(path)
+    if isinstance(value, BackOff):
+        most = f" up to {duration(value.most_s)}" if value.most_s < float("inf") else ""
+        return f"{'none at first, then ' if value.at_once else ''}{duration(value.first_s)}, doubling{most}"
+    if path.endswith("_S") and not path.endswith("_PER_S"):
+        return duration(value)
+    return f"{100 * value:.3g} %" if value < 1 else f"{value:,.0f}"
+
+
+def timers():
+    rows = []
+    for area, meanings in ROWS.items():
+        rows.append((f"**{area}**", "", ""))
+        rows += [(meaning, shown(path), f"`{path}`") for path, meaning in meanings.items()]
+    return page(
+        "Search limits and timers",
+        "the constants that tests/docs/timers.py names",
+        """These values bound how long the scheduler searches and waits. They are not configurable, and can change in
+        any release. [Plugin arguments](plugin-arguments.md) has the times that you can set, and [Limits](limits.md)
+        the sizes of objects and requests.""",
+        table(("what", "value", "constant in `vcsched`"), rows),
+    )

@@ -16,7 +16,7 @@ test test-slow test-all lowest compiled: export PYTHONHASHSEED ?= 1
 test test-slow test-all lowest compiled e2e fuzz soak week week-bounds: export OPENBLAS_NUM_THREADS = 1
 
 .DEFAULT_GOAL := help
-.PHONY: help venv demo test test-slow test-all lowest lint native compiled e2e e2e-scale operators-test cluster-test page screenshots fuzz soak week week-bounds bench bench-check bench-full bench-campus bench-worlds bench-e2e bench-chart docs site format clean
+.PHONY: help venv demo test test-slow test-all lowest lint native compiled e2e e2e-scale operators-test cluster-test page screenshots fuzz soak week week-bounds bench bench-check bench-full bench-campus bench-worlds bench-e2e bench-chart docs site dist check-arm64 format clean
 
 help: ## Show this list
 	@sed -n 's/^\([a-z0-9-]*\):.*## \(.*\)/\1|\2/p' $(MAKEFILE_LIST) \
@@ -130,6 +130,21 @@ docs: $(READY) ## Regenerate the generated parts of the manual
 
 site: $(READY) ## Build the manual as a website in build/site; a broken link fails
 	$(BIN)/mkdocs build
+
+# The wheel is built from the source package, which shows that the latter is complete.
+dist: ## Build the wheel, the source package and the chart in dist; needs helm
+	@command -v helm >/dev/null || { echo "no helm on PATH; it packages the chart" >&2; exit 1; }
+	rm -rf dist
+	$(PYTHON) -m venv build/dist-tools
+	build/dist-tools/bin/pip install --quiet --disable-pip-version-check build
+	VCSCHED_COMPILE=0 build/dist-tools/bin/pyproject-build --outdir dist .
+	helm package deploy/chart --destination dist
+
+# pip takes only the tags that it is given. The image's glibc is newer than all of these.
+ARM64 := $(patsubst %,--platform manylinux%_aarch64,2014 _2_17 _2_24 _2_26 _2_27 _2_28 _2_31 _2_34)
+check-arm64: $(READY) ## Check that every locked dependency of the image has a wheel for arm64
+	$(BIN)/pip download --quiet --disable-pip-version-check --no-deps --require-hashes --only-binary :all: \
+		--python-version 3.11 $(ARM64) --dest build/arm64 -r deploy/requirements.txt -r deploy/requirements-build.txt
 
 format: $(READY) ## Fix formatting and simple lint findings
 	$(BIN)/ruff check --fix

@@ -60,13 +60,14 @@ def test_the_guarantee_of_an_idle_queue_does_not_keep_a_gang_from_its_new_nodes(
     cloud.expect_settled(bought=2)
 
 
-def test_a_reservation_in_one_zone_does_not_stop_a_purchase_in_another(start):
+@pytest.mark.parametrize("selector", [{}, {k.ZONE: "b"}], ids=["any zone", "that zone"])
+def test_a_reservation_in_one_zone_does_not_stop_a_purchase_in_another(start, selector):
     cloud = start(k.pool(2, "a", zones="a"), k.pool(8, "b", zones="b"), reserve_after="3s")
     long = cloud.run(k.job("long", 1, nodeSelector={k.ZONE: "a"}))
     cloud.apply(k.job("train", 2, nodeSelector={k.ZONE: "a"}))
     cloud.stays(lambda: not cloud.bound("train"), for_s=15)
 
-    cloud.run(k.job("small", 1, gpus=2, nodeSelector={k.ZONE: "b"}))
+    cloud.run(k.job("small", 1, gpus=2, nodeSelector=selector))
 
     assert cloud.ranks("long") == long
     cloud.finish("long")

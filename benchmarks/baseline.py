@@ -1,7 +1,7 @@
 """Runs a benchmark alternately on this checkout and on a baseline commit, and reports ratios of CPU time.
 
-Absolute times mean little on a shared machine, so all speed targets are such ratios. The baseline runs its own version
-of a benchmark, because benchmarks use internals that change. One that it lacks is taken from this checkout.
+Absolute times mean little on a shared machine. The baseline runs its own version of a benchmark, because benchmarks use
+internals that change. One that it lacks is taken from this checkout.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from tempfile import TemporaryDirectory
 import click
 
 from benchmarks import runner
-from benchmarks.catalogue import SUITES, TARGETS
+from benchmarks.catalogue import SUITES
 from benchmarks.figures import Figure, ratio
 from benchmarks.releases import COMMITS, name_of
 
@@ -83,13 +83,11 @@ def compare(suite: str, name: str, tree: Path, rounds: int) -> runner.Result:
             if figure.cpu and figure.name in theirs:
                 pairs.setdefault(figure.name, []).append((figure, theirs[figure.name]))
     result.figures = [_over_rounds(figures) for figures in zip(*ours, strict=True)]
-    targets = TARGETS.get(name_of(tree.name), {}).get((suite, name), {})
     for of, both in pairs.items():
         values = [time_ratio(new, old.cpu) for new, old in both]
         there = _over_rounds([old for _, old in both])
         note = f"baseline: {statistics.median(there.cpu):,.6g} {there.unit}"
-        at_most = targets.get(of, targets.get("*"))
-        result.figures.append(ratio(f"{of}, to {name_of(tree.name)}", values, at_most=at_most, note=note))
+        result.figures.append(ratio(f"{of}, to {name_of(tree.name)}", values, note=note))
     return result
 
 

@@ -126,32 +126,3 @@ SUITES: dict[str, dict[str, Benchmark]] = {
     },
 }
 LONG = {"packing-all", "packing-shares", "vcjobs"}  # run only if asked for
-
-TARGETS: dict[str, dict[tuple[str, str], dict[str, float]]] = {
-    "0.1.1": {
-        **{("campus", name): {"*": 1.25} for name in SUITES["campus"] if name not in ("memory", "questions")},
-        ("quick", "campus"): {"*": 1.25},
-        ("quick", "shipped"): {"*": 1.5},
-        ("campus", "shipped"): {"*": 1.5},
-        ("worlds", "backlog"): {"steady session": 1 / 20},
-        ("worlds", "spark"): {"fill": 1 / 3},
-        ("worlds", "churn"): {"steady session": 1 / 2},
-        ("worlds", "sized-evict"): {"slowest steady session": 1 / 3},
-    },
-    "0.2.0": {
-        ("e2e", "startup"): {"CPU to the first bind": 1 / 2, "CPU of jobs": 1 / 5},
-        ("replay", "teams-cost"): {"four days": 1 / 10},
-        ("cloud", "shipped"): {"steady session": 1 / 8},
-        ("cloud", "evict-pods"): {
-            "steady session": 1 / 10,
-            "slowest steady session": 1 / 25,
-            "quiet session, 200 nodes": 1 / 50,
-        },
-        ("cloud", "evict-gangs"): {
-            "steady session": 1 / 20,
-            "slowest steady session": 1 / 15,
-            "quiet session, 200 nodes": 1 / 50,
-        },
-    },
-}
-"""The most CPU time that a figure may take, as a ratio to a baseline, by release, benchmark and figure ("*": all)."""

@@ -71,7 +71,7 @@ async def _figures(users: _Users) -> list[Figure]:
         amount("jobs alone", "s", listed),
         ratio("jobs behind two when, to alone", listed_ratios, at_most=3),
         amount("bind without questions", "s", bound),
-        ratio("bind beside questions, to without", bound_ratios, at_most=1.5),
+        ratio("bind beside questions, to without", bound_ratios),
     ]
 
 

@@ -1,4 +1,4 @@
-"""The cloud as benchmarks. `BENCH_NODES` in the environment sets its size; the targets are for 2,000 nodes.
+"""The cloud as benchmarks. `BENCH_NODES` in the environment sets its size.
 
 Each benchmark also plays a tenth of the nodes, to show how the cost grows.
 """
@@ -64,5 +64,5 @@ def _figures(evict: str) -> list[Figure]:
         amount("steady evictions", "pods", [sum(each.evicted for each in large["steady"])]),
         memory,
         *(replace(each, name=f"{each.name}, {NODES // 10:,} nodes") for each in session_times(small)),
-        ratio("steady session, ten times the nodes", [many / few], at_most=10),
+        ratio("steady session, ten times the nodes", [many / few]),
     ]

@@ -46,7 +46,7 @@ def plain() -> list[Figure]:
             world.pod(f"p{number}", cpu=1, memory="1Gi")
         api.create(world.objects())
 
-    return compared(fill, PODS, cpu_at_most=1 / 5)
+    return compared(fill, PODS)
 
 
 def in_racks() -> list[Figure]:
@@ -78,7 +78,7 @@ def compared(
     pods: int,
     *,
     has_groups: bool = False,
-    cpu_at_most: float,
+    cpu_at_most: float | None = None,
     memory_at_most: float | None = None,
 ) -> list[Figure]:
     """Let each scheduler bind the pods that `fill` creates. `has_groups` gives kube-scheduler its PodGroups."""

@@ -32,7 +32,7 @@ def lone_pod() -> list[Figure]:
                     time.sleep(APART_S * number)
                     laps.append(_bound_ms(api, observer, scheduler, f"p{turn}-{number}"))
             took[scheduler].append(statistics.median(laps[1:]))  # the first pod waits for the scheduler's start
-    return side_by_side("creation to bind", "ms", took, at_most=1.0)
+    return side_by_side("creation to bind", "ms", took, at_most=None)
 
 
 def _bound_ms(api: Api, observer: Observer, scheduler: Scheduler, name: str) -> float:

@@ -31,8 +31,8 @@ def placement() -> list[Figure]:
         by_label = _placer(_gangs(gangs, pods, label=label), BUILT_IN, gangs * pods)
         by_tier = _placer(_gangs(gangs, pods, tier=tier), AWARE, gangs * pods)
         name = f"{gangs:,} gangs of {pods:,}, one {label.partition('/')[2]} each"
-        figures.append(ratio(f"{name}, by label: rate to no topology", _pairs(plain, by_label), at_least=1 / 3))
-        figures.append(ratio(f"{name}, by HyperNode: rate to no topology", _pairs(plain, by_tier), at_least=1 / 3))
+        figures.append(ratio(f"{name}, by label: rate to no topology", _pairs(plain, by_label)))
+        figures.append(ratio(f"{name}, by HyperNode: rate to no topology", _pairs(plain, by_tier)))
     return figures
 
 

@@ -1,4 +1,4 @@
-"""The workloads as benchmarks. `BENCH_NODES` in the environment sets their size; the targets are for 1,000 nodes."""
+"""The workloads as benchmarks. `BENCH_NODES` in the environment sets their size; the bounds are for 1,000 nodes."""
 
 from __future__ import annotations
 

@@ -6,7 +6,6 @@ import click
 import pytest
 
 from benchmarks import baseline
-from benchmarks.catalogue import TARGETS
 from benchmarks.releases import COMMITS, LAST_RELEASE, name_of
 
 
@@ -23,7 +22,3 @@ def test_a_version_is_unpacked_from_its_commit_if_the_clone_has_that(tmp_path, m
     assert (name_of(tree.name), (tree / "file").read_text()) == ("9.0.0", "released")
     with pytest.raises(click.BadParameter, match="in this clone's history"):
         baseline.checkout(LAST_RELEASE, tmp_path / "trees")
-
-
-def test_targets_are_set_against_releases():
-    assert TARGETS.keys() <= COMMITS.keys()

@@ -14,7 +14,6 @@ class Figure(msgspec.Struct, forbid_unknown_fields=True):
     command: str
     machine: str
     method: str = ""
-    target: str = ""
 
 
 class Section(msgspec.Struct, forbid_unknown_fields=True):
@@ -25,7 +24,7 @@ class Section(msgspec.Struct, forbid_unknown_fields=True):
 
 class Results(msgspec.Struct, forbid_unknown_fields=True):
     machines: dict[str, str]
-    headlines: tuple[str, str, str]
+    headlines: list[str]
     sections: list[Section]
 
     def by_id(self):
@@ -40,7 +39,7 @@ def load():
 
 
 def headlines():
-    """The README's three figures."""
+    """The README's figures."""
     results = load()
     figures = [results.by_id()[each] for each in results.headlines]
     return "".join(f"- {figure.what}: {figure.value}.\n" for figure in figures)
@@ -50,16 +49,15 @@ def page():
     """Every figure once, with its command and hardware."""
     results = load()
     rows = ["# Benchmark results", "", "<!-- Generated from results.json by make docs. -->", ""]
-    rows += ["[The method](README.md) explains how to repeat these measurements."]
-    rows += ["A ratio of times below 1 is faster than the [release](../docs/reference/releases.md) that it names."]
+    rows += ["What vcsched costs, and how it compares. [The method](README.md) explains how to repeat each figure,"]
+    rows += ["and [where the public traces come from](README.md#public-traces)."]
     for section in results.sections:
         rows += ["", f"## {section.title}", "", *([section.note, ""] if section.note else [])]
         rows += ["| measurement | result | command and method | hardware |", "|---|---|---|---|"]
         for each in section.figures:
-            value = f"{each.value} (target: {each.target})" if each.target else each.value
             how = "; ".join(filter(None, [f"`{each.command}`", each.method]))
             assert each.machine in results.machines, f"results.json has no machine {each.machine!r}"
-            rows.append(f"| {each.what} | {value} | {how} | {each.machine} |")
+            rows.append(f"| {each.what} | {each.value} | {how} | {each.machine} |")
     rows += ["", "## Hardware", "", "| name | machine |", "|---|---|"]
     rows += [f"| {name} | {text} |" for name, text in results.machines.items()]
     return "\n".join(rows) + "\n"

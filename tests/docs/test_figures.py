@@ -8,7 +8,6 @@ import pytest
 
 from benchmarks import baseline, runner
 from benchmarks.baseline import time_ratio
-from benchmarks.catalogue import SUITES, TARGETS
 from benchmarks.figures import Figure, Gate
 
 
@@ -41,7 +40,3 @@ def test_a_comparison_reports_every_round(monkeypatch):
 
     assert session.values == session.cpu == [2, 3, 8]
     assert (ratio.values, ratio.note) == ([0.25, 0.5, 2], "baseline: 6 ms")
-
-
-def test_every_target_belongs_to_a_benchmark() -> None:
-    assert [(suite, name) for each in TARGETS.values() for suite, name in each if name not in SUITES[suite]] == []

@@ -45,6 +45,8 @@ def test_a_queue_limits_gpus_that_no_node_has_yet(run):
     done = run(f"queue create team --capability {NVIDIA_GPU}=16 --capability {NVIDIA_GPU}:h100=8")
 
     assert (done.exit_code, done.stdout) == (0, "queue/team created\n"), done.output
+    (warning,) = done.stderr.splitlines()
+    assert "of the type h100" in warning
 
 
 def test_a_job_waits_for_nodes_until_the_autoscaler_refuses(run, server):

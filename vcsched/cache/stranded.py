@@ -116,10 +116,11 @@ class StrandedPods:
         changed = [node for node in nodes if node is not None and self._read(node, steady)]
         for gone in [node for node in self._outages if state.nodes_by_name.get(node.name) is not node]:
             del self._outages[gone]
-        # An administrator knows of a cordoned node, which may be off for weeks.
-        cordoned = len([node for node in self._outages if node.obj.spec.unschedulable])
-        down = len(self._outages) - cordoned
-        is_large = down > 1 and down >= LARGE * (len(state.nodes_by_name) - cordoned)
+        # An administrator knows of a cordoned node, which may be off for weeks, and a booting one was never up.
+        is_booting = self._cache.autoscaler.is_booting
+        expected = len([node for node in self._outages if node.obj.spec.unschedulable or is_booting(node.name)])
+        down = len(self._outages) - expected
+        is_large = down > 1 and down >= LARGE * (len(state.nodes_by_name) - expected)
         if is_large != self.is_large_outage:
             self.is_large_outage = is_large
             changed += self._outages

@@ -15,7 +15,7 @@ from vcsched.cli.gpu_types import type_advice
 from vcsched.controllers import quota
 from vcsched.controllers.admission.queues import Tree
 from vcsched.kube.http.errors import ApiError
-from vcsched.kube.keys import DEVICE_CLASS_PREFIX, PODS
+from vcsched.kube.keys import DEVICE_CLASS_PREFIX, NVIDIA_GPU, PODS
 from vcsched.kube.objects import KINDS, Namespace, Queue
 from vcsched.kube.printable import printable
 from vcsched.kube.workloads.outline import Obj, at, items
@@ -44,11 +44,13 @@ def without_effect(fields: Obj, daemon: str, token: str) -> str:
         click.echo(f"Warning: the scheduler has not checked the queue: {error.message}", err=True)
         return ""
     for field, name in settings:
-        if name and (flaw := _not_offered(name, answer.get("offered", [name]), nodes.get("groups", []))):
+        offered = answer.get("offered", [name])
+        if answer.get("autoscaled") and NVIDIA_GPU not in offered:
+            offered = [*offered, NVIDIA_GPU]
+        if name and (flaw := _not_offered(name, offered, nodes)):
             if not answer.get("autoscaled"):
                 return f"--{field}: {flaw}"
-            if set(split_name(name)[1]).isdisjoint(nodes.get("poolTypes") or ()):
-                warnings.append(f"--{field}: at present {flaw}")
+            warnings.append(f"--{field}: at present {flaw}")
         is_required = field == "deserved" and "guarantee" in fields  # admission wants it to cover the guarantee
         if not is_required and (cause := answer.get("ignored", {}).get(field)):
             return f"--{field} would be ignored: {cause}"
@@ -163,13 +165,13 @@ def missing_namespaces(cluster: Cluster, spec: Obj) -> Iterator[str]:
                 yield f"--allowed-namespaces: there is no namespace {name}; create it, or correct the list"
 
 
-def _not_offered(name: str, offered: list[str], groups: list[Obj]) -> str:
-    """Return that no node offers a resource or its type, or "". `groups` are those of `vcsched nodes`."""
+def _not_offered(name: str, offered: list[str], nodes: Obj) -> str:
+    """Return that no node or pool offers a resource or its type, or "". `nodes` is the answer of `vcsched nodes`."""
     resource, wanted = split_name(name)
     # The scheduler may count a device class only once a pod claims it.
     if DEVICE_CLASS_PREFIX not in resource and resource not in offered:
         return f"no node offers {resource}; the resources are {', '.join(offered)}"
-    types = _types(resource, offered, groups)
+    types = _types(resource, offered, nodes.get("groups", [])).union(nodes.get("poolTypes") or ())
     if wanted and wanted[0] not in (*types, UNKNOWN):
         return f"no node offers {resource} of the type {wanted[0]}; {type_advice(wanted[0], types)}"
     return ""

@@ -15,6 +15,7 @@ import numpy as np
 from vcsched.columns.live import LiveQueue
 from vcsched.eviction import gangs
 from vcsched.eviction.cost import loss_of, minutes_since, priorities_of
+from vcsched.eviction.guaranteed import is_guaranteed
 from vcsched.eviction.shares import all_go, knows_shares, share_lets_go
 from vcsched.framework import losing, orders
 from vcsched.framework.combining import ABSTAIN
@@ -29,7 +30,6 @@ from vcsched.model.status import EVICTABLE
 from vcsched.model.waiting import messages
 from vcsched.model.waiting.words import time_text
 from vcsched.model.work import protected_until, saved_minute
-from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
     from vcsched.columns.table import BoolArray, IntArray
@@ -220,7 +220,7 @@ class PreemptionContext:
                 victims, vote = entry.function(self._evictor, gang)
                 if vote != ABSTAIN and len(victims) < len(gang):
                     return False
-        return self._keeps_guarantee(gang)
+        return not (self.between_queues and is_guaranteed(self.ssn.cache, self.ssn.usable, gang, self.ask.task))
 
     # ------------------------------------------------------------------ rules that no plugin overrules
 
@@ -240,28 +240,6 @@ class PreemptionContext:
         if not self.between_queues or not self.ssn.eviction_policy.protects:
             return True
         return share_lets_go(self.ssn, self.ask.task, victim)
-
-    def _keeps_guarantee(self, gang: Unit) -> bool:
-        """Return whether the gang's queue keeps its guarantee without the gang."""
-        queue = gang[0].job.queue if gang[0].job is not None else None
-        if not self.between_queues or queue is None:
-            return True
-        table, index = self.ssn.queue_table, self.ssn.space.index
-        self.ssn.usable.refresh()
-        for name, amount in _sum(gang).items():
-            column = index[name]
-            due = table.cells.guarantee[column][queue.row] * float(self.ssn.usable.guarantee_scale[column])
-            if due > 0 and table.cells.charged[column][queue.row] - amount < due - EPSILON:
-                return False
-        return True
-
-
-def _sum(tasks: Sequence[Task]) -> dict[str, float]:
-    total: dict[str, float] = {}
-    for task in tasks:
-        for name, amount in task.request.with_type_names().items():
-            total[name] = total.get(name, 0.0) + amount
-    return total
 
 
 # ---------------------------------------------------------------- where

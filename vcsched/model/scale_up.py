@@ -38,6 +38,7 @@ class ScaleUp:
         self.task: Task | None = None  # one of its dearest pods
         self.pods = 0  # how many of those it needs
         self.by_type: dict[int, float] = {}  # by column: what it may get of the GPU types that capabilities limit
+        self.barred_types: list[str] = []  # those for which some of its pods may not ask
         self.fitting = 0  # for how many of them nodes are held
         self.label = ""  # of the domain that its nodes must share
         self.domain = ""
@@ -53,10 +54,14 @@ class ScaleUp:
         self.contested_at = -inf  # that of the last refusal that other jobs may have caused
         self.running = 0  # its pods on nodes when the attempt began
         self.is_confirmed = False  # nodes have been ordered in the latest attempt
+        self.has_pool = False  # they have ever been ordered for such pods
 
         self.cause = ""  # why no nodes came; "" until an attempt has failed
+        self.failures = 0
         self.pause = NO_PAUSE
         self.was_refused = False
+        self.expects_some = False  # it was refused a part of its nodes, and the others have not come yet
+        self.was_scattered = False  # its first attempt has left enough free nodes, but in several domains
         self.has_new_nodes = False  # some have come all the same, and it would fit if the others were empty
         self.peaks: dict[str, tuple[float, float]] | None = None  # of a full pool by domain: its slots, and used ones
         self.uncharged_s = 0.0  # the cost of the failed attempt, if its nodes turn out to stay empty
@@ -75,7 +80,8 @@ class ScaleUp:
         """Begin an attempt."""
         self.since, self.deadline, self.asked_at, self.running = steady, steady + wait_s, now, running
         self.awaits, self.is_confirmed, self.fitting = not self.cause, False, 0
-        self.peaks, self.uncharged_s, self.has_new_nodes = None, 0.0, False
+        self.peaks, self.uncharged_s = None, 0.0
+        self.has_new_nodes = self.expects_some = self.was_scattered = False
         self.end_pause()
 
     def rest(self) -> None:
@@ -86,7 +92,7 @@ class ScaleUp:
     def fail(self, cause: str, steady: float, *, was_refused: bool = False) -> None:
         """End the attempt with a pause."""
         self.uncharged_s = steady - self.since + _SCALE_DOWN_S if self.is_confirmed else 0.0
-        self.first_deadline = min(self.first_deadline, self.deadline)
+        self.failures, self.first_deadline = self.failures + 1, min(self.first_deadline, self.deadline)
         self.cause, self.was_refused, self.pause = cause, was_refused, BACK_OFF.after(self.pause, cause, steady)
         self._lengthen_pause(steady)
         self.rest()

@@ -6,8 +6,8 @@ from collections import Counter
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
-from vcsched.cache.autoscaling.autoscaler import removal_warning
 from vcsched.cache.health.lost_devices import device_warnings
+from vcsched.daemon.questions.autoscaling import scaling_warnings
 from vcsched.daemon.questions.domains import domain_of
 from vcsched.daemon.questions.podless import needed_pods, podless_job
 from vcsched.daemon.questions.protections import protections
@@ -63,15 +63,10 @@ def podgroup(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any
         if job.queue is not None
         else None,
         batch_job=_batch_job(job),
-        warnings=device_warnings(cache.cluster_state, job) + _mixed_types(cache, job) + _removals(cache, job),
+        warnings=device_warnings(cache.cluster_state, job) + _mixed_types(cache, job) + scaling_warnings(cache, job),
         domain=domain_of(scheduler, job),
         devices=_devices(job) if cache.cluster_state.devices.is_in_use else [],
     )
-
-
-def _removals(cache: SchedulerCache, job: Job) -> list[str]:
-    names = {task.node_name for task in job.tasks.values() if task.status in EVICTABLE and not task.is_placeholder}
-    return [removal_warning(name) for name in sorted(names.intersection(cache.autoscaler.leaving))]
 
 
 def _mixed_types(cache: SchedulerCache, job: Job) -> list[str]:

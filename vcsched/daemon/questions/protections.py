@@ -7,6 +7,8 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from vcsched.daemon.questions.waiting import is_under_way
+from vcsched.eviction import gangs
+from vcsched.eviction.guaranteed import is_guaranteed
 from vcsched.eviction.victims import is_critical
 from vcsched.kube.keys import PREEMPTABLE
 from vcsched.model.amounts.resources import dearest_first
@@ -33,8 +35,11 @@ def protections(scheduler: Scheduler, job: Job, code: str) -> list[Why]:
         return []
     found: dict[str, Why] = {}
     victims = _outranked(scheduler, scheduler.diagnoser.supply.demand_of(job), is_at_limit=code == codes.LIMIT)
+    guarantees: dict[Job, str] = {}
     for _, (other, victim) in zip(range(MOST_EXAMINED), victims, strict=False):
-        if text := _protection(scheduler, job, other, victim):
+        if other not in guarantees:
+            guarantees[other] = _guarantee(scheduler, job, other, victim)
+        if text := _protection(scheduler, job, other, victim) or guarantees[other]:
             found.setdefault(text, messages.PROTECTED(victim=named(other, job.namespace), protection=text))
     return list(found.values())[:MOST_NAMED]
 
@@ -56,6 +61,15 @@ def _outranked(scheduler: Scheduler, demand: JobDemand, *, is_at_limit: bool) ->
             is_usable = task.node is not None and (is_at_limit or demand.nodes.mask[task.node.row])
             if is_usable and task.status in EVICTABLE and task.request.get(names[0]):
                 yield other, task
+
+
+def _guarantee(scheduler: Scheduler, job: Job, other: Job, victim: Task) -> str:
+    if other.queue is job.queue or not gangs.breaks(victim):
+        return ""
+    gang, reclaimer = [victim, *gangs.others(victim)], None if job.scale_up is None else job.scale_up.task
+    if is_guaranteed(scheduler.cache, scheduler.diagnoser.supply.usable, gang, reclaimer):
+        return f"without that gang, queue {other.queue_name} would fall below its guarantee"
+    return ""
 
 
 def _protection(scheduler: Scheduler, job: Job, other: Job, victim: Task) -> str:

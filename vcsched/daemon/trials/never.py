@@ -17,7 +17,6 @@ from vcsched.model.amounts.gpu_types import is_typed
 from vcsched.model.amounts.resources import human
 
 if TYPE_CHECKING:
-    from vcsched.cache.cache import SchedulerCache
     from vcsched.cache.cluster_state import ClusterState
     from vcsched.framework.scheduler import Scheduler
     from vcsched.model.job import Job
@@ -48,18 +47,6 @@ def never(scheduler: Scheduler, job: Job, *, has_capabilities: bool) -> str:
             return f"queue {job.queue_name} may use {name} {human(name, limit)}; the job needs {human(name, needed)}"
     over_types = _over_all_types(state, job.queue, task, pods) if has_capabilities else ""
     return "" if scheduler.cache.autoscaler.is_on else over_types or _lack_of_nodes(state, task, pods)
-
-
-def unknown_label(cache: SchedulerCache, job: Job) -> str:
-    """Return that a job depends on an autoscaler for a label that no node or pool is known to have, or ""."""
-    tasks = job.pending.values() if cache.autoscaler.is_on else ()
-    for key, value in sorted({pair for task in tasks for pair in task.pod.spec.node_selector.items()}):
-        known = {node.labels[key] for node in cache.cluster_state.nodes_by_name.values() if key in node.labels}
-        known.update(cache.autoscaler.found.labels.get(key, ()))
-        if value not in known:
-            others = f"; the known values are {', '.join(sorted(known)[:MOST_VALUES])}" if known else ""
-            return f"the job starts only if the autoscaler adds nodes with {key}={value}{others}"
-    return ""
 
 
 def _over_all_types(state: ClusterState, queue: Queue, task: Task, pods: int) -> str:

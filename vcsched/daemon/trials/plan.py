@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 from msgspec import structs
 from msgspec.structs import replace
 
+from vcsched.daemon.questions.autoscaling import unknown_label
 from vcsched.daemon.questions.names import shown
 from vcsched.daemon.questions.schema import Compared, Planned, Prediction, Reason
 from vcsched.daemon.questions.waiting import is_under_way, reason
@@ -20,7 +21,7 @@ from vcsched.daemon.trials.conf_check import as_meant
 from vcsched.daemon.trials.defaults import check_weight
 from vcsched.daemon.trials.life import Life, upserts
 from vcsched.daemon.trials.manifest import ManifestError, read_manifest
-from vcsched.daemon.trials.never import never, unknown_label
+from vcsched.daemon.trials.never import never
 from vcsched.daemon.trials.outcome import outcome, unfinished
 from vcsched.daemon.trials.workloads import caveat
 from vcsched.framework.reporting.needs import needed_tasks
@@ -140,6 +141,8 @@ def _without_new_nodes(life: Life, job: Job, state: ScaleUp) -> Prediction:
     found, why = outcome(life, job.key), messages.WOULD_ASK()
     victims = ", ".join(f"{counted(pods, 'pod')} of {name}" for name, pods in found.evicts)
     sentence = why.sentence + (f"; if none come, it evicts {victims}" if victims else "")
+    if not victims and state.pods > 1 and life.scheduler.configuration.may_evict:
+        sentence += "; if only some come, it may evict other jobs for the rest"
     return replace(found, starts=False, nodes=[], domain="", why=Reason(why.stage, sentence))
 
 

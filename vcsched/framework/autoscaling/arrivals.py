@@ -1,5 +1,5 @@
-"""Holds the free slots that a gang counts on while its other nodes boot. An autoscaler buys only what is missing beside
-them, and knows nothing of gangs."""
+"""Holds the free slots that a gang counts on while its other nodes boot, or while one of its own is about to go. An
+autoscaler buys only what is missing beside them, and knows nothing of gangs."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from collections import Counter
 from functools import partial
 from itertools import islice
 from math import inf
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 import numpy as np
 
@@ -27,11 +27,21 @@ if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.scale_up import ScaleUp
-    from vcsched.model.task import Request
+    from vcsched.model.task import Request, Task
     from vcsched.search.openings import Openings
 
 REASON: Final = "node(s) held for a gang that waits for more nodes"
-_PURPOSE: Final = "which waits for more nodes"
+_WAITS: Final = "which waits for more nodes"
+_LOSES_NODE: Final = "which is about to lose a node"
+
+
+class Claim(NamedTuple):
+    """Pods that count on free slots until a steady time. With a `domain`, their nodes have that value of `label`."""
+
+    tasks: list[Task]
+    label: str
+    domain: str
+    until: float
 
 
 class Arrivals:
@@ -43,44 +53,46 @@ class Arrivals:
         self._holds: dict[Job, Hold] = {}
         self._before: dict[Job | None, int] = {}  # how many holds a gang must respect
 
-    def open(self, plugin: Plugin, ssn: Session, gangs: list[tuple[Job, ScaleUp]]) -> None:
-        """Divide the free slots among these gangs, and register the filter if they hold any."""
+    def open(self, plugin: Plugin, ssn: Session, gangs: list[tuple[Job, ScaleUp]], leaving: dict[Job, Claim]) -> None:
+        """Divide the free slots among the ranks on leaving nodes and these gangs, and register the filter for them."""
         self._ssn, self._holds, self._before = ssn, {}, {}
-        if gangs:
-            self._divide(ssn, gangs)
+        if gangs or leaving:
+            self._divide(ssn, dict(gangs), leaving)
         if self._holds:
             ssn.report_holds(self._unused)
             ssn.predicate.add(plugin, vector=self._refuse, reads="job", version=self._version, hint=self._hint)
 
-    def _divide(self, ssn: Session, gangs: list[tuple[Job, ScaleUp]]) -> None:
+    def _divide(self, ssn: Session, gangs: dict[Job, ScaleUp], leaving: dict[Job, Claim]) -> None:
         free = np.maximum(ssn.node_table.idle[:, : ssn.node_table.n], 0.0)
-        awaiting = {job for job, _ in gangs}
         for hold in ssn.cache.withheld.table().holds:
-            if hold.purpose != _PURPOSE and hold.job not in awaiting:
+            if hold.purpose not in (_WAITS, _LOSES_NODE) and hold.job not in gangs:
                 free[:, list(hold.rows)] = 0.0
+        for job, claim in leaving.items():
+            if job not in gangs:
+                self._before[job] = len(self._holds)
+                self._take(job, claim, _LOSES_NODE, free)
         exhausted: set[Hashable] = set()
-        for job, state in sorted(gangs, key=lambda each: precedence(*each)):
+        for job, state in sorted(gangs.items(), key=lambda each: precedence(*each)):
             kind = None if state.task is None else state.task.form, job.queue, state.domain
             had, state.fitting, self._before[job] = state.fitting, 0, len(self._holds)
-            if kind not in exhausted and (hold := self._take(job, state, free)).rows:
-                self._holds[job] = hold
+            if kind not in exhausted:
+                claim = Claim(needed_tasks(job), state.label, state.domain, state.deadline)
+                state.fitting = self._take(job, claim, _WAITS, free, None if state.task is None else state.task.request)
             if state.fitting < state.pods:
                 exhausted.add(kind)
             elif had < state.pods:
                 ssn.reconsider(job)  # it starts now, or learns that these nodes do not suit it
 
-    def _take(self, job: Job, state: ScaleUp, free: FloatArray) -> Hold:
-        """Take a gang's slots out of `free`, the newest nodes first."""
-        ssn, tasks = self._ssn, needed_tasks(job)
+    def _take(self, job: Job, claim: Claim, purpose: str, free: FloatArray, main: Request | None = None) -> int:
+        """Hold slots out of `free`, the newest nodes first. Returns how many pods with the `main` request have one."""
+        ssn, tasks, fitting = self._ssn, claim.tasks, 0
         held: dict[int, FloatArray] = {}
         counts = Counter([task.form for task in tasks])
-        main = None if state.task is None else state.task.request
         for task in sorted({task.form: task for task in tasks}.values(), key=lambda task: task.request is not main):
             slots, left = slots_of(ssn, job, task, free), counts[task.form]
-            if state.domain:
-                slots *= (
-                    ssn.cluster_state.label(state.label).select(slice(len(slots))).where({state.domain}.__contains__)
-                )
+            if claim.domain:
+                domains = ssn.cluster_state.label(claim.label).select(slice(len(slots)))
+                slots *= domains.where({claim.domain}.__contains__)
             if ssn.is_one_per_node is not None and ssn.is_one_per_node(task):
                 slots = np.minimum(slots, 1.0)
             each = np.array([task.form.request.get(name) for name in ssn.space.names])
@@ -90,13 +102,14 @@ class Arrivals:
                     free[:, row] -= count * each
                     left -= count
             if task.request is main:
-                state.fitting += counts[task.form] - left
-        amounts = np.array(list(held.values())) if held else None
-        return Hold(job, _PURPOSE, ssn.now + state.deadline - ssn.steady, tuple(held), amounts)
+                fitting += counts[task.form] - left
+        if held:
+            until = ssn.now + claim.until - ssn.steady
+            self._holds[job] = Hold(job, purpose, until, tuple(held), np.array(list(held.values())))
+        return fitting
 
     def _unused(self) -> list[Hold]:
-        """Return the holds of the gangs that have not been placed in this session."""
-        return [hold for job, hold in self._holds.items() if not job.is_pipelined()]
+        return [hold for job, hold in self._holds.items() if _stands(job, hold)]
 
     def _respected(self, ask: Ask) -> int:
         """Return how many holds count for a pod: none if it completes a running gang, or has a nominated node."""
@@ -127,7 +140,7 @@ class Arrivals:
         table = self._ssn.node_table
         held = np.zeros((table.n, self._ssn.space.width))
         for job, hold in islice(self._holds.items(), count):
-            if hold.amounts is not None and not job.is_pipelined():
+            if hold.amounts is not None and _stands(job, hold):
                 held[list(hold.rows)] += hold.amounts
         refused = np.zeros(table.n, dtype=np.bool_)
         for column, amount in request.items:
@@ -136,3 +149,8 @@ class Arrivals:
                     table.future[column, : table.n] - held[:, column] <= amount - EPSILON
                 )
         return refused
+
+
+def _stands(job: Job, hold: Hold) -> bool:
+    """Return False for the hold of a waiting gang that has been placed in this session."""
+    return hold.purpose == _LOSES_NODE or not job.is_pipelined()

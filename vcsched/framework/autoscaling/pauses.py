@@ -19,6 +19,7 @@ def follow_pause(ssn: Session, job: Job, state: ScaleUp, room: Room) -> None:
     if has_arrived and state.uncharged_s:
         state.charge(ssn.steady)
         state.due = 0.0
+    state.expects_some = state.uncharged_s > 0 and leaves_spare_nodes(ssn, state)
     would_fit = max(room.capacity.values(), default=0.0) >= state.pods
     state.has_new_nodes = has_arrived and state.is_confirmed and would_fit and _is_recent(ssn, state)
     if state.has_new_nodes and job.deferral is not None and (at := job.deferral.latest or 0.0) > ssn.now:
@@ -26,6 +27,10 @@ def follow_pause(ssn: Session, job: Job, state: ScaleUp, room: Room) -> None:
     if state.peaks is not None and (domain := _freed_domain(state.peaks, room, state.pods)) is not None:
         state.domain, state.peaks = domain, None
         state.end_pause()
+    if state.label and sum(room.free.values()) >= state.pods:
+        state.was_scattered = state.failures == 1
+    elif state.was_scattered and len(room.free) <= 1 and not ssn.cache.autoscaler.leaving:
+        state.end_pause()  # if the domains share one maximum, a single one can grow now
 
 
 def _freed_domain(peaks: dict[str, tuple[float, float]], room: Room, pods: int) -> str | None:

@@ -7,7 +7,8 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from vcsched.cache.autoscaling.autoscaler import removal_warning
 from vcsched.cache.autoscaling.request_pods import NodeRequest
 from vcsched.cache.job_states import STOPPED, state_of
-from vcsched.framework.autoscaling.shortfall import requests_in_place
+from vcsched.framework.autoscaling.arrivals import Claim
+from vcsched.framework.autoscaling.shortfall import domains_of, requests_in_place
 from vcsched.kube.keys import DO_NOT_DISRUPT, KARPENTER_POOL
 from vcsched.model import readiness
 from vcsched.model.status import HOLDING, RELEASING
@@ -24,6 +25,7 @@ _PURPOSE: Final = "replacement"
 class _Rank(NamedTuple):
     request: NodeRequest
     until: float  # Karpenter may keep an expired node marked for days
+    domain: tuple[str, str]  # a label and its value, which is "" if the rank may go anywhere
 
 
 class Replacements:
@@ -31,6 +33,15 @@ class Replacements:
 
     def __init__(self) -> None:
         self._ranks: dict[Job, dict[str, _Rank]] = {}  # by uid
+
+    def claims(self, steady: float) -> dict[Job, Claim]:
+        """Return the ranks that still ask, for which free slots are held."""
+        found = {}
+        for job, ranks in self._ranks.items():
+            if job.attached and (asking := [rank for rank in ranks.values() if rank.until > steady]):
+                tasks = [rank.request.task for rank in asking if rank.domain == asking[0].domain]
+                found[job] = Claim(tasks, asking[0].domain[0], asking[0].domain[1], asking[0].until)
+        return found
 
     def update(self, ssn: Session) -> None:
         endangered: dict[Job, dict[str, Task]] = {}
@@ -50,7 +61,9 @@ class Replacements:
             return {}
         if new := [task for uid, task in there.items() if uid not in known]:
             until = ssn.steady + ssn.cache.options.node_wait_s
-            known |= {each.task.uid: _Rank(each, until) for each in requests_in_place(ssn, job, new)}
+            label, homes = domains_of(ssn, job)
+            for each in requests_in_place(ssn, job, new):
+                known[each.task.uid] = _Rank(each, until, (label, homes.get(each.task, "")))
             for node in sorted({task.node_name for task in new if task.uid in known}):
                 ssn.event(job, "Warning", "NodeLeaving", f"{removal_warning(node)}. Another node is requested")
         running = {uid: rank for uid, rank in known.items() if uid in there and there[uid].status != RELEASING}

@@ -127,8 +127,10 @@ class ScaleUps:
         changed = [labels for key, labels in autoscaler.found.pools.items() if self._pools and key not in self._pools]
         self._pools = autoscaler.found.pools or self._pools
         sparing = [state for state in self._states.values() if leaves_spare_nodes(ssn, state)]
+        with_pool = {state.task.form for state in self._states.values() if state.has_pool and state.task is not None}
         exhausted: set[int] = set()
         for job, state in self._states.items():
+            state.has_pool = state.task is not None and state.task.form in with_pool
             if changed and any(could_use(state.task, labels) for labels in changed):
                 state.refused_domains.clear()
                 state.end_pause()
@@ -286,7 +288,7 @@ class ScaleUps:
         state.begin(ssn.steady, float(floor(ssn.now)), ssn.cache.options.node_wait_s, readiness.holding(job.counts))
 
     def _confirm(self, job: Job, state: ScaleUp) -> None:
-        state.is_confirmed = state.awaits = True
+        state.is_confirmed = state.awaits = state.has_pool = True
         self.awaiting[job] = state
         self._ssn.reconsider(job)
 
@@ -344,6 +346,7 @@ class ScaleUps:
 def _describe(state: ScaleUp, shortfall: Shortfall) -> None:
     state.task, state.pods, state.by_type = shortfall.task, shortfall.pods, shortfall.by_type
     state.label, state.is_steered = shortfall.label, shortfall.is_steered
+    state.barred_types = sorted(shortfall.pods_of_type)
 
 
 def _leave_domain(state: ScaleUp, shortfall: Shortfall) -> bool:

@@ -100,13 +100,13 @@ class Shortfall:
         self.label = ""
         self._homes: dict[Task, str] = {}
         self._groups: list[Requirement] = []
-        self._pods_of_type: dict[str, int] = {}
+        self.pods_of_type: dict[str, int] = {}
         self.by_type: dict[int, float] = {}
         if self.can_request:
             self.label, self._homes = domains_of(ssn, job)
             self._groups = self._node_groups()
             self._count_types()
-        self.is_steered: bool = bool(self.label or self._groups or self._pods_of_type)
+        self.is_steered: bool = bool(self.label or self._groups or self.pods_of_type)
         self.has_choice = any(self._homes.get(task) == "" for task in self.needed)
 
     def next_domain(self, room: Room, refused: set[str]) -> str:
@@ -163,11 +163,11 @@ class Shortfall:
                 pods = min(len(self.tasks), int(left // each)) if left >= self.pods * each else 0
                 self.by_type[column] = pods * each
                 if pods < len(self.tasks) and (not pods or len(self.tasks) > len(self.needed)):
-                    self._pods_of_type[types[0]] = pods
+                    self.pods_of_type[types[0]] = pods
 
     def _of_queue(self, number: int) -> list[Requirement]:
         """Return what the queue requires of the node for the pod at a position in `tasks`."""
-        barred = [gpu_type for gpu_type, pods in self._pods_of_type.items() if pods <= number]
+        barred = [gpu_type for gpu_type, pods in self.pods_of_type.items() if pods <= number]
         return self._groups + ([requirement(keys.GPU_PRODUCT, NOT_IN, barred)] if barred else [])
 
 

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 from vcsched.kube.keys import POD_SCHEDULED
 from vcsched.model.waiting import codes, messages
 from vcsched.model.waiting.diagnosis import Diagnosis
-from vcsched.model.waiting.words import time_text
+from vcsched.model.waiting.words import counted, time_text
 
 if TYPE_CHECKING:
     from vcsched.model.job import Job
@@ -16,6 +16,10 @@ if TYPE_CHECKING:
     from vcsched.model.waiting.notes import Message
 
 NODES_MAY_HELP: Final = (codes.UNAVAILABLE, codes.UNFIT, codes.NO_ROOM, codes.TOPOLOGY, codes.RESERVED, codes.HELD)
+_OF_ABSENT_NODES: Final = (
+    messages.NO_NODE, messages.NOT_OFFERED, messages.NO_MATCH, messages.OUT_OF_SERVICE, messages.TOO_FEW_NODES,
+    messages.CLUSTER_TOO_SMALL,
+)  # fmt: skip
 _ORDERED: Final = re.compile(messages.NODES_ORDERED.brief.format(where=r"(?: with \S+=([\w.-]+))?"))
 
 
@@ -33,16 +37,29 @@ def with_scale_up(found: Diagnosis, state: ScaleUp, now: float, steady: float) -
         )
         scopes, found = found.scopes, Diagnosis([why])
         found.scopes = scopes
-    elif state.asks or not state.pause.lasts(steady):
-        found.notes.append((messages.STILL_ASKS if state.asks else messages.NOT_GROWN)(cause=state.cause))
     else:
-        found.notes.append(
-            messages.ASKS_LATER(cause=state.cause, time=time_text(now + state.pause.until - steady, now))
-        )
-    if state.awaits_spare and not state.awaits:
-        found.notes.append(messages.SPARE_NODES())
+        _add_failure(found, state, now, steady)
     found.asks = state.asks and not state.is_steered
     return found
+
+
+def _add_failure(found: Diagnosis, state: ScaleUp, now: float, steady: float) -> None:
+    if state.has_pool and not state.is_unhelped and found.causes[0].message in _OF_ABSENT_NODES:
+        held = max([size for size, _ in (state.peaks or {}).values()], default=0.0)
+        most = f", and has had nodes for at most {held:.0f}" if 0 < held < state.pods else ""
+        found.causes[0] = messages.POOL_TOO_SMALL(pods=counted(state.pods, "pod"), most=most)
+    if state.barred_types:
+        found.notes.append(messages.TYPES_BARRED(types=" and ".join(state.barred_types)))
+    if state.asks or not state.pause.lasts(steady):
+        found.notes.append((messages.STILL_ASKS if state.asks else messages.NOT_GROWN)(cause=state.cause))
+    else:
+        again = time_text(now + state.pause.until - steady, now)
+        found.notes.append(messages.ASKS_LATER(cause=state.cause, time=again))
+    if state.expects_some:
+        found.notes = [note for note in found.notes if note.message is not messages.WOULD_BORROW]
+        found.notes.append(messages.SOME_ORDERED())
+    if state.awaits_spare:
+        found.notes.append(messages.SPARE_NODES())
 
 
 def last_reported(job: Job) -> tuple[Message | None, str]:

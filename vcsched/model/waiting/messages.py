@@ -228,6 +228,9 @@ NODES_REQUESTED: Final = Message(codes.NEW_NODES, _REQUESTED + _DEADLINE, _REQUE
 WOULD_ASK: Final = Message(codes.NEW_NODES, "it would ask the autoscaler for nodes")
 _ORDERED: Final = "it waits for nodes{where}, which the autoscaler is adding"
 NODES_ORDERED: Final = Message(codes.NEW_NODES, _ORDERED + "{progress}" + _DEADLINE, _ORDERED)
+POOL_TOO_SMALL: Final = Message(
+    codes.NO_ROOM, "its node pool has too few nodes for {pods}{most}", "its node pool has too few nodes"
+)
 NOMINATED: Final = Message(
     codes.WAITS,
     "{nominated} of {pods} pods are nominated; waiting for {leaving} to terminate",
@@ -278,7 +281,9 @@ _NOT_GROWN: Final = "the node pool did not grow enough"
 NOT_GROWN: Final = Message("", _NOT_GROWN + ": {cause}", _NOT_GROWN)
 STILL_ASKS: Final = Message("", _NOT_GROWN + ": {cause}; it keeps asking", _NOT_GROWN + ", and it keeps asking")
 ASKS_LATER: Final = Message("", _NOT_GROWN + ": {cause}; it asks again by {time}", _NOT_GROWN)
-SPARE_NODES: Final = Message("", "it evicts nobody while it may get nodes that were bought for another job", "")
+SPARE_NODES: Final = Message("", "it evicts nobody yet, because spare nodes of another job may be on their way", "")
+SOME_ORDERED: Final = Message("", "some nodes were ordered for it, and the queues' shares grow when they are ready", "")
+TYPES_BARRED: Final = Message("", "a queue's capability limits it on {types}, so it asks for other GPU types", "")
 RECLAIM_OFF: Final = Message("", "reclaim is off, so it waits for their pods to end", "")
 PAUSED: Final = Message("", "{cause}, so it is tried again in {wait}", "")
 OVERTAKEN: Final = Message(

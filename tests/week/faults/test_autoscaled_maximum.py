@@ -1,0 +1,126 @@
+"""Guarantees, lost nodes and answers while a pool that scales is near its maximum."""
+
+import pytest
+
+from tests.week.clock import HOUR, MINUTE
+from tests.week.faults import test_autoscaled_queues
+from tests.week.faults.test_autoscalers import DEADLINE_S, PURCHASE_S, running, zonal
+from tests.week.scaling.cloud import Pool
+
+pytestmark = pytest.mark.slow
+
+cluster_with, conf = test_autoscaled_queues.cluster_with, test_autoscaled_queues.conf
+
+
+@pytest.mark.parametrize(("dead", "force_deleted"), [(1, 1), (3, 0)])
+def test_booting_nodes_are_no_outage_but_new_nodes_that_die_are(cluster_with, dead, force_deleted):
+    cluster = cluster_with(Pool("gpu", 8, boots_s=(30, 30, 30, 600, 600, 600)))
+    gang = running(cluster, "train", size=3, gpus=8, force_delete=True)
+    cluster.submit("other", "b", size=3, gpus=8)
+    cluster.run(10 * MINUTE, lambda: len(cluster.nodes.list()) == 7)
+
+    for pod in gang.pods[:dead]:
+        cluster.nodes.fail(pod.node)
+    cluster.run(150)
+
+    assert gang.failures == force_deleted
+
+
+@pytest.mark.parametrize("one_zone", [False, True], ids=["any zone", "one zone"])
+def test_the_replacement_of_a_leaving_node_is_held_for_its_rank(cluster_with, one_zone):
+    cluster = cluster_with(Pool("gpu", 3))
+    gang = running(cluster, "train", size=2, gpus=8, one_zone=one_zone)
+    cluster.cloud.mark(machine := cluster.cloud.machines[gang.pods[0].node], cluster.autoscaler.SPOT_TAINT)
+    cluster.run(PURCHASE_S)
+    small = cluster.submit("small", "a", gpus=1)
+    cluster.run(10 * MINUTE, lambda: "held" in cluster.why(small))
+    assert "which is about to lose a node" in cluster.why(small)
+
+    cluster.cloud.terminate(machine.name)
+
+    assert cluster.starts(gang, MINUTE)
+
+
+def test_that_hold_ends_if_the_rank_stays(cluster_with):
+    cluster = cluster_with(Pool("gpu", 3))
+    gang = running(cluster, "train", size=2, gpus=8)
+    cluster.cloud.mark(cluster.cloud.machines[gang.pods[0].node], cluster.autoscaler.SPOT_TAINT)
+
+    assert cluster.starts(cluster.submit("small", "a", gpus=1), DEADLINE_S + PURCHASE_S)
+
+
+@pytest.mark.parametrize("cluster_with", ["karpenter"], indirect=True)
+def test_a_gang_asks_again_when_the_nodes_that_filled_the_pool_in_other_zones_are_gone(cluster_with):
+    cluster = cluster_with(Pool("gpu", 2, zones=("a", "b")))
+    for job in [running(cluster, zone, gpus=8, zone=zone) for zone in "ab"]:
+        cluster.cancel(job)
+    cluster.run(20)
+
+    assert cluster.starts(cluster.submit("train", "a", size=2, gpus=8, one_zone=True), 4 * MINUTE)
+
+
+def test_a_gang_that_no_zone_can_hold_does_not_buy_again_and_again(cluster_with):
+    cluster = cluster_with(*zonal(a=2, b=2), period_s=5 * MINUTE)
+    cluster.submit("train", "a", size=3, gpus=8, one_zone=True)
+
+    cluster.run(HOUR)
+
+    assert len(cluster.cloud.bought) <= 8
+
+
+def beside_a_guaranteed_borrower(cluster, guarantee):
+    cluster.set_guarantee("a", 8)
+    cluster.set_guarantee("b", guarantee)
+    running(cluster, "borrower", size=4, gpus=8)
+    return cluster.submit("owner", "b", size=2, gpus=8)
+
+
+@test_autoscaled_queues.EACH_PLUGIN
+def test_a_lent_guarantee_comes_back_from_a_gang_that_is_partly_guaranteed(cluster_with):
+    cluster = cluster_with(Pool("gpu", 4))
+
+    assert cluster.starts(beside_a_guaranteed_borrower(cluster, 16), PURCHASE_S)
+    cluster.run(DEADLINE_S)
+    assert [job.name for job in cluster.evicted] == ["borrower"]
+
+
+def test_a_job_above_its_guarantee_evicts_no_such_gang_and_is_told_why(cluster_with):
+    cluster = cluster_with(Pool("gpu", 4))
+    owner = beside_a_guaranteed_borrower(cluster, 8)
+
+    assert not cluster.run(PURCHASE_S, lambda: cluster.evicted)
+    assert "without that gang, queue a would fall below its guarantee" in cluster.why(owner)
+
+
+def test_the_answers_foresee_a_reclaim_that_the_last_node_allows(cluster_with):
+    cluster = cluster_with(Pool("gpu", 4))
+    running(cluster, "borrower", size=3, gpus=8)
+    assert "it may evict other jobs" in cluster.plan("owner", "b", size=2, gpus=8).why.sentence
+
+    owner = cluster.submit("owner", "b", size=2, gpus=8)
+
+    assert cluster.run(90, lambda: "some nodes were ordered for it" in cluster.why(owner))
+    assert "cannot count on reclaim" not in cluster.why(owner)
+    assert cluster.starts(owner, PURCHASE_S)
+
+
+def test_a_gang_above_the_maximum_is_told_apart_from_one_with_a_typo(cluster_with):
+    cluster = cluster_with(Pool("gpu", 4))
+    big, typo = (cluster.submit(model, "a", size=5, gpus=8, model=model) for model in ("h100", "h10o"))
+
+    cluster.run(10 * MINUTE)
+
+    assert cluster.why(big).startswith("its node pool has too few nodes for 5 pods, and has had nodes for at most 4;")
+    assert (cluster.explain(big).warnings, cluster.explain(typo).why.stage) == ([], "does not fit")
+    assert "gpu.product=h10o" in cluster.explain(typo).warnings[0]
+
+
+def test_a_job_is_told_that_a_capability_keeps_it_from_the_type_that_could_grow(cluster_with):
+    cluster = cluster_with(Pool("h100", 8), Pool("a100", 1, model="a100"))
+    cluster.set_capability("a", 8, model="h100")
+    for model in "h100", "a100":
+        running(cluster, model, gpus=8, model=model)
+
+    job = cluster.submit("any", "a", gpus=8)
+
+    assert cluster.run(PURCHASE_S, lambda: "capability limits it on h100" in cluster.why(job))

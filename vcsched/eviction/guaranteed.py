@@ -1,0 +1,52 @@
+"""When its queue's guarantee keeps a gang from being reclaimed as a whole."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from vcsched.cache.autoscaling.autoscaler import main_resource
+from vcsched.model.amounts.gpu_types import split_name
+from vcsched.search.summary import EPSILON
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.framework.queues.usable import Usable
+    from vcsched.model.task import Task
+
+
+def is_guaranteed(cache: SchedulerCache, usable: Usable, gang: Sequence[Task], reclaimer: Task | None) -> bool:
+    """Return whether a gang stays, because its queue would fall below its guarantee without it."""
+    queue = gang[0].job.queue if gang[0].job is not None else None
+    if queue is None or (reclaimer is not None and _has_lent_guarantee(cache, reclaimer)):
+        return False
+    cells, index = cache.cluster_state.queue_table.cells, cache.cluster_state.space.index
+    usable.refresh()
+    for name, amount in _sum(gang).items():
+        column = index[name]
+        due = cells.guarantee[column][queue.row] * float(usable.guarantee_scale[column])
+        if due > 0 and cells.charged[column][queue.row] - amount < due - EPSILON:
+            return True
+    return False
+
+
+def _has_lent_guarantee(cache: SchedulerCache, task: Task) -> bool:
+    """Return whether a pod's gang is within a guarantee that was not kept free, because its pool scales."""
+    state, job = cache.cluster_state, task.job
+    if job is None or job.queue is None or not cache.autoscaler.adds_nodes_for(task):
+        return False
+    cells, row, pods = state.queue_table.cells, job.queue.row, max(1, job.missing_pods())
+    return any(
+        cells.charged[column][row] + pods * amount <= cells.guarantee[column][row]
+        for column, amount in task.request.items
+        if amount and split_name(state.space.names[column])[0] == main_resource(task)
+    )
+
+
+def _sum(tasks: Sequence[Task]) -> dict[str, float]:
+    total: dict[str, float] = {}
+    for task in tasks:
+        for name, amount in task.request.with_type_names().items():
+            total[name] = total.get(name, 0.0) + amount
+    return total

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 from vcsched.cache.contributions import CONTRIBUTIONS
 from vcsched.cache.handlers.queues import limits_of
 from vcsched.cache.verify.differences import Recomputed, same, same_objects
+from vcsched.model.amounts.resources import CPU, MEMORY
 
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
@@ -49,4 +50,5 @@ def _recompute(cluster_state: ClusterState, queue: Queue, fresh: Recomputed) -> 
     fresh["capability"][:, row] = math.inf
     for field, (amounts, _) in limits_of(queue.obj, cluster_state.space).items():
         for name, amount in amounts.items():
-            fresh[field][cluster_state.space.index[name], row] = amount
+            if amount > 0 or field != "capability" or name not in (CPU, MEMORY):  # 0 of these is no limit
+                fresh[field][cluster_state.space.index[name], row] = amount

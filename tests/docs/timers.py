@@ -51,8 +51,8 @@ ROWS = {
         "plugins.reservation.upkeep.CHECK_S": "Interval between checks of an unchanged reservation",
         "plugins.reservation.upkeep.MOVES": "Reservations that one session plans again because resources were freed",
         "plugins.reservation.budget.FEW": "Part of all nodes that further borrowers may reserve together",
-        "plugins.reservation.budget.MOST": "The same for a queue's first, without `proportion` or `capacity`",
-        "plugins.reservation.budget.OWED": "Reservations within a queue's own share, or `FEW` of the nodes if more",
+        "plugins.reservation.budget.MOST": "The same for the first job of each queue, if there are no shares",
+        "plugins.reservation.budget.OWED": "Reservations within a queue's own share; more in a large cluster",
         "plugins.reservation.budget.MANY": "Part of its usable nodes from which a borrower counts as large",
         "plugins.reservation.rank.HORIZON_S": "Initial horizon of a large borrower",
         "plugins.reservation.turns.FRACTION": "A turn's part of the job's wait, and of the time to the next turn",
@@ -67,6 +67,7 @@ ROWS = {
         "kube.watch.owner_gate.WAIT_S": "Wait of a new pod for its owner to appear in the watch",
         "kube.watch.ungrouped.WAIT_S": "Wait for a PodGroup controller that groups none of the waiting pods",
         "kube.watch.ungrouped.LONGEST_WAIT_S": "Longest wait of a pod for that controller",
+        "controllers.podgroup.BIND_S": "Wait of that controller for a bind, before it annotates a pod itself",
         "kube.workloads.after.REPLACEMENT_S": "Time in which a deleted dependency can be replaced under its name",
         "controllers.deferred.FIRST_POD_S": "Time for which quota is kept for a resumed Job that has no pod",
     },
@@ -75,7 +76,7 @@ ROWS = {
         "plugins.fragmentation.mix.JOBS": "Recent jobs from which `fragmentation` predicts demand",
         "plugins.fragmentation.plugin.SHARING_JOBS": "The same with shared GPUs",
         "plugins.network_topology_aware.scores._NODES_A_CHANGE": (
-            "Domain scores are recomputed when one pod has come or gone for every so many nodes"
+            "Ratio of nodes to changed pods at which domain scores are recomputed"
         ),
         "cache.writes.binder._BACK_OFF": "Pause after a failed bind",
         "cache.writes.stalled.PAUSE_TIMEOUTS": "Pause after a wait for volumes timed out, in multiples of the timeout",
@@ -89,6 +90,12 @@ ROWS = {
         "cache.health.failures.MEMORY_S": "Time for which a failure counts against a node",
         "cache.health.failures._BACK_OFF": "Time for which a node that rejects pods is set aside",
         "model.maintenance.MARGIN_S": "Least time between a pod's end and the maintenance of its node",
+    },
+    "[Node autoscalers](../tasks/autoscaling.md)": {
+        "framework.autoscaling.scale_ups.ANSWER_S": "Wait of a job of a fixed pool for the autoscaler's answer",
+        "model.scale_up.BACK_OFF": "Pause of a gang for which no node was bought",
+        "cache.autoscaling.request_pods.MOST": "Request pods of all jobs together",
+        "cache.autoscaling.request_pods._FORBIDDEN_S": "Time for which a job does without forbidden request pods",
     },
 }
 

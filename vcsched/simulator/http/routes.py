@@ -65,6 +65,8 @@ def route(path: str, query: dict[str, str], served: Mapping[tuple[str, str, str]
     if resource is None or len(rest) > 3 or bool(namespace) > resource.namespaced:
         raise _unknown()
     name, subresource = (*rest[1:], "", "")[:2]
+    if resource.plural == "pods" and subresource in ("log", "exec", "attach"):
+        raise ApiError(404, "no container runs in a simulated cluster")
     if subresource and subresource not in resource.subresources:
         raise _unknown()
     return Route(resource, namespace, name, subresource, query)

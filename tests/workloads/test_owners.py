@@ -286,6 +286,28 @@ def test_a_generated_podgroup_that_has_waited_without_pods_runs_with_its_gang(wo
     assert [(each.status.phase, each.status.conditions[0].status) for each in world.of_type(PodGroupStatus)] == written
 
 
+@pytest.mark.parametrize("left", [0, 1], ids=["deadline", "failed rank"])
+@pytest.mark.parametrize(("condition", "phase"), [("Failed", "Completed"), ("Suspended", "Pending")])
+def test_the_generated_podgroup_of_a_failed_job_does_not_wait_again(world, left, condition, phase):
+    world.nodes(1, cpu=3)
+    obj, *pods = everything(job(indexed(3)))
+    group = made(keys.SCHEDULING_API, "PodGroup", f"podgroup-{obj['metadata']['uid']}", {"minMember": 1})
+    group["metadata"]["ownerReferences"] = pods[0]["metadata"]["ownerReferences"]
+    group["status"] = {"phase": "Running"}
+    for each in pods:
+        each["metadata"]["annotations"][keys.GROUP_NAME] = group["metadata"]["name"]
+    assert world.create(group, obj, *pods) == 3
+
+    pods[0]["status"]["phase"] = "Failed"
+    for each in pods[left:]:
+        world.delete(each)
+    world.create(*pods[:left])
+    world.reply()
+    world.create(obj | {"status": {"conditions": [{"type": condition, "status": "True"}]}})
+
+    assert world.of_type(PodGroupStatus)[-1].status.phase == phase
+
+
 def test_plain_pods_of_kueue_are_a_gang(world):
     world.nodes(1, cpu=2)
     given = template() | {"metadata": {"annotations": {keys.KUEUE_GROUP_SIZE: "3"}}}

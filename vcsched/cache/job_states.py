@@ -74,6 +74,12 @@ def summary_for(cache: SchedulerCache, owner: Workload | None) -> Summary | None
     return owner.summary
 
 
+def has_ended_owner(cache: SchedulerCache, meta: ObjectMeta) -> bool:
+    """Return whether the controller of an object says that it has ended."""
+    summary = summary_for(cache, _controller(cache, meta))
+    return summary is not None and summary.state in ENDED
+
+
 def unstarted_pods(job: Job) -> list[Task]:
     """Return the pods that have a node and do not run yet."""
     statuses = status.ALLOCATED, status.BINDING, status.BOUND

@@ -122,3 +122,16 @@ def test_a_queue_counts_a_job_as_running_until_it_is_suspended_or_has_completed(
     cluster.restart_scheduler()
     cluster.run(20 * MINUTE)
     assert counts(cluster) == {"completed": 1}
+
+
+@EACH_GANG
+def test_a_queue_counts_a_failed_job_as_completed_also_after_a_restart(cluster, annotated):
+    job = cluster.submit("j", "a", size=10, gpus=1, crashes=True, annotated=annotated)
+    cluster._api.patch(cluster._api.get("batch/v1", "Job", "j", "a"), {"spec": {"backoffLimit": 0}})
+    assert cluster.run(5 * MINUTE, lambda: job.state == "Failed")
+    cluster.run(2 * MINUTE)
+    assert counts(cluster) == {"completed": 1}
+
+    cluster.restart_scheduler()
+    cluster.run(MINUTE)
+    assert counts(cluster) == {"completed": 1}

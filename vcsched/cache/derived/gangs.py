@@ -176,7 +176,9 @@ class DerivedGangs:
         self._note(workload, regroups=old is None or _without_status(old) != _without_status(workload))
         meta, groups = workload.metadata, self._cache.groups
         if workload.is_stopped != (meta.uid in groups.stopped_owners) or _state(old) != _state(workload):
-            generated = self._cache.cluster_state.jobs.get(f"{meta.namespace}/{generated_name(meta.uid)}")
+            key = f"{meta.namespace}/{generated_name(meta.uid)}"
+            self.unused_phases.group_changed(key)
+            generated = self._cache.cluster_state.jobs.get(key)
             groups.set_stopped(meta.uid, [generated, *self._readers.get(name, ())], is_stopped=workload.is_stopped)
         if workload.note and (old is None or old.note != workload.note):
             self._cache.outbox.send(Event(_about(workload), "Warning", keys.REASON_INVALID, workload.note))

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
+from vcsched.cache.job_states import has_ended_owner
 from vcsched.kube import link
 from vcsched.kube.keys import REASON_SCHEDULED, REASON_UNSCHEDULABLE
 from vcsched.kube.objects import PodGroup, PodGroupStatus
@@ -44,13 +45,17 @@ class UnusedPhases:
             self._gangs[key].remove(job)
             if not self._gangs[key]:
                 del self._gangs[key]
-            self._stale[key] = None
+            self.group_changed(key)
 
     def gang_changed(self, job: Job) -> None:
         self._stale.update(self._keys.get(job, ()))
 
     def group_changed(self, key: str) -> None:
-        self._stale[key] = None
+        """Note a change of a PodGroup or its owner, or its deletion: a standby never writes, and must forget it."""
+        if key in self._groups:
+            self._stale[key] = None
+        else:
+            self._stale.pop(key, None)
 
     def write(self) -> None:
         """Send the phases that differ from what their PodGroups show. One with a write in flight waits for its end."""
@@ -60,6 +65,8 @@ class UnusedPhases:
                 self._stale[key] = None
             elif (group := self._groups.get(key)) is not None:
                 phase = _phase(self._gangs.get(key, ()), group.status.phase)
+                if phase == "Pending" and has_ended_owner(self._cache, group.metadata):
+                    phase = "Completed"  # a failed Job deletes its other pods, so its gang looks incomplete
                 if phase != group.status.phase:
                     self._send(key, group, phase)
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 from itertools import islice
 from typing import TYPE_CHECKING
 
-from vcsched.cache.job_states import STOPPED, state_of
+from vcsched.cache.job_states import STOPPED, has_ended_owner, state_of
 from vcsched.cache.writes.status_writer import joined
 from vcsched.framework.faults import FAULTS
 from vcsched.framework.queues.waits import note
@@ -17,6 +17,7 @@ from vcsched.framework.reporting.conditions import Listed, says_scheduled, write
 from vcsched.framework.reporting.notices import is_doubtful, is_due
 from vcsched.framework.reporting.phases import phase_of
 from vcsched.kube.keys import REASON_SCHEDULABLE, REASON_SCHEDULED, REASON_UNSCHEDULABLE
+from vcsched.model import readiness
 from vcsched.model.status import ALLOCATED, BINDING, PENDING, PIPELINED
 from vcsched.model.waiting import codes, texts
 from vcsched.model.waiting.diagnosis import Diagnosis
@@ -133,6 +134,8 @@ def _settle_phase(ssn: Session, job: Job, found: Listed) -> str:
     """Set and return the phase of a job. If that changes the phase of a job that allocate has refused, its minimum is
     no longer reserved."""
     phase = phase_of(job, _is_stuck(found), ssn.compat)
+    if phase in WAITING and _is_left_over(ssn, job):
+        phase = "Completed"
     if phase != job.phase:
         ssn.accounting.set_phase(job, phase)
         if phase == "Pending":
@@ -140,6 +143,13 @@ def _settle_phase(ssn: Session, job: Job, found: Listed) -> str:
         if job.blocked is not None and job.blocked.action == "allocate":
             ssn.pass_over(job)
     return phase
+
+
+def _is_left_over(ssn: Session, job: Job) -> bool:
+    """Return whether a PodGroup only looks incomplete, because its failed workload has deleted pods."""
+    if job.obj is None or job.derived is not None or len(job.tasks) > readiness.completed(job.counts):
+        return False
+    return has_ended_owner(ssn.cache, job.obj.metadata)
 
 
 def _tell(ssn: Session, job: Job, why: Diagnosis) -> None:

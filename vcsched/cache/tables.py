@@ -7,7 +7,7 @@ and the pods on the node without those evicted in this session.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from typing import TYPE_CHECKING, Any, Generic, Protocol
 
 import numpy as np
@@ -113,6 +113,11 @@ class QueueSums(Sums, QueueColumns[FloatArray, FloatArray, IntArray, BoolArray])
     """One row a queue."""
 
     cells: QueueColumns[Cells, memoryview[float], memoryview[int], memoryview[int]]
+
+    def guaranteed_columns(self, row: int, request: Iterable[tuple[int, float]], pods: int) -> list[int]:
+        """Return the requested columns in which a queue stays within its guarantee with so many further pods."""
+        charged, guarantee = self.cells.charged, self.cells.guarantee
+        return [c for c, amount in request if amount and charged[c][row] + pods * amount <= guarantee[c][row]]
 
 
 class QueueTable(Table, QueueSums, columns=QueueColumns):

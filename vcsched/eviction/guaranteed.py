@@ -36,12 +36,8 @@ def _has_lent_guarantee(cache: SchedulerCache, task: Task) -> bool:
     state, job = cache.cluster_state, task.job
     if job is None or job.queue is None or not cache.autoscaler.adds_nodes_for(task):
         return False
-    cells, row, pods = state.queue_table.cells, job.queue.row, max(1, job.missing_pods())
-    return any(
-        cells.charged[column][row] + pods * amount <= cells.guarantee[column][row]
-        for column, amount in task.request.items
-        if amount and split_name(state.space.names[column])[0] == main_resource(task)
-    )
+    columns = state.queue_table.guaranteed_columns(job.queue.row, task.request.items, max(1, job.missing_pods()))
+    return any(split_name(state.space.names[column])[0] == main_resource(task) for column in columns)
 
 
 def _sum(tasks: Sequence[Task]) -> dict[str, float]:

@@ -27,12 +27,13 @@ def capacity(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> Ca
     """The nodes that match `args["selector"]`, grouped by GPU type and by their label `args["by"]`."""
     state, by = cache.cluster_state, args.get("by") or ZONE
     rule, shown = compile_label_selector(parse_selector(args.get("selector", ""))), resources_shown(state)
-    groups: dict[tuple[str, str], list[Node]] = defaultdict(list)
+    groups: dict[tuple[str, str], dict[int, str]] = defaultdict(dict)  # the closure of each row
     marked: dict[str, list[str]] = {}
     for node in state.nodes_by_name.values():
         if rule.matches(node.labels):
-            groups[type_of_node(state.devices.inventory, node), node.labels.get(by, "")].append(node)
-            if (closure := _closure(cache, node)) in (NOT_READY, _BOOTING, _LEAVING):
+            closure = _closure(cache, node)
+            groups[type_of_node(state.devices.inventory, node), node.labels.get(by, "")][node.row] = closure
+            if closure in (NOT_READY, _BOOTING, _LEAVING):
                 marked.setdefault(closure, []).append(node.name)
             for mark, detail in node.health.marks().items():
                 marked.setdefault(f"{mark} ({detail})", []).append(node.name)
@@ -44,10 +45,10 @@ def capacity(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> Ca
 
     used, held, main = alloc - free, free - cache.withheld.available(free), index[shown[0]]
     found = []
-    for (gpu_type, domain), nodes in sorted(groups.items()):
-        rows = [node.row for node in nodes]
-        usable = [node.row for node in nodes if not _closure(cache, node)]
-        down = sum(_closure(cache, node) not in ("", _BOOTING) for node in nodes)
+    for (gpu_type, domain), closures in sorted(groups.items()):
+        rows = list(closures)
+        usable = [row for row in rows if not closures[row]]
+        down = sum(closure not in ("", _BOOTING) for closure in closures.values())
         idle = int(((free[main, usable] >= alloc[main, usable]) & (alloc[main, usable] > 0)).sum())
         amounts = summed(alloc, rows), summed(used, rows), summed(free, usable), summed(held, usable)
         found.append(NodeGroup(gpu_type, domain, len(rows), down, idle, *amounts))

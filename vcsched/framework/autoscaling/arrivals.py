@@ -3,7 +3,6 @@ autoscaler buys only what is missing beside them, and knows nothing of gangs."""
 
 from __future__ import annotations
 
-from collections import Counter
 from functools import partial
 from itertools import islice
 from math import inf
@@ -35,12 +34,11 @@ _WAITS: Final = "which waits for more nodes"
 _LOSES_NODE: Final = "which is about to lose a node"
 
 
-class Claim(NamedTuple):
-    """Pods that count on free slots until a steady time. With a `domain`, their nodes have that value of `label`."""
+class Demand(NamedTuple):
+    """Pods that count on free slots until a steady time, each with the value of `label` that it needs, or ""."""
 
-    tasks: list[Task]
+    domains: dict[Task, str]
     label: str
-    domain: str
     until: float
 
 
@@ -53,7 +51,7 @@ class Arrivals:
         self._holds: dict[Job, Hold] = {}
         self._before: dict[Job | None, int] = {}  # how many holds a gang must respect
 
-    def open(self, plugin: Plugin, ssn: Session, gangs: list[tuple[Job, ScaleUp]], leaving: dict[Job, Claim]) -> None:
+    def open(self, plugin: Plugin, ssn: Session, gangs: list[tuple[Job, ScaleUp]], leaving: dict[Job, Demand]) -> None:
         """Divide the free slots among the ranks on leaving nodes and these gangs, and register the filter for them."""
         self._ssn, self._holds, self._before = ssn, {}, {}
         if gangs or leaving:
@@ -62,37 +60,40 @@ class Arrivals:
             ssn.report_holds(self._unused)
             ssn.predicate.add(plugin, vector=self._refuse, reads="job", version=self._version, hint=self._hint)
 
-    def _divide(self, ssn: Session, gangs: dict[Job, ScaleUp], leaving: dict[Job, Claim]) -> None:
+    def _divide(self, ssn: Session, gangs: dict[Job, ScaleUp], leaving: dict[Job, Demand]) -> None:
         free = np.maximum(ssn.node_table.idle[:, : ssn.node_table.n], 0.0)
         for hold in ssn.cache.withheld.table().holds:
             if hold.purpose not in (_WAITS, _LOSES_NODE) and hold.job not in gangs:
                 free[:, list(hold.rows)] = 0.0
-        for job, claim in leaving.items():
+        for job, demand in leaving.items():
             if job not in gangs:
                 self._before[job] = len(self._holds)
-                self._take(job, claim, _LOSES_NODE, free)
+                self._take(job, demand, _LOSES_NODE, free)
         exhausted: set[Hashable] = set()
         for job, state in sorted(gangs.items(), key=lambda each: precedence(*each)):
             kind = None if state.task is None else state.task.form, job.queue, state.domain
             had, state.fitting, self._before[job] = state.fitting, 0, len(self._holds)
             if kind not in exhausted:
-                claim = Claim(needed_tasks(job), state.label, state.domain, state.deadline)
-                state.fitting = self._take(job, claim, _WAITS, free, None if state.task is None else state.task.request)
+                demand = Demand(dict.fromkeys(needed_tasks(job), state.domain), state.label, state.deadline)
+                main = None if state.task is None else state.task.request
+                state.fitting = self._take(job, demand, _WAITS, free, main)
             if state.fitting < state.pods:
                 exhausted.add(kind)
             elif had < state.pods:
                 ssn.reconsider(job)  # it starts now, or learns that these nodes do not suit it
 
-    def _take(self, job: Job, claim: Claim, purpose: str, free: FloatArray, main: Request | None = None) -> int:
+    def _take(self, job: Job, demand: Demand, purpose: str, free: FloatArray, main: Request | None = None) -> int:
         """Hold slots out of `free`, the newest nodes first. Returns how many pods with the `main` request have one."""
-        ssn, tasks, fitting = self._ssn, claim.tasks, 0
+        ssn, fitting = self._ssn, 0
         held: dict[int, FloatArray] = {}
-        counts = Counter([task.form for task in tasks])
-        for task in sorted({task.form: task for task in tasks}.values(), key=lambda task: task.request is not main):
-            slots, left = slots_of(ssn, job, task, free), counts[task.form]
-            if claim.domain:
-                domains = ssn.cluster_state.label(claim.label).select(slice(len(slots)))
-                slots *= domains.where({claim.domain}.__contains__)
+        alike: dict[Hashable, list[Task]] = {}
+        for task, domain in demand.domains.items():
+            alike.setdefault((task.form, domain), []).append(task)
+        for tasks in sorted(alike.values(), key=lambda tasks: tasks[-1].request is not main):
+            task, left = tasks[-1], len(tasks)
+            slots = slots_of(ssn, job, task, free)
+            if domain := demand.domains[task]:
+                slots *= ssn.cluster_state.label(demand.label).select(slice(len(slots))).where({domain}.__contains__)
             if ssn.is_one_per_node is not None and ssn.is_one_per_node(task):
                 slots = np.minimum(slots, 1.0)
             each = np.array([task.form.request.get(name) for name in ssn.space.names])
@@ -102,9 +103,9 @@ class Arrivals:
                     free[:, row] -= count * each
                     left -= count
             if task.request is main:
-                fitting += counts[task.form] - left
+                fitting += len(tasks) - left
         if held:
-            until = ssn.now + claim.until - ssn.steady
+            until = ssn.now + demand.until - ssn.steady
             self._holds[job] = Hold(job, purpose, until, tuple(held), np.array(list(held.values())))
         return fitting
 

@@ -66,9 +66,7 @@ def refused_guarantees(ssn: Session, job: Job, state: ScaleUp, room: Room) -> li
     """Return the columns in which a job that would fit the nodes is within its queue's guarantee."""
     if job.queue is None or state.task is None or sum(room.capacity.values()) < state.pods:
         return []
-    cells, row = ssn.queue_table.cells, job.queue.row
-    wanted = [(column, amount * state.pods) for column, amount in state.task.request.items if amount]
-    return [c for c, amount in wanted if cells.charged[c][row] + amount <= cells.guarantee[c][row]]
+    return ssn.queue_table.guaranteed_columns(job.queue.row, state.task.request.items, state.pods)
 
 
 def _is_recent(ssn: Session, state: ScaleUp) -> bool:

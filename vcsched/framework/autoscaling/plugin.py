@@ -49,7 +49,7 @@ class Autoscaling(Plugin):
         self._scale_ups.begin(ssn)
         awaiting = self._scale_ups.awaiting.items()
         gangs = [(job, state) for job, state in awaiting if state.is_confirmed and keeps_arrivals(job)]
-        self._arrivals.open(self, ssn, gangs, self._replacements.claims(ssn.steady))
+        self._arrivals.open(self, ssn, gangs, self._replacements.demands(ssn.steady))
 
     def close(self, ssn: Session) -> None:
         self._replacements.update(ssn)

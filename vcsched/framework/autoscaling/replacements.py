@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from vcsched.cache.autoscaling.autoscaler import removal_warning
 from vcsched.cache.autoscaling.request_pods import NodeRequest
 from vcsched.cache.job_states import STOPPED, state_of
-from vcsched.framework.autoscaling.arrivals import Claim
+from vcsched.framework.autoscaling.arrivals import Demand
 from vcsched.framework.autoscaling.shortfall import domains_of, requests_in_place
 from vcsched.kube.keys import DO_NOT_DISRUPT, KARPENTER_POOL
 from vcsched.model import readiness
@@ -25,7 +25,8 @@ _PURPOSE: Final = "replacement"
 class _Rank(NamedTuple):
     request: NodeRequest
     until: float  # Karpenter may keep an expired node marked for days
-    domain: tuple[str, str]  # a label and its value, which is "" if the rank may go anywhere
+    label: str
+    domain: str  # "" if the rank may go anywhere
 
 
 class Replacements:
@@ -34,13 +35,13 @@ class Replacements:
     def __init__(self) -> None:
         self._ranks: dict[Job, dict[str, _Rank]] = {}  # by uid
 
-    def claims(self, steady: float) -> dict[Job, Claim]:
+    def demands(self, steady: float) -> dict[Job, Demand]:
         """Return the ranks that still ask, for which free slots are held."""
         found = {}
         for job, ranks in self._ranks.items():
             if job.attached and (asking := [rank for rank in ranks.values() if rank.until > steady]):
-                tasks = [rank.request.task for rank in asking if rank.domain == asking[0].domain]
-                found[job] = Claim(tasks, asking[0].domain[0], asking[0].domain[1], asking[0].until)
+                domains = {rank.request.task: rank.domain for rank in asking}
+                found[job] = Demand(domains, max(rank.label for rank in asking), asking[0].until)
         return found
 
     def update(self, ssn: Session) -> None:
@@ -62,8 +63,8 @@ class Replacements:
         if new := [task for uid, task in there.items() if uid not in known]:
             until = ssn.steady + ssn.cache.options.node_wait_s
             label, homes = domains_of(ssn, job)
-            for each in requests_in_place(ssn, job, new):
-                known[each.task.uid] = _Rank(each, until, (label, homes.get(each.task, "")))
+            for each in requests_in_place(ssn, job, new, label, homes):
+                known[each.task.uid] = _Rank(each, until, label, homes.get(each.task, ""))
             for node in sorted({task.node_name for task in new if task.uid in known}):
                 ssn.event(job, "Warning", "NodeLeaving", f"{removal_warning(node)}. Another node is requested")
         running = {uid: rank for uid, rank in known.items() if uid in there and there[uid].status != RELEASING}

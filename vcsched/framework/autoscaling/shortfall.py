@@ -56,9 +56,10 @@ def _label(part: GangPart) -> str:
     return rule.key[-rule.limit] if 0 < rule.limit <= len(rule.key) else ""
 
 
-def requests_in_place(ssn: Session, job: Job, tasks: list[Task]) -> list[NodeRequest]:
-    """Return the requests for pods that have a node, each within its domain."""
-    label, homes = domains_of(ssn, job)
+def requests_in_place(
+    ssn: Session, job: Job, tasks: list[Task], label: str, homes: dict[Task, str]
+) -> list[NodeRequest]:
+    """Return the requests for pods that have a node, each within its domain from `domains_of`."""
     return [
         request_for(ssn, job, task, [Requirement(label, IN, (homes[task],))] if homes.get(task) else [])
         for task in tasks
@@ -73,7 +74,8 @@ def requests_to_keep(ssn: Session, job: Job) -> list[NodeRequest]:
         return []
     unbound = [task for task in job.tasks.values() if task.node is not None and _is_unbound(task)]
     alone = [task for task in unbound if ssn.cache.autoscaler.adds_nodes_for(task) and _looks_empty(task.node)]
-    return requests_in_place(ssn, job, unbound if alone and not job.counts[PIPELINED] else alone)
+    label, homes = domains_of(ssn, job)
+    return requests_in_place(ssn, job, unbound if alone and not job.counts[PIPELINED] else alone, label, homes)
 
 
 def _is_unbound(task: Task) -> bool:

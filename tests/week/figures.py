@@ -39,7 +39,7 @@ def figures(findings):
 def scaling_figures(findings):
     """Return the sections of a week with an autoscaler."""
     sums, hours = findings.sums, findings.hours
-    evicted = scaling.CONSOLIDATED, scaling.EVICTED, scaling.NEEDLESS
+    evicted = scaling.CONSOLIDATED, scaling.EVICTED, scaling.NEEDLESS, scaling.BESIDE_RESERVED
     return {
         "GPUs": [
             Figure("GPU-hours of work, also on fixed nodes", round(sums["GPU-hours"]["working"])),

@@ -36,6 +36,7 @@ def test_a_wait_and_an_eviction_count_if_the_pool_could_hold_the_job(cluster, si
 
     assert findings.hours["could hold"] == [0.5] * count
     assert findings.sums["scaling"][scaling.NEEDLESS] == count
+    assert not findings.sums["scaling"][scaling.BESIDE_RESERVED]
 
 
 def test_a_leftover_request_pod_and_its_empty_node_are_counted(cluster):

@@ -6,10 +6,12 @@ from types import SimpleNamespace
 from tests.week.clock import HOUR, stamp
 from tests.week.judge.findings import SAMPLE_H, SAMPLE_S, Episodes, Findings
 from tests.week.judge.gangs import BrokenGangs, Releases
-from tests.week.judge.view import View
+from tests.week.judge.idle import reserved_nodes
+from tests.week.judge.view import Amounts, View
 
 EVICTED = "jobs evicted by the scheduler"
 NEEDLESS = "of those, while the pool could grow"
+BESIDE_RESERVED = "of the latter, only with nodes reserved for others"
 CONSOLIDATED = "ranks evicted by the autoscaler"
 LEFTOVER = "leftover request pods"
 
@@ -62,11 +64,12 @@ class ScalingJudge:
 
     def _judge_evictions(self, victims, nominated):
         view, preemptors = grown_view(self._cluster), dict.fromkeys(pod.job for pod in nominated if pod.job.pending)
-        free = view.free
+        reserved = reserved_nodes(self._cluster, [job for job in view.waiting if job not in preemptors])
+        free, unreserved = view.free, view.free | dict.fromkeys(reserved, Amounts(0, 0, 0))
         for job in preemptors:
-            free = free and view.fit(job, free)
+            free, unreserved = (each and view.fit(job, each) for each in (free, unreserved))
         for victim in dict.fromkeys(pod.job for pod in victims):
-            for kind in [EVICTED] + [NEEDLESS] * bool(free):
+            for kind in [EVICTED] + [NEEDLESS] * bool(free) + [BESIDE_RESERVED] * bool(free and not unreserved):
                 self.findings.add("scaling", kind, 1, victim, f"for {', '.join(map(str, preemptors))}")
 
     def _sample(self, view):

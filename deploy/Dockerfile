@@ -3,7 +3,7 @@
 #
 # Without Docker: buildah bud --ignorefile deploy/Dockerfile.dockerignore -f deploy/Dockerfile, and the same arguments.
 #
-# --build-arg COMPILE=0 installs plain Python: the build needs no compiler, and sessions take about twice as long.
+# --build-arg COMPILE=0 installs plain Python: the build needs no compiler, and sessions are slower.
 #
 # The base is named by its digest (amd64 and arm64), so that the same source is built on the same. A newer one:
 #     docker buildx imagetools inspect python:3.11-slim

@@ -14,7 +14,7 @@ spec:
   matchConditions:
     - name: ours
       expression: object.spec.?schedulerName.orValue('') in ['volcano']
-    - name: has-a-budget # the API server converts a pod anew for each further step
+    - name: has-a-budget # the API server converts a pod again for each further step
       expression: >-
         ['volcano.sh/jdb-min-available', 'volcano.sh/jdb-max-unavailable'].exists(a,
           a in object.metadata.?annotations.orValue({}))

@@ -77,7 +77,8 @@ class Turns:
         return queue
 
     def _next_queue(self) -> Queue | None:
-        while self._queues and (self._is_some_condition_met() or self._fresh):
+        has_candidates = bool(self._queues) and (self._is_some_condition_met() or bool(self._fresh))
+        while has_candidates and self._queues:
             queue = self._queues.pop()
             if self._is_at_share is not None and self._is_at_share(queue):
                 self._postponed.setdefault(queue, [])

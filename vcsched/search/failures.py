@@ -98,8 +98,8 @@ def _refusing(filters: list[FilterColumn], waiting: BoolArray, unresolvable: Boo
             hit = undecided & (column.codes != 0)
             if not np.count_nonzero(hit):
                 continue
-            for number, text in enumerate(column.texts, start=1):
-                if count := int(np.count_nonzero(hit & (column.reasons == number))):
+            for text, count in zip(column.texts, np.bincount(column.reasons[hit]).tolist()[1:], strict=False):
+                if count:
                     counts[text] = counts.get(text, 0) + count
             waiting &= ~hit
             undecided &= ~hit | (column.codes == UNSCHEDULABLE)

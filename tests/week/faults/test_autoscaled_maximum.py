@@ -124,3 +124,24 @@ def test_a_job_is_told_that_a_capability_keeps_it_from_the_type_that_could_grow(
     job = cluster.submit("any", "a", gpus=8)
 
     assert cluster.run(PURCHASE_S, lambda: "capability limits it on h100" in cluster.why(job))
+
+
+def test_a_gang_that_every_zone_has_refused_stops_waiting_although_a_small_job_asks_too(cluster_with):
+    cluster = cluster_with(Pool("gpu", 1, boots_s=(10 * MINUTE,)), period_s=5)
+    gang = cluster.submit("train", "a", size=4, gpus=8, one_zone=True)
+    cluster.run(MINUTE, lambda: cluster.cloud.bought)
+    cluster.submit("small", "b", gpus=8)
+
+    assert cluster.run(PURCHASE_S, lambda: "did not grow enough" in cluster.why(gang)), cluster.why(gang)
+
+
+@pytest.mark.parametrize("conf", ["eager"], indirect=True)
+def test_a_pod_that_counted_on_a_booting_node_learns_that_a_gang_has_reserved_it(cluster_with):
+    cluster = cluster_with(Pool("gpu", 3, boots_s=(30, 30, 6 * MINUTE)), period_s=10)
+    running(cluster, "long", size=2, gpus=8)
+    cluster.submit("train", "a", size=2, gpus=8)
+    cluster.run(4 * MINUTE)
+    cluster.autoscaler.events.is_silent = True
+    small = cluster.submit("small", "a", gpus=8)
+
+    assert cluster.run(5 * MINUTE, lambda: "held" in cluster.why(small)), cluster.why(small)

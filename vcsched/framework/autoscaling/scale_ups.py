@@ -322,7 +322,8 @@ class ScaleUps:
         order, so one says little while nodes are coming and jobs ask that would get them after this gang."""
         if self._ssn.now < answers.refused_at + SETTLE_S:
             return True
-        if not (state.is_confirmed and keeps_arrivals(job) and answers.is_for_main):
+        has_tried_all_domains = bool(state.refused_domains) and not state.domain
+        if has_tried_all_domains or not (state.is_confirmed and keeps_arrivals(job) and answers.is_for_main):
             return False
         own, rivals = precedence(job, state), rivals_of(state, self._states)
         after = [other for other, its in rivals if its.asked_at <= answers.refused_at and precedence(other, its) > own]
@@ -334,8 +335,8 @@ class ScaleUps:
         """End the wait of a job that may get no answer: its pool is fixed, or its pods seem to fit held nodes."""
         steady, autoscaler = self._ssn.steady, self._ssn.cache.autoscaler
         if room.free.get(state.domain, 0.0) < state.pods and (state.is_confirmed or autoscaler.adds_nodes_for(task)):
-            return
-        if not state.is_confirmed and steady >= state.since + ANSWER_S:
+            state.due = min(state.due, steady + ANSWER_S)  # a node that arrives may be held for another job
+        elif not state.is_confirmed and steady >= state.since + ANSWER_S:
             state.awaits, state.cause = False, "the autoscaler has ordered no node"
         elif state.is_confirmed and not autoscaler.is_growing():
             self._fail(job, state, "the autoscaler has ordered no further node", room, was_refused=True)

@@ -25,7 +25,8 @@ Costs = dict[tuple[str, str], float]
 """Values by name and unit."""
 
 BOUNDS = {"own CPU": 0.75, "CPU of the API server and etcd": 1.3, "writes": 1.2}
-"""The highest ratios to kube-scheduler that count as met."""
+"""The highest ratios to kube-scheduler that count as met, at the default size."""
+JOBS, NODES = 300, 1000
 
 
 def measure(variant: Callable[[ControlPlane], AbstractContextManager[variants.Pids]], jobs: int, nodes: int) -> Costs:
@@ -48,8 +49,11 @@ def measure(variant: Callable[[ControlPlane], AbstractContextManager[variants.Pi
         workload.finish(plane, api)
         ended = _totals(plane, parts, pods)
 
-        costs = {key: ended[key] - before[key] for key in before}
-        costs |= {(f"until bound: {name}", unit): bound[name, unit] - before[name, unit] for name, unit in before}
+        costs = {
+            (f"until {when}: {name}", unit): totals[name, unit] - before[name, unit]
+            for when, totals in (("bound", bound), ("ended", ended))
+            for name, unit in before
+        }
         if variant is variants.chart:
             phases = Counter(each["status"]["phase"] for each in api.list("PodGroup"))
             costs["PodGroups that are not Completed", "count"] = jobs - phases["Completed"]
@@ -70,35 +74,37 @@ def _by_part(name: str, unit: str, parts: variants.Pids, of_process: Callable[[i
     return {(name, unit): sum(costs.values())} | (costs if len(parts) > 1 else {})
 
 
-def _figures(rounds: list[tuple[Costs, Costs]]) -> list[Figure]:
+def _figures(rounds: list[tuple[Costs, Costs]], bounds: dict[str, float]) -> list[Figure]:
     figures = []
     for name, unit in rounds[0][1]:
         theirs, ours = ([each[side].get((name, unit), 0.0) for each in rounds] for side in (0, 1))
         figures.append(Figure(name, unit, ours, by_median=True))
         if all(theirs):
             ratios = [one / other for one, other in zip(ours, theirs, strict=True)]
-            figures.append(Figure("… of kube-scheduler", unit, theirs, by_median=True))
-            figures.append(ratio("… to kube-scheduler", ratios, at_most=BOUNDS.get(name.rpartition(": ")[2])))
+            figures.append(Figure("… with kube-scheduler", unit, theirs, by_median=True))
+            figures.append(ratio("… ratio", ratios, at_most=bounds.get(name.rpartition(": ")[2])))
     return figures
 
 
 @click.command(context_settings={"show_default": True})
 @click.option("--runs", type=click.IntRange(1), default=5, help="How often the two take turns.")
-@click.option("--jobs", type=click.IntRange(1), default=300, help=f"Indexed Jobs of {workload.SIZE} pods.")
-@click.option("--nodes", type=click.IntRange(1), default=1000, help="Nodes, which must hold all pods at once.")
+@click.option("--jobs", type=click.IntRange(1), default=JOBS, help=f"Indexed Jobs of {workload.SIZE} pods.")
+@click.option("--nodes", type=click.IntRange(1), default=NODES, help=f"Nodes for {clusters.CPU} pods each.")
 def main(runs: int, jobs: int, nodes: int) -> None:
-    """Compare the cost of the chart's five pods with that of kube-scheduler; writes out/installation.json."""
+    """Compare the cost of the chart's five pods with kube-scheduler's; writes benchmarks/out/installation.json."""
+    if jobs * workload.SIZE > nodes * clusters.CPU:
+        raise click.UsageError(f"{nodes} nodes hold {nodes * clusters.CPU} of the {jobs * workload.SIZE} pods")
     if variants.helm() is None:
         raise click.ClickException("helm is not on PATH; it is needed to render the chart")
     what = f"{jobs} Jobs of {workload.SIZE} pods on {nodes} nodes"
     result = Result("chart", "installation", what, machine.describe(), load_before=machine.load())
     console = Console(width=None if sys.stdout.isatty() else 160)
     report.heading(console, result)
-    rounds = []
+    rounds, bounds = [], BOUNDS if (jobs, nodes) == (JOBS, NODES) else {}
     for number in range(runs):
         console.print(f"run {number + 1} of {runs}")
         rounds.append((measure(variants.kube_scheduler, jobs, nodes), measure(variants.chart, jobs, nodes)))
-        result.figures, result.load_after = _figures(rounds), machine.load()
+        result.figures, result.load_after = _figures(rounds, bounds), machine.load()
         report.write(Path(__file__).parents[1] / "out", [result], latest=False)
     report.show(console, result)
 

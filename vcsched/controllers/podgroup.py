@@ -10,6 +10,7 @@ that the scheduler leaves waiting, binds without it, or does not decide on in ti
 from __future__ import annotations
 
 import asyncio
+from contextlib import suppress
 from fractions import Fraction
 from typing import NamedTuple
 
@@ -152,8 +153,12 @@ def _has_scaled_owner(obj: Obj) -> bool:
 
 def _may_get_it_with_bind(pod: Obj) -> bool:
     """Whether the scheduler takes a pod without the annotation, and has yet to decide on it."""
-    is_decided = any(each.get("type") == keys.POD_SCHEDULED for each in at(pod, "status", "conditions") or ())
-    return not (is_decided or at(pod, "spec", "nodeName") or at(controller_of(pod), "kind") in SCALED_OWNERS)
+    return not (_is_decided(pod) or at(controller_of(pod), "kind") in SCALED_OWNERS)
+
+
+def _is_decided(pod: Obj) -> bool:
+    conditions = at(pod, "status", "conditions") or ()
+    return bool(at(pod, "spec", "nodeName")) or any(each.get("type") == keys.POD_SCHEDULED for each in conditions)
 
 
 def _followed(owner: Obj | None) -> tuple[object, ...]:
@@ -318,8 +323,19 @@ class PodGroupController:
                 self._cluster.record(kinds.POD, pod, Note("PodGroupError", error.message))
                 if at(await self._cluster.get(kinds.POD, key_of(pod)), "metadata", "uid") != uid_of(pod):
                     self._forget(uid_of(pod))
+                await self._report_refusal(key_of(wanted), error.message)
             raise
         self._warn_if_clamped(group, owner)
+
+    async def _report_refusal(self, key: str, message: str) -> None:
+        """Write on new pods that their group is refused, as in a closed queue. The scheduler then stops waiting."""
+        refusal = {"type": keys.POD_SCHEDULED, "status": "False", "reason": "PodGroupError", "message": message}
+        for entry in filter(self._is_current, list(self._members.get(key, {}).values())):
+            if not _is_decided(entry.pod):
+                meta = picked(entry.pod["metadata"], ("resourceVersion",))
+                status = {"conditions": [*(at(entry.pod, "status", "conditions") or ()), refusal]}
+                with suppress(ApiError):  # it is repeated with the creation
+                    await self._cluster.patch(kinds.POD, entry.pod, {"metadata": meta, "status": status}, "status")
 
     async def _update(self, group: Obj, wanted: Obj, owner: Obj | None) -> None:
         if patch := changes(group, wanted):

@@ -129,7 +129,7 @@ class UngroupedPods:
 
 
 def _is_new(pod: Pod) -> bool:
-    """Whether no scheduler has decided on a pod. Controllers may have written other conditions."""
+    """Whether no scheduler has decided on a pod, and its PodGroup was not refused. It may have other conditions."""
     return all(each.type != POD_SCHEDULED for each in pod.status.conditions)
 
 

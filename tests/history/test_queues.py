@@ -14,6 +14,7 @@ from tests.cache.test_queue_moves import (
     owner_annotation,
     podgroup_spec,
     run_gang,
+    run_job,
     settle,
     teams,
 )
@@ -21,11 +22,12 @@ from tests.harness import start_pod
 from tests.history.conftest import SQLITE_ONLY
 from tests.history.served import HOUR
 from tests.history.world import HistoryWorld
-from tests.workloads.operators import QUEUE
+from tests.workloads.operators import QUEUE, made
 from vcsched.cli.past.listing import _update
 from vcsched.daemon.questions.queues import queues
 from vcsched.daemon.trials.branch import Branch
 from vcsched.daemon.trials.listing import listing
+from vcsched.kube.keys import SCHEDULING_API
 from vcsched.simulator.storage.registry import stamp_of
 
 pytestmark = SQLITE_ONLY
@@ -69,6 +71,22 @@ def test_an_allowed_move_takes_the_hours_along_and_a_narrowed_list_leaves_them(w
     world.now += HOUR
     world.restart_history()
     assert cpu_hours(world) == {"theirs": 2}
+
+
+@pytest.mark.parametrize(("has_lists", "queue"), [(False, "theirs"), (True, "ours")])
+def test_without_lists_a_running_job_moves_with_its_generated_podgroup(engine, has_lists, queue):
+    world = teams(world=HistoryWorld(engine), has_lists=has_lists)
+    obj, pod, _ = run_job(world, annotations={QUEUE: "ours"})
+    group = made(SCHEDULING_API, "PodGroup", f"podgroup-{obj['metadata']['uid']}", {"queue": "ours"})
+    group["metadata"]["ownerReferences"] = pod["metadata"]["ownerReferences"]
+    settle(world, group)
+
+    edit(world, [obj], **{QUEUE: "theirs"})
+    edit(world, [group], "spec", queue="theirs")
+    world.now += HOUR
+    world.restart_history()
+
+    assert cpu_hours(world) == {queue: 2}
 
 
 def test_neither_an_older_pod_nor_a_later_edit_changes_the_queue_of_an_ended_job(world):

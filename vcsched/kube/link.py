@@ -172,7 +172,7 @@ class PodStatus(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
 
 
 class PodGroupStatus(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
-    """Set the status and our own annotations of a PodGroup; the rest stays.
+    """Set the status, our own annotations and, if one is given, the queue of a PodGroup; the rest stays.
 
     `said`: the types of the conditions that are news. The others are there because a patch replaces the list.
     """
@@ -185,6 +185,7 @@ class PodGroupStatus(msgspec.Struct, gc=False, tag=True, tag_field="message_type
     status: scheduling.PodGroupStatus
     annotations: dict[str, str] | None = None
     said: tuple[str, ...] = ()
+    queue: str = ""
 
 
 class GroupConditions(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):

@@ -7,7 +7,7 @@ import pytest
 from tests.week.clock import MINUTE
 from tests.week.cluster.client import MemoryClient
 from vcsched.controllers.podgroup import BIND_S
-from vcsched.kube.keys import GROUP_NAME
+from vcsched.kube.keys import GROUP_NAME, QUEUE_NAME
 from vcsched.kube.watch import ungrouped
 from vcsched.simulator.storage.errors import ApiError
 
@@ -135,3 +135,32 @@ def test_a_queue_counts_a_failed_job_as_completed_also_after_a_restart(cluster, 
     cluster.restart_scheduler()
     cluster.run(MINUTE)
     assert counts(cluster) == {"completed": 1}
+
+
+@pytest.mark.parametrize("gpus", [1, 8], ids=["running", "waiting"])
+def test_a_gang_that_follows_its_namespace_to_another_queue_is_counted_there(cluster, gpus):
+    job = cluster.submit("j", "a", size=2, gpus=gpus)
+    cluster.run(MINUTE)
+
+    cluster._api.patch(cluster._api.get("v1", "Namespace", "a"), {"metadata": {"annotations": {QUEUE_NAME: "b"}}})
+    cluster.run(MINUTE)
+
+    assert cluster.explain(job).queue == cluster.pod_group(job)["spec"]["queue"] == "b"
+    assert counts(cluster) == {}
+
+
+@EACH_GANG
+def test_a_job_whose_podgroup_a_closed_queue_refuses_says_so_at_once_and_starts_when_it_opens(cluster, api, annotated):
+    cluster._api.set_status(cluster.queues()["a"], state="Closed")
+    api.forbidden.add("create podgroups")
+    job = cluster.submit("j", "a", size=2, gpus=1, annotated=annotated)
+    cluster.run(5)
+    assert "closed" in cluster.why(job).lower()
+    assert len(job.pending) == 2
+
+    cluster._api.set_status(cluster.queues()["a"], state="Open")
+    api.forbidden.clear()
+
+    assert cluster.starts(job, MINUTE)
+    cluster.run(2 * MINUTE)
+    assert counts(cluster) == {"running": 1}

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from vcsched.cache.derived import ray, stages, vcjobs
 from vcsched.cache.derived.membership import Member, Workloads, name_of, parent_of
 from vcsched.cache.derived.podgroup import Obstacle, completed, derive, is_of_operator, leaves
-from vcsched.cache.derived.unused_phases import UnusedPhases
+from vcsched.cache.derived.unused_groups import UnusedGroups
 from vcsched.cache.handlers import podgroups, pods
 from vcsched.kube import keys
 from vcsched.kube.generated_groups import generated_name
@@ -42,7 +42,7 @@ class DerivedGangs:
         self.workloads = Workloads(cache.options.gangs_from)
         self.admission = AdmissionRules()
         self.unused: dict[str, PodGroup | None] = {}
-        self.unused_phases = UnusedPhases(cache, self.unused)
+        self.unused_groups = UnusedGroups(cache, self.unused)
         self._cache = cache
         self._readers: dict[Name, list[Job]] = {}  # the jobs whose pods looked a name up
         self._read: dict[Job, list[Name]] = {}  # the same by job
@@ -91,7 +91,7 @@ class DerivedGangs:
         after the pod was created."""
         self._stale[job] = None
         if generated := podflags.job_key(pod):
-            self.unused_phases.add(job, generated)
+            self.unused_groups.add(job, generated)
             if generated not in self.unused:
                 self._set_aside(generated)
 
@@ -104,7 +104,7 @@ class DerivedGangs:
     def _dropped(self, job: Job) -> None:
         self._stale.pop(job, None)
         self._given.pop(job, None)
-        self.unused_phases.drop(job)
+        self.unused_groups.drop(job)
         self._cache.placeholders.drop(job)
         for name in self._read.pop(job, ()):
             self._readers[name].remove(job)
@@ -126,7 +126,7 @@ class DerivedGangs:
         """Keep a PodGroup if it is one of `unused`, and return whether it is."""
         if is_unused := key_of(group) in self.unused:
             self.unused[key_of(group)] = group
-            self.unused_phases.group_changed(key_of(group))
+            self.unused_groups.group_changed(key_of(group))
         return is_unused
 
     # ---------------------------------------------------------------- PodGroups of operators
@@ -177,7 +177,7 @@ class DerivedGangs:
         meta, groups = workload.metadata, self._cache.groups
         if workload.is_stopped != (meta.uid in groups.stopped_owners) or _state(old) != _state(workload):
             key = f"{meta.namespace}/{generated_name(meta.uid)}"
-            self.unused_phases.group_changed(key)
+            self.unused_groups.group_changed(key)
             generated = self._cache.cluster_state.jobs.get(key)
             groups.set_stopped(meta.uid, [generated, *self._readers.get(name, ())], is_stopped=workload.is_stopped)
         if workload.note and (old is None or old.note != workload.note):

@@ -82,7 +82,7 @@ def is_older(obj: Object, known: Object) -> bool:
 
 def delete(cache: SchedulerCache, key: str, uid: str) -> None:
     cache.derived.unused.pop(key, None)
-    cache.derived.unused_phases.group_changed(key)
+    cache.derived.unused_groups.group_changed(key)
     job = cache.cluster_state.jobs.get(key)
     if job is not None and job.obj is not None and (not uid or job.uid == uid):
         cache.derived.left(job)

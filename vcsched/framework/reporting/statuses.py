@@ -51,7 +51,7 @@ def write_statuses(ssn: Session) -> None:
             ssn.faults.caught(error, f"the status of job {job.key} is not written")
     for cap in ssn.node_requests.caps_that_changed(ssn):
         _rebalance(ssn, cap)
-    ssn.cache.derived.unused_phases.write()
+    ssn.cache.derived.unused_groups.write()
     if ssn.cache.options.is_live:
         ssn.review.advance(ssn)
         ssn.cache.autoscaler.request_pods.advance()
@@ -115,7 +115,7 @@ def _write_job(ssn: Session, job: Job) -> None:
     written = False
     has_object = job.obj is not None and job.derived is None
     if job.derived is not None:
-        ssn.cache.derived.unused_phases.gang_changed(job)
+        ssn.cache.derived.unused_groups.gang_changed(job)
     if job.derived is not None and job.derived.groups:
         write_group_conditions(ssn, job, why, told=told and unready)
     elif has_object:

@@ -11,7 +11,7 @@ from uuid import NAMESPACE_OID, uuid5
 
 from msgspec.structs import replace
 
-from vcsched.history.answers import UNKNOWN
+from vcsched.history.answers import ENDED, UNKNOWN
 from vcsched.history.collect import identity, jobs, lost_nodes
 from vcsched.history.collect.catalogue import Catalogue
 from vcsched.history.collect.cluster import exported
@@ -19,6 +19,7 @@ from vcsched.history.collect.objects import DetailedPod, seconds
 from vcsched.history.collect.pods import TrackedPod, as_text
 from vcsched.history.records import DELETED, Batch, JobRecord, Progress
 from vcsched.history.settings import Settings
+from vcsched.kube.generated_groups import is_generated
 from vcsched.kube.link import Deleted, Inbound, Upsert
 from vcsched.kube.objects import Node, Object, PodGroup, Queue, key_of
 from vcsched.kube.workloads import kinds
@@ -68,7 +69,7 @@ class Tracker:
         upserts = [each.obj for each in messages if type(each) is Upsert]
         others = [obj for obj in upserts if type(obj) is not DetailedPod]
         were_down = set(self._known.down_nodes)
-        _for_each(lambda obj, _: self._known.add(obj), others, now)
+        _for_each(self._add, others, now)
         if down := self._known.down_nodes.keys() - were_down:
             self._changed.update(
                 pod.job.progress.key for pod in self._pods.values() if pod.run and pod.run.node in down
@@ -86,6 +87,19 @@ class Tracker:
         batch, self._batch = self._batch, Batch()
         batch.seen = now
         return batch
+
+    def _add(self, obj: Object, _: float) -> None:
+        """Know an object. A generated PodGroup is no job itself, but takes its owner's jobs to another queue."""
+        old, meta = self._known.by_uid.get(obj.metadata.uid), obj.metadata
+        self._known.add(obj)
+        if not (isinstance(obj, PodGroup) and isinstance(old, PodGroup)) or obj.spec.queue == old.spec.queue:
+            return
+        if is_generated(meta.name, meta) and not self._known.restricted_queues:
+            upwards = [self._anchored.get(each.metadata.uid) for each in (obj, *self._known.controllers(obj))]
+            for key in next(filter(None, upwards), ()):
+                if (job := self._jobs[key]).state not in ENDED and job.namespace == meta.namespace:
+                    job.queue = as_text(queue_name(obj.spec.queue, job.namespace))
+                    self._changed.add(key)
 
     def _place(self, pod: DetailedPod, now: float) -> None:
         """Find a pod's job. That can change while the pod waits, but not because its owner is deleted."""

@@ -105,7 +105,7 @@ def podgroup_patch(write: PodGroupStatus, status: dict[str, Any], resource_versi
         meta["annotations"] = write.annotations
     if resource_version:
         meta["resourceVersion"] = resource_version
-    return _encode({"metadata": meta, "status": status})
+    return _encode({"metadata": meta, "status": status} | ({"spec": {"queue": write.queue}} if write.queue else {}))
 
 
 def queue_patch(allocated: dict[str, str], seen: Queue | None) -> bytes:

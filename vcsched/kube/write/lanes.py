@@ -211,7 +211,7 @@ def merge(older: Write, newer: Write) -> Write:
         return msgspec.structs.replace(newer, conditions=tuple(newest.values()))
     if isinstance(older, PodGroupStatus) and isinstance(newer, PodGroupStatus):
         annotations = {**(older.annotations or {}), **(newer.annotations or {})} or None
-        return msgspec.structs.replace(newer, annotations=annotations)
+        return msgspec.structs.replace(newer, annotations=annotations, queue=newer.queue or older.queue)
     if isinstance(older, SetStatus) and isinstance(newer, SetStatus) and older.uid == newer.uid:
         return msgspec.structs.replace(newer, fields={**older.fields, **newer.fields})
     return newer

@@ -43,7 +43,7 @@ def pod_status(raw: Raw, write: PodStatus | Evict, now: str) -> bool:
 
 
 def podgroup(raw: Raw, write: PodGroupStatus) -> bool:
-    """Status fields and annotations; conditions of types of which we say nothing new stay as they are."""
+    """Status fields, annotations and the queue; conditions of types of which we say nothing new stay as they are."""
     status = _child(raw, "status")
     changed = False
     for name, value in podgroup_status(write).items():
@@ -60,6 +60,9 @@ def podgroup(raw: Raw, write: PodGroupStatus) -> bool:
             if annotations.get(name) != value:
                 annotations[name] = value
                 changed = True
+    if write.queue and _child(raw, "spec").get("queue") != write.queue:
+        raw["spec"]["queue"] = write.queue
+        changed = True
     return changed
 
 

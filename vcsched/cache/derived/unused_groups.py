@@ -1,4 +1,4 @@
-"""Writes the phase of the generated PodGroups whose pods are in derived gangs.
+"""Writes the phase and the queue of the generated PodGroups whose pods are in derived gangs.
 
 No job has such a PodGroup, but queues count it, and close only when it is Completed. One PodGroup can have the pods of
 several gangs, as that of a Workflow, and one gang several PodGroups, as a JobSet. Counts of pods and reasons are not
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
 
 
-class UnusedPhases:
+class UnusedGroups:
     """Follows `DerivedGangs.unused`, whose keys are used throughout."""
 
     def __init__(self, cache: SchedulerCache, groups: Mapping[str, PodGroup | None]) -> None:
@@ -33,6 +33,7 @@ class UnusedPhases:
         self._keys: dict[Job, dict[str, None]] = {}  # the same by gang
         self._stale: dict[str, None] = {}
         self._in_flight: set[str] = set()
+        self._queues: dict[str, str] = {}  # the last that was followed, so that another writer's edit is not undone
 
     def add(self, job: Job, key: str) -> None:
         """Note that a pod of a gang names a PodGroup."""
@@ -56,9 +57,10 @@ class UnusedPhases:
             self._stale[key] = None
         else:
             self._stale.pop(key, None)
+            self._queues.pop(key, None)
 
     def write(self) -> None:
-        """Send the phases that differ from what their PodGroups show. One with a write in flight waits for its end."""
+        """Send what differs from what the PodGroups show. One with a write in flight waits for its end."""
         stale, self._stale = self._stale, {}
         for key in stale:
             if key in self._in_flight:
@@ -67,11 +69,20 @@ class UnusedPhases:
                 phase = _phase(self._gangs.get(key, ()), group.status.phase)
                 if phase == "Pending" and has_ended_owner(self._cache, group.metadata):
                     phase = "Completed"  # a failed Job deletes its other pods, so its gang looks incomplete
-                if phase != group.status.phase:
-                    self._send(key, group, phase)
+                if (queue := self._new_queue(key, group)) or phase != group.status.phase:
+                    self._send(key, group, phase, queue)
 
-    def _send(self, key: str, group: PodGroup, phase: str) -> None:
-        """Write a phase. A PodGroup that has waited without pods, as for another job, is no longer `Unschedulable`."""
+    def _new_queue(self, key: str, group: PodGroup) -> str:
+        """Return the queue to which all unfinished gangs of a PodGroup have moved, or ""."""
+        gangs = [job for job in self._gangs.get(key, ()) if job.phase != "Completed" and not job.denial]
+        named = {job.obj.spec.queue for job in gangs if job.obj is not None}
+        if len(named) != 1 or (queue := named.pop()) == self._queues.get(key):
+            return ""
+        self._queues[key] = queue
+        return "" if queue == (group.spec.queue or self._cache.options.default_queue) else queue
+
+    def _send(self, key: str, group: PodGroup, phase: str, queue: str) -> None:
+        """Send a write. A PodGroup that has waited without pods, as for another job, is no longer `Unschedulable`."""
         ended = () if phase == "Pending" else (REASON_UNSCHEDULABLE,)
         conditions = tuple(
             replace(each, status="False", reason=REASON_SCHEDULED, message="") if each.type in ended else each
@@ -79,13 +90,16 @@ class UnusedPhases:
         )
         meta, outbox, status = group.metadata, self._cache.outbox, PodGroupStatus(phase=phase, conditions=conditions)
         number, version = outbox.number(self._written, key), meta.resource_version
-        outbox.send(link.PodGroupStatus(number, meta.namespace, meta.name, meta.uid, version, status, said=ended))
+        outbox.send(
+            link.PodGroupStatus(number, meta.namespace, meta.name, meta.uid, version, status, said=ended, queue=queue)
+        )
         self._in_flight.add(key)
 
     def _written(self, key: str, wrote: link.Wrote) -> None:
         self._in_flight.discard(key)
         if not wrote.ok and wrote.status not in (403, 404, 422):
-            self._stale[key] = None
+            self._queues.pop(key, None)
+            self.group_changed(key)
 
 
 def _phase(gangs: Collection[Job], shown: str) -> str:

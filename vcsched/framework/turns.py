@@ -77,8 +77,7 @@ class Turns:
         return queue
 
     def _next_queue(self) -> Queue | None:
-        has_candidates = bool(self._queues) and (self._is_some_condition_met() or bool(self._fresh))
-        while has_candidates and self._queues:
+        while self._queues and (self._is_some_condition_met() or self._fresh):
             queue = self._queues.pop()
             if self._is_at_share is not None and self._is_at_share(queue):
                 self._postponed.setdefault(queue, [])

@@ -73,7 +73,7 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     verbs: [delete]
-  # retry
+  # retry, podgroup
   - apiGroups: [""]
     resources: [pods/status]
     verbs: [patch]

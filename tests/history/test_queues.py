@@ -10,8 +10,13 @@ from tests.cache.test_queue_moves import (
     ESCAPES,
     MOVES,
     RESTARTS,
+    cpus,
+    deleted_podgroup,
     edit,
+    missing_group_of_another_api,
+    missing_podgroup,
     owner_annotation,
+    pod_annotation,
     podgroup_spec,
     run_gang,
     run_job,
@@ -27,7 +32,7 @@ from vcsched.cli.past.listing import _update
 from vcsched.daemon.questions.queues import queues
 from vcsched.daemon.trials.branch import Branch
 from vcsched.daemon.trials.listing import listing
-from vcsched.kube.keys import SCHEDULING_API
+from vcsched.kube.keys import GROUP_NAME, SCHEDULING_API
 from vcsched.simulator.storage.registry import stamp_of
 
 pytestmark = SQLITE_ONLY
@@ -73,13 +78,90 @@ def test_an_allowed_move_takes_the_hours_along_and_a_narrowed_list_leaves_them(w
     assert cpu_hours(world) == {"theirs": 2}
 
 
+@pytest.fixture
+def open_world(world):
+    """No queue has `allowedNamespaces`."""
+    allow(world, queue="ours")
+    allow(world, queue="theirs")
+    return world
+
+
+def hours_after_one(world, restarts=False):
+    settle(world)
+    world.now += HOUR
+    if restarts:
+        world.restart_history()
+    return cpu_hours(world)
+
+
+def with_generated_podgroup(world, obj, pod):
+    group = made(SCHEDULING_API, "PodGroup", f"podgroup-{obj['metadata']['uid']}", {"queue": "ours"})
+    group["metadata"]["ownerReferences"] = pod["metadata"].get("ownerReferences", [])
+    settle(world, group)
+    edit(world, [pod], **{GROUP_NAME: group["metadata"]["name"]})
+    return group
+
+
+@RESTARTS
+@pytest.mark.parametrize(("named", "queue"), [("theirs", "theirs"), ("", "default")])
+@pytest.mark.parametrize("move", MOVES)
+def test_without_lists_the_hours_go_to_the_queue_that_the_scheduler_charges(open_world, move, named, queue, restarts):
+    move(open_world, named)
+    queue = "ours" if move is pod_annotation and not named else queue  # its owner still names that
+    assert hours_after_one(open_world, restarts) == cpus(open_world) == {queue: 2}
+
+
+def test_a_move_during_a_gap_is_caught_up(open_world):
+    obj, *_ = run_job(open_world, annotations={QUEUE: "ours"})
+    open_world.tracker = None
+    edit(open_world, [obj], **{QUEUE: "theirs"})
+    assert hours_after_one(open_world, restarts=True) == {"theirs": 2}
+
+
+def test_a_denied_move_takes_effect_when_the_last_list_is_removed(world):
+    allow(world, queue="ours")
+    owner_annotation(world, "theirs")
+    settle(world)
+    allow(world, queue="theirs")
+    assert hours_after_one(world) == cpus(world) == {"theirs": 2}
+
+
+@RESTARTS
+def test_an_edit_of_a_generated_podgroup_moves_a_lone_pod_but_no_derived_gang(open_world, restarts):
+    obj, pod, _ = run_job(open_world, annotations={QUEUE: "ours"})
+    lone = open_world.pod("lone", cpu=1, annotations={QUEUE: "ours"})
+    groups = [with_generated_podgroup(open_world, obj, pod), with_generated_podgroup(open_world, lone, lone)]
+    edit(open_world, groups, "spec", queue="theirs")
+    assert hours_after_one(open_world, restarts) == cpus(open_world) == {"ours": 2, "theirs": 1}
+
+
+def deleted_owner(world, _):
+    world.delete(run_job(world, annotations={QUEUE: "ours"})[0])
+
+
+@RESTARTS
+@pytest.mark.parametrize("lose", [deleted_owner, deleted_podgroup, missing_podgroup, missing_group_of_another_api])
+def test_a_job_that_loses_what_named_its_queue_keeps_its_hours_there(open_world, lose, restarts):
+    lose(open_world, "absent")
+    edit(open_world, [open_world.get("Namespace", "default")], **{QUEUE: "theirs"})
+    assert hours_after_one(open_world, restarts) == {"ours": 2}
+
+
+@RESTARTS
+def test_a_new_default_of_the_namespace_leaves_the_hours_of_ended_pods(open_world, restarts):
+    _, *pods = run_job(open_world)
+    open_world.now += HOUR
+    for pod in pods:
+        open_world.exit(pod)
+    edit(open_world, [open_world.get("Namespace", "default")], **{QUEUE: "theirs"})
+    assert hours_after_one(open_world, restarts) == {"default": 2}
+
+
 @pytest.mark.parametrize(("has_lists", "queue"), [(False, "theirs"), (True, "ours")])
 def test_without_lists_a_running_job_moves_with_its_generated_podgroup(engine, has_lists, queue):
     world = teams(world=HistoryWorld(engine), has_lists=has_lists)
     obj, pod, _ = run_job(world, annotations={QUEUE: "ours"})
-    group = made(SCHEDULING_API, "PodGroup", f"podgroup-{obj['metadata']['uid']}", {"queue": "ours"})
-    group["metadata"]["ownerReferences"] = pod["metadata"]["ownerReferences"]
-    settle(world, group)
+    group = with_generated_podgroup(world, obj, pod)
 
     edit(world, [obj], **{QUEUE: "theirs"})
     edit(world, [group], "spec", queue="theirs")

@@ -15,11 +15,11 @@ from vcsched.history.answers import ENDED, UNKNOWN
 from vcsched.history.collect import identity, jobs, lost_nodes
 from vcsched.history.collect.catalogue import Catalogue
 from vcsched.history.collect.cluster import exported
+from vcsched.history.collect.moves import Moves
 from vcsched.history.collect.objects import DetailedPod, seconds
 from vcsched.history.collect.pods import TrackedPod, as_text
 from vcsched.history.records import DELETED, Batch, JobRecord, Progress
 from vcsched.history.settings import Settings
-from vcsched.kube.generated_groups import is_generated
 from vcsched.kube.link import Deleted, Inbound, Upsert
 from vcsched.kube.objects import Node, Object, PodGroup, Queue, key_of
 from vcsched.kube.workloads import kinds
@@ -43,6 +43,7 @@ class Tracker:
         self._written = {key: _snapshot(job) for key, job in self._jobs.items()}
         self._exported = stored.objects
         self._changed: set[str] = set()
+        self._moves = Moves()
         self._batch = Batch()
         for key, job in self._jobs.items():
             for uid in job.progress.anchors:
@@ -53,7 +54,7 @@ class Tracker:
 
     def catch_up(self, messages: Sequence[Inbound], now: float, gap: float) -> Batch:
         """Take in complete lists of all kinds. What they lack has ended unobserved, and counts until `gap` began."""
-        self._known = Catalogue(self._settings.gangs_from)
+        self._known, self._moves = Catalogue(self._settings.gangs_from), Moves()
         listed = {each.obj.metadata.uid for each in messages if type(each) is Upsert}
         for uid in [*self._pods.keys() - listed, *self._anchored.keys() - listed]:
             self._delete(uid, gap, UNKNOWN)
@@ -68,8 +69,9 @@ class Tracker:
         """
         upserts = [each.obj for each in messages if type(each) is Upsert]
         others = [obj for obj in upserts if type(obj) is not DetailedPod]
-        were_down = set(self._known.down_nodes)
-        _for_each(self._add, others, now)
+        were_down, was_restricted = set(self._known.down_nodes), bool(self._known.restricted_queues)
+        self._moves.note_edits(others, self._known)
+        _for_each(lambda obj, _: self._known.add(obj), others, now)
         if down := self._known.down_nodes.keys() - were_down:
             self._changed.update(
                 pod.job.progress.key for pod in self._pods.values() if pod.run and pod.run.node in down
@@ -83,23 +85,12 @@ class Tracker:
             if type(each) is Deleted:
                 self._delete(each.uid, now, DELETED)
                 self._export(each.kind, each.key)
+        if was_restricted and not self._known.restricted_queues:
+            self._moves.note_open_queues()
         self._refresh(now, None)
         batch, self._batch = self._batch, Batch()
         batch.seen = now
         return batch
-
-    def _add(self, obj: Object, _: float) -> None:
-        """Know an object. A generated PodGroup is no job itself, but takes its owner's jobs to another queue."""
-        old, meta = self._known.by_uid.get(obj.metadata.uid), obj.metadata
-        self._known.add(obj)
-        if not (isinstance(obj, PodGroup) and isinstance(old, PodGroup)) or obj.spec.queue == old.spec.queue:
-            return
-        if is_generated(meta.name, meta) and not self._known.restricted_queues:
-            upwards = [self._anchored.get(each.metadata.uid) for each in (obj, *self._known.controllers(obj))]
-            for key in next(filter(None, upwards), ()):
-                if (job := self._jobs[key]).state not in ENDED and job.namespace == meta.namespace:
-                    job.queue = as_text(queue_name(obj.spec.queue, job.namespace))
-                    self._changed.add(key)
 
     def _place(self, pod: DetailedPod, now: float) -> None:
         """Find a pod's job. That can change while the pod waits, but not because its owner is deleted."""
@@ -133,7 +124,9 @@ class Tracker:
         if (tracked := self._pods.get(pod.metadata.uid)) is not None:
             before = copy(tracked.run)
             tracked.update(pod, self._known, self._name_of, now)
-            self._changed.add(tracked.job.progress.key)
+            self._changed.add(key := tracked.job.progress.key)
+            if not tracked.is_leaving:
+                self._moves.note_pod(key, pod, self._members[key])
             if tracked.run is not None and tracked.run != before:
                 self._batch.runs[tracked.run.uid] = copy(tracked.run)
 
@@ -162,8 +155,7 @@ class Tracker:
             )  # fmt: skip
             self._members[key] = {}
         if not job.queue or isinstance(obj, DetailedPod | PodGroup):  # a workload only predicts these
-            if job.started is None or not self._known.restricted_queues:  # otherwise only the scheduler moves it
-                job.queue = as_text(queue_name(found.queue or job.queue or self._settings.default_queue, job.namespace))
+            self._set_queue(job, found.queue or job.queue)
             job.min_member, job.priority = max(1, min(found.min_member, 2**31)), found.priority or job.priority
         job.submitted = min(job.submitted, seconds(named.creation_timestamp, now))
         job.user = job.user or as_text(found.user)
@@ -174,6 +166,10 @@ class Tracker:
             self._anchored.setdefault(uid, set()).add(key)
         self._changed.add(key)
         return job
+
+    def _set_queue(self, job: JobRecord, named: str) -> None:
+        if job.started is None or not self._known.restricted_queues:  # otherwise only the scheduler moves it
+            job.queue = as_text(queue_name(named or self._settings.default_queue, job.namespace))
 
     def _name_of(self, uid: str) -> str:
         found = [self._pods[uid].job] if uid in self._pods else [self._jobs[key] for key in self._anchored.get(uid, ())]
@@ -191,16 +187,22 @@ class Tracker:
         del self._members[key]
         self._written.pop(key, None)
         self._changed.discard(key)
+        self._moves.forget(key)
 
     def _refresh(self, now: float, gap: float | None) -> None:
+        self._changed |= self._moves.stale
         while self._changed:
             job = self._jobs[key := self._changed.pop()]
             try:
+                if (queue := self._moves.take_queue(job, self._members[key], self._known)) is not None:
+                    self._set_queue(job, queue)
                 for run in lost_nodes.follow(job, self._members[key].values(), self._known, now):
                     self._batch.runs[run.uid] = copy(run)
                 jobs.refresh(job, self._members[key].values(), self._known, now, gap)
             except Exception:
                 log.exception("the state of job %s/%s could not be recorded", job.namespace, job.name)
+            if job.state in ENDED:
+                self._moves.forget(key)
             job.is_tracked = bool(self._members[key] or job.progress.anchors)
             if not job.is_tracked:
                 failures = Progress(failure=job.progress.failure, peers=job.progress.peers)

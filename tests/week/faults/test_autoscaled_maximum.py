@@ -5,6 +5,7 @@ import pytest
 from tests.week.clock import HOUR, MINUTE
 from tests.week.faults import test_autoscaled_queues
 from tests.week.faults.test_autoscalers import DEADLINE_S, PURCHASE_S, running, zonal
+from tests.week.objects import ZONE
 from tests.week.scaling.cloud import Pool
 
 pytestmark = pytest.mark.slow
@@ -39,6 +40,23 @@ def test_the_replacement_of_a_leaving_node_is_held_for_its_rank(cluster_with, on
     cluster.cloud.terminate(machine.name)
 
     assert cluster.starts(gang, MINUTE)
+
+
+def test_ranks_that_leave_in_two_zones_each_get_a_node_in_the_zone_of_their_segment(cluster_with):
+    cluster = cluster_with(*(Pool(zone, 3, minimum=2, zones=(zone,)) for zone in "ab"))
+    cluster.run(PURCHASE_S)
+    segments = {"vcsched.io/segment-size": "2", "vcsched.io/segment-topology-required": ZONE}
+    gang = running(cluster, "train", size=4, gpus=8, annotations=segments)
+    for name in "a-0", "b-0":
+        cluster.cloud.mark(cluster.cloud.machines[name], cluster.autoscaler.SPOT_TAINT)
+    cluster.run(PURCHASE_S)
+    assert not cluster.starts(cluster.submit("small", "a", gpus=1), MINUTE)
+
+    for name in "a-0", "b-0":
+        cluster.cloud.terminate(name)
+
+    assert cluster.starts(gang, MINUTE)
+    assert {pod.node for pod in gang.pods} == {"a-1", "a-2", "b-1", "b-2"}
 
 
 def test_that_hold_ends_if_the_rank_stays(cluster_with):

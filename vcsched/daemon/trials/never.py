@@ -9,9 +9,8 @@ from __future__ import annotations
 from collections import Counter
 from typing import TYPE_CHECKING
 
-from vcsched.framework.reporting.limits import (
-    closed,
-)
+from vcsched.daemon.questions.autoscaling import MOST_VALUES
+from vcsched.framework.reporting.limits import closed
 from vcsched.kube.keys import TOPOLOGY_REQUIRED
 from vcsched.model.amounts.gpu_types import is_typed
 from vcsched.model.amounts.resources import human
@@ -22,8 +21,6 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
     from vcsched.model.task import Task
-
-MOST_VALUES = 10
 
 
 def never(scheduler: Scheduler, job: Job, *, has_capabilities: bool) -> str:

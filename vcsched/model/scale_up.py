@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from math import inf
+from math import ceil, inf
 from typing import TYPE_CHECKING, Final
 
 from vcsched.model.waiting.pause import NO_PAUSE, BackOff
@@ -94,6 +94,8 @@ class ScaleUp:
         self.uncharged_s = steady - self.since + _SCALE_DOWN_S if self.is_confirmed else 0.0
         self.failures, self.first_deadline = self.failures + 1, min(self.first_deadline, self.deadline)
         self.cause, self.was_refused, self.pause = cause, was_refused, BACK_OFF.after(self.pause, cause, steady)
+        if self.pause.until >= steady + BACK_OFF.most_s:
+            self.pause = self.pause._replace(until=_next_round(steady))
         self._lengthen_pause(steady)
         self.rest()
 
@@ -111,3 +113,9 @@ class ScaleUp:
     def end_pause(self, at: float = 0.0) -> None:
         """End the pause now, or at the latest at a steady time."""
         self.pause, self.due = self.pause._replace(until=min(at, self.pause.until)), min(at, self.due)
+
+
+def _next_round(steady: float) -> float:
+    """Return when all jobs with the longest pause ask again. Each attempt restarts the autoscaler's idle timers, so
+    jobs that asked in turn would keep empty nodes for ever."""
+    return ceil((steady + BACK_OFF.first_s) / BACK_OFF.most_s) * BACK_OFF.most_s

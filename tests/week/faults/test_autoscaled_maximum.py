@@ -122,6 +122,35 @@ def test_the_answers_foresee_a_reclaim_that_the_last_node_allows(cluster_with):
     assert cluster.starts(owner, PURCHASE_S)
 
 
+def test_gangs_that_came_in_turn_do_not_keep_the_nodes_of_an_ended_job(cluster_with):
+    cluster = cluster_with(Pool("gpu", 2), idle_s=10 * MINUTE)
+    first = running(cluster, "first", size=2, gpus=8)
+    for number in range(4):
+        cluster.submit(f"big-{number}", "a", size=3, gpus=8)
+        cluster.run(8 * MINUTE)
+    cluster.run(HOUR)
+
+    cluster.cancel(first)
+
+    assert cluster.run(25 * MINUTE, lambda: not cluster.cloud.machines)
+
+
+def test_a_gang_that_fits_a_freed_pool_does_not_wait_for_their_next_round(cluster_with):
+    cluster = cluster_with(Pool("gpu", 2), idle_s=10 * MINUTE)
+    first = running(cluster, "first", size=2, gpus=8)
+    gangs = [cluster.submit(f"of-{size}", "a", size=size, gpus=8) for size in (4, 3)]
+    cluster.run(8 * MINUTE)
+    fitting = cluster.submit("fitting", "a", size=2, gpus=8)
+    cluster.run(HOUR)
+
+    cluster.cancel(first)
+    for name in list(cluster.cloud.machines):
+        cluster.cloud.terminate(name)
+
+    assert cluster.starts(fitting, 2 * PURCHASE_S)
+    assert not any(gang.starts for gang in gangs)
+
+
 def test_a_gang_above_the_maximum_is_told_apart_from_one_with_a_typo(cluster_with):
     cluster = cluster_with(Pool("gpu", 4))
     big, typo = (cluster.submit(model, "a", size=5, gpus=8, model=model) for model in ("h100", "h10o"))

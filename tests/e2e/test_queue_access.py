@@ -62,6 +62,15 @@ def test_a_job_stays_in_its_queue_until_the_other_one_allows_it(cluster, daemon,
         opened = {"allowedNamespaces": [home, other], "capability": {"cpu": "4"}}
         cluster.api.merge("Queue", "theirs", {"spec": opened})
         wait(lambda: (charged(), booked()), (["1", "3"], ["theirs"]))
+
+        for queue in "ours", "theirs":  # without lists, the history finds the queue by itself
+            cluster.api.merge("Queue", queue, {"spec": {"allowedNamespaces": None, "capability": None}})
+        kubectl("-n", home, "annotate", "--overwrite", "jobs.batch", "first", f"{QUEUE}=ours")
+        wait(lambda: (charged(), booked()), (["3", "1"], ["ours"]))
+        history.kill()
+        kubectl("-n", home, "annotate", "--overwrite", "jobs.batch", "first", f"{QUEUE}=theirs")
+        history.start()
+        wait(lambda: (charged(), booked()), (["1", "3"], ["theirs"]))
     finally:
         kubectl("-n", home, "delete", "jobs.batch", "first")
         cluster.api.delete_all("Pod", other, gracePeriodSeconds="0")

@@ -66,6 +66,7 @@ def test_a_reservation_in_one_zone_does_not_stop_a_purchase_in_another(start, se
     long = cloud.run(k.job("long", 1, nodeSelector={k.ZONE: "a"}))
     cloud.apply(k.job("train", 2, nodeSelector={k.ZONE: "a"}))
     cloud.stays(lambda: not cloud.bound("train"), for_s=15)
+    cloud.wait(lambda: "reserved for it" in cloud.report(), within_s=30)  # up to 10 s after its node is ready
 
     cloud.run(k.job("small", 1, gpus=2, nodeSelector=selector))
 

@@ -48,6 +48,8 @@ def measure(variant: Callable[[ControlPlane], AbstractContextManager[variants.Pi
         bound = _totals(plane, parts, pods)
         workload.finish(plane, api)
         ended = _totals(plane, parts, pods)
+        if exited := [part for part, pids in parts.items() if not all(map(machine.resident_mb, pids))]:
+            raise click.ClickException(f"a process of the {exited[0]} has exited, so the run is not valid")
 
         costs = {
             (f"until {when}: {name}", unit): totals[name, unit] - before[name, unit]

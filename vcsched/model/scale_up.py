@@ -8,6 +8,8 @@ from typing import TYPE_CHECKING, Final
 from vcsched.model.waiting.pause import NO_PAUSE, BackOff
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable
+
     from vcsched.model.task import Task
 
 BACK_OFF: Final = BackOff(300.0, 1800.0)
@@ -66,6 +68,8 @@ class ScaleUp:
         self.peaks: dict[str, tuple[float, float]] | None = None  # of a full pool by domain: its slots, and used ones
         self.uncharged_s = 0.0  # the cost of the failed attempt, if its nodes turn out to stay empty
         self._wasted_s = 0.0
+        self._kept_since: dict[str, float] = {}  # by node name: since when each attempt has found it empty
+        self.longest_kept_s = 0.0  # the longest such time, which a purchase may cost again
 
     @property
     def is_open(self) -> bool:
@@ -89,13 +93,16 @@ class ScaleUp:
         self.since = self.deadline = self.due = inf
         self.asks = self.keeps_asking = self.awaits = False
 
-    def fail(self, cause: str, steady: float, *, was_refused: bool = False) -> None:
-        """End the attempt with a pause."""
+    def fail(self, cause: str, steady: float, *, was_refused: bool = False, empty_nodes: Iterable[str] = ()) -> None:
+        """End the attempt with a pause. It has kept the autoscaler from removing the `empty_nodes`."""
+        self._kept_since = {name: self._kept_since.get(name, steady) for name in empty_nodes}
+        kept_s = steady - min(self._kept_since.values(), default=steady)
+        self.longest_kept_s = max(self.longest_kept_s, kept_s)
         self.uncharged_s = steady - self.since + _SCALE_DOWN_S if self.is_confirmed else 0.0
         self.failures, self.first_deadline = self.failures + 1, min(self.first_deadline, self.deadline)
         self.cause, self.was_refused, self.pause = cause, was_refused, BACK_OFF.after(self.pause, cause, steady)
         if self.pause.until >= steady + BACK_OFF.most_s:
-            self.pause = self.pause._replace(until=_next_round(steady))
+            self.pause = self.pause._replace(until=_next_round(steady, kept_s))
         self._lengthen_pause(steady)
         self.rest()
 
@@ -115,7 +122,11 @@ class ScaleUp:
         self.pause, self.due = self.pause._replace(until=min(at, self.pause.until)), min(at, self.due)
 
 
-def _next_round(steady: float) -> float:
-    """Return when all jobs with the longest pause ask again. Each attempt restarts the autoscaler's idle timers, so
-    jobs that asked in turn would keep empty nodes for ever."""
-    return ceil((steady + BACK_OFF.first_s) / BACK_OFF.most_s) * BACK_OFF.most_s
+def _next_round(steady: float, kept_s: float) -> float:
+    """Return when all jobs with the longest pause ask again. Each attempt restarts the Cluster Autoscaler's idle
+    timers, so jobs that asked in turn would keep empty nodes for ever. The idle time is unknown, so a job that has kept
+    a node for `kept_s` takes only every second, fourth or later round."""
+    interval_s = BACK_OFF.most_s
+    while interval_s < min(kept_s + BACK_OFF.first_s, DAY_S / 2):
+        interval_s *= 2
+    return ceil((steady + BACK_OFF.first_s) / interval_s) * interval_s

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.week.clock import HOUR, MINUTE
+from tests.week.clock import DAY, HOUR, MINUTE
 from tests.week.faults import test_autoscaled_queues
 from tests.week.faults.test_autoscalers import DEADLINE_S, PURCHASE_S, running, zonal
 from tests.week.objects import ZONE
@@ -133,6 +133,54 @@ def test_gangs_that_came_in_turn_do_not_keep_the_nodes_of_an_ended_job(cluster_w
     cluster.cancel(first)
 
     assert cluster.run(25 * MINUTE, lambda: not cluster.cloud.machines)
+
+
+@pytest.mark.parametrize(("gangs", "idle_s"), [(1, 30 * MINUTE), (3, HOUR)])
+def test_waiting_gangs_outlast_a_long_idle_time(cluster_with, gangs, idle_s):
+    cluster = cluster_with(Pool("gpu", 2), idle_s=idle_s)
+    first = running(cluster, "first", size=2, gpus=8)
+    for number in range(gangs):
+        cluster.submit(f"big-{number}", "a", size=3, gpus=8)
+        cluster.run(20 * MINUTE)
+
+    cluster.cancel(first)
+
+    assert cluster.run(5 * idle_s, lambda: not cluster.cloud.machines)
+
+
+def test_they_do_so_with_nodes_that_were_empty_before_a_restart(cluster_with):
+    cluster = cluster_with(Pool("gpu", 2), idle_s=HOUR)
+    cluster.submit("big", "a", size=3, gpus=8)
+    cluster.run(10 * MINUTE)
+
+    cluster.restart_scheduler()
+    for name in cluster.cloud.machines if cluster.autoscaler.NAME != "karpenter" else ():
+        cluster.nodes.set_taint(name, "DeletionCandidateOfClusterAutoscaler", ["PreferNoSchedule"])
+
+    assert len(cluster.cloud.machines) == 2
+    assert cluster.run(5 * HOUR, lambda: not cluster.cloud.machines)
+
+
+def test_a_gang_that_has_met_a_long_idle_time_buys_only_once_more_that_day(cluster_with):
+    cluster = cluster_with(Pool("gpu", 2), idle_s=HOUR)
+    cluster.submit("big", "a", size=3, gpus=8)
+
+    cluster.run(DAY)
+
+    assert (len(cluster.cloud.bought), cluster.cloud.machines) == (4, {})
+
+
+def test_empty_nodes_of_a_fixed_pool_do_not_delay_the_attempt_after_a_stock_out(cluster_with):
+    cluster = cluster_with(Pool("gpu", 2), period_s=5 * MINUTE)
+    cluster.nodes.add("owned", "h100", zone="a")
+    cluster.run(MINUTE)
+    cluster.cloud.sold_out.add("a")
+    gang = cluster.submit("train", "a", size=2, gpus=8)
+    cluster.run(5 * HOUR)
+
+    cluster.cloud.sold_out.clear()
+
+    assert cluster.starts(gang, HOUR)
 
 
 def test_a_gang_that_fits_a_freed_pool_does_not_wait_for_their_next_round(cluster_with):

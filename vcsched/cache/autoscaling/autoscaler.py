@@ -180,6 +180,10 @@ class Autoscaler:
         """Return whether a node is new and not ready yet."""
         return self._cache.clock() < self._booting.get(name, -inf) + self._cache.options.node_wait_s
 
+    def may_remove(self, node: Node) -> bool:
+        """Return whether a node is not that of a fixed pool."""
+        return node.name in self._bought or not self.found.names
+
     def adds_nodes_for(self, task: Task) -> bool:
         """Return whether a pod's main resource, and one of its GPU types, is not that of a fixed pool."""
         if not self.scaling or self._cache.cluster_state.space.index[main_resource(task)] not in self.scaling:

@@ -16,11 +16,12 @@ if TYPE_CHECKING:
 def follow_pause(ssn: Session, job: Job, state: ScaleUp, room: Room) -> None:
     """Lengthen a pause if nodes have come for nothing, and shorten it if a new attempt could start the job."""
     has_arrived = room.newest >= state.asked_at
+    would_fit = max(room.capacity.values(), default=0.0) >= state.pods
     if has_arrived and state.uncharged_s:
+        state.uncharged_s = max(state.uncharged_s, 0.0 if would_fit else state.longest_kept_s)
         state.charge(ssn.steady)
         state.due = 0.0
     state.expects_some = state.uncharged_s > 0 and leaves_spare_nodes(ssn, state)
-    would_fit = max(room.capacity.values(), default=0.0) >= state.pods
     state.has_new_nodes = has_arrived and state.is_confirmed and would_fit and _is_recent(ssn, state)
     if state.has_new_nodes and job.deferral is not None and (at := job.deferral.latest or 0.0) > ssn.now:
         state.end_pause(ssn.steady + at - ssn.now)  # with these nodes it may evict then

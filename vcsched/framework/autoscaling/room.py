@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, NamedTuple
 import numpy as np
 
 from vcsched.cache.autoscaling.autoscaler import created, is_leaving
+from vcsched.model.podflags import is_daemon
 
 if TYPE_CHECKING:
     from collections.abc import Hashable
@@ -14,6 +15,7 @@ if TYPE_CHECKING:
     from vcsched.columns.table import FloatArray
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
+    from vcsched.model.node import Node
     from vcsched.model.task import Task
 
 
@@ -37,18 +39,32 @@ def slots_of(ssn: Session, job: Job, task: Task, amounts: FloatArray) -> FloatAr
     return slots
 
 
+def empty_nodes_for(ssn: Session, job: Job, task: Task) -> list[str]:
+    """Return the names of the empty nodes that the autoscaler keeps for as long as such a pod asks."""
+    _, nodes = _free_slots(ssn, job, task)
+    removable = [node for node in nodes if ssn.cache.autoscaler.may_remove(node)]
+    return [node.name for node in removable if all(is_daemon(each.pod) for each in node.tasks.values())]
+
+
+def _free_slots(ssn: Session, job: Job, task: Task) -> tuple[FloatArray, list[Node]]:
+    """Return the free slots by row, and the nodes that have one."""
+    state = ssn.cluster_state
+    free = slots_of(ssn, job, task, np.maximum(state.nodes.idle[:, : ssn.node_table.n], 0.0))
+    nodes = [state.node_at[row] for row in np.flatnonzero(free).tolist()]
+    return free, [node for node in nodes if node is not None]
+
+
 def _count(ssn: Session, job: Job, task: Task, label: str) -> Room:
     """Return the room for a pod by the values of a label. Without a label, all nodes are in the domain ""."""
     state, n = ssn.cluster_state, ssn.node_table.n
-    free = slots_of(ssn, job, task, np.maximum(state.nodes.idle[:, :n], 0.0))
+    free, nodes = _free_slots(ssn, job, task)
     column = state.label(label)
 
     def by_domain(slots: FloatArray) -> dict[str, float]:
         sums = np.bincount(column.ids[:n], weights=slots).tolist()
         return {value or "": each for value, each in zip(column.values, sums, strict=False) if each}
 
-    nodes = [state.node_at[row] for row in np.flatnonzero(free).tolist()]
-    newest = max([created(node) for node in nodes if node is not None], default=0.0)
+    newest = max([created(node) for node in nodes], default=0.0)
     return Room(by_domain(slots_of(ssn, job, task, state.nodes.alloc[:, :n])), by_domain(free), newest)
 
 

@@ -20,7 +20,7 @@ from vcsched.framework.autoscaling.pauses import (
     refused_guarantees,
 )
 from vcsched.framework.autoscaling.rivals import could_use, keeps_arrivals, may_inherit, precedence, rivals_of
-from vcsched.framework.autoscaling.room import Room, Rooms
+from vcsched.framework.autoscaling.room import Room, Rooms, empty_nodes_for
 from vcsched.framework.autoscaling.shortfall import Shortfall, requests_to_keep
 from vcsched.framework.reporting.needs import needs_of
 from vcsched.framework.reporting.scale_ups import NODES_MAY_HELP, last_reported
@@ -277,7 +277,8 @@ class ScaleUps:
     def _fail(self, job: Job, state: ScaleUp, cause: str, room: Room, *, was_refused: bool = False) -> None:
         if not state.cause or state.is_confirmed:
             log.info("job %s has not got its nodes: %s", job.key, printable(cause))
-        state.fail(cause, self._ssn.steady, was_refused=was_refused)
+        empty = [] if state.task is None else empty_nodes_for(self._ssn, job, state.task)
+        state.fail(cause, self._ssn.steady, was_refused=was_refused, empty_nodes=empty)
         follow_pause(self._ssn, job, state, room)
         self._look_at = self._ssn.steady  # before it may evict
 

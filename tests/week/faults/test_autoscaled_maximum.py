@@ -210,6 +210,35 @@ def test_a_gang_above_the_maximum_is_told_apart_from_one_with_a_typo(cluster_wit
     assert "gpu.product=h10o" in cluster.explain(typo).warnings[0]
 
 
+@pytest.mark.parametrize("cluster_with", ["karpenter"], indirect=True)
+@pytest.mark.parametrize(("restart_after_s", "nodes"), [(3 * MINUTE, 4), (10 * MINUTE, 0)])
+def test_that_holds_after_a_restart(cluster_with, restart_after_s, nodes):
+    cluster = cluster_with(Pool("gpu", 4), idle_s=3 * MINUTE)
+    big, typo = (cluster.submit(model, "a", size=5, gpus=8, model=model) for model in ("h100", "h10o"))
+    cluster.run(restart_after_s)
+    assert len(cluster.cloud.machines) == nodes
+
+    cluster.restart_scheduler()
+    cluster.run(4 * MINUTE)
+
+    assert not cluster.cloud.machines
+    assert cluster.why(big).startswith("its node pool has too few nodes for 5 pods")
+    assert cluster.explain(typo).why.stage == "does not fit"
+
+
+def test_that_holds_if_the_pool_was_full_when_the_gang_came(cluster_with):
+    cluster = cluster_with(Pool("gpu", 2))
+    first = running(cluster, "first", size=2, gpus=8)
+    big = cluster.submit("big", "a", size=3, gpus=8, model="h100")
+    cluster.run(MINUTE)
+
+    cluster.cancel(first)
+    cluster.run(3 * MINUTE)
+
+    assert not cluster.cloud.machines
+    assert cluster.why(big).startswith("its node pool has too few nodes for 3 pods")
+
+
 def test_a_job_is_told_that_a_capability_keeps_it_from_the_type_that_could_grow(cluster_with):
     cluster = cluster_with(Pool("h100", 8), Pool("a100", 1, model="a100"))
     cluster.set_capability("a", 8, model="h100")

@@ -15,6 +15,7 @@ if TYPE_CHECKING:
 
 def follow_pause(ssn: Session, job: Job, state: ScaleUp, room: Room) -> None:
     """Lengthen a pause if nodes have come for nothing, and shorten it if a new attempt could start the job."""
+    state.has_pool = state.has_pool or room.has_bought
     has_arrived = room.newest >= state.asked_at
     would_fit = max(room.capacity.values(), default=0.0) >= state.pods
     if has_arrived and state.uncharged_s:

@@ -21,11 +21,12 @@ if TYPE_CHECKING:
 
 class Room(NamedTuple):
     """By domain, how many pods of a form the nodes take when empty and now. `newest` is when the youngest node with a
-    free slot was created."""
+    free slot was created, and `has_bought` whether any such node is the autoscaler's."""
 
     capacity: dict[str, float]
     free: dict[str, float]
     newest: float
+    has_bought: bool
 
     def used(self, domain: str) -> float:
         return self.capacity.get(domain, 0.0) - self.free.get(domain, 0.0)
@@ -65,7 +66,8 @@ def _count(ssn: Session, job: Job, task: Task, label: str) -> Room:
         return {value or "": each for value, each in zip(column.values, sums, strict=False) if each}
 
     newest = max([created(node) for node in nodes], default=0.0)
-    return Room(by_domain(slots_of(ssn, job, task, state.nodes.alloc[:, :n])), by_domain(free), newest)
+    has_bought = any(ssn.cache.autoscaler.may_remove(node) for node in nodes)
+    return Room(by_domain(slots_of(ssn, job, task, state.nodes.alloc[:, :n])), by_domain(free), newest, has_bought)
 
 
 class Rooms:

@@ -105,7 +105,7 @@ class ScaleUps:
         else:
             state.is_confirmed, state.asked_at = True, ssn.now - ssn.cache.options.node_wait_s  # nodes may still come
             state.fail("too few nodes came before the scheduler restarted", ssn.steady, was_refused=True)
-            state.peaks = {}
+            state.peaks, state.has_pool = {}, message is messages.POOL_TOO_SMALL
 
     def _state_of(self, job: Job) -> ScaleUp:
         state, has_started = job.scale_up, job.has_started()

@@ -63,11 +63,12 @@ def _add_failure(found: Diagnosis, state: ScaleUp, now: float, steady: float) ->
 
 
 def last_reported(job: Job) -> tuple[Message | None, str]:
-    """Return `NODES_ORDERED` and its domain, or `NOT_GROWN`, if the condition of a job's pod has one of them."""
+    """Return `NODES_ORDERED` and its domain, `POOL_TOO_SMALL` or `NOT_GROWN`, if a pod's condition has one of them."""
     task = next((task for task in job.pending.values() if not task.is_placeholder), None)
     for condition in () if task is None else task.pod.status.conditions:
         if condition.type == POD_SCHEDULED and (ordered := _ORDERED.search(condition.message)):
             return messages.NODES_ORDERED, ordered[1] or ""
         if condition.type == POD_SCHEDULED and messages.NOT_GROWN.brief in condition.message:
-            return messages.NOT_GROWN, ""
+            has_pool = messages.POOL_TOO_SMALL.brief in condition.message
+            return messages.POOL_TOO_SMALL if has_pool else messages.NOT_GROWN, ""
     return None, ""

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import json
 import time
 from collections.abc import Callable
 
 from click.testing import CliRunner, Result
 
+from tests.controlplane.kubectl import kubectl
 from tests.e2e.api import Obj
 from tests.operators.environment import Environment
 from tests.operators.karpenter.machines import Machines
@@ -45,6 +47,12 @@ class Cloud(User):
         """Create nodes that belong to no pool, and wait until they are ready."""
         self.apply(*nodes)
         self.wait(lambda: all(node["metadata"]["name"] in self.machines.booted for node in nodes))
+
+    def change_pool(self, pool: Obj) -> None:
+        patch = json.dumps({"spec": pool["spec"]})
+        kubectl(
+            self.environment.plane.admin, "patch", "nodepool", pool["metadata"]["name"], "--type=merge", "-p", patch
+        )
 
     def taint(self, node: str, key: str) -> None:
         self._api.merge("Node", node, {"spec": {"taints": [{"key": key, "effect": "NoSchedule"}]}})

@@ -26,6 +26,20 @@ def test_a_gang_above_the_maximum_of_the_pool_keeps_no_nodes(start):
     assert "the node pool did not grow" in cloud.explain("big")
 
 
+def test_a_gang_releases_a_limit_that_was_raised_too_little_and_starts_at_the_next(start):
+    """Karpenter repeats no refusal within five minutes."""
+    cloud = start(k.pool(4))
+    cloud.apply(k.job("big", 6))
+    cloud.wait(lambda: cloud.bought == 4 and not cloud.paid_nodes())
+
+    cloud.change_pool(k.pool(5))
+    cloud.wait(lambda: len(cloud.paid_nodes()) == 5)
+    cloud.wait(lambda: not cloud.paid_nodes(), 300 + PATIENCE_S)
+    cloud.change_pool(k.pool(6))
+
+    cloud.wait(lambda: cloud.running("big") == 6)
+
+
 def test_only_one_gang_is_paid_for_if_the_pool_cannot_hold_two(start):
     cloud = start(k.pool(6))
     cloud.apply(m.queue("vision"), m.queue("speech"))

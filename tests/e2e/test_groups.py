@@ -68,8 +68,10 @@ def plane(tmp_path_factory: pytest.TempPathFactory, has_controllers: bool) -> It
 @pytest.fixture(scope="module")
 def scheduler(plane: ControlPlane, has_controllers: bool) -> Iterator[Daemon]:
     kubeconfig = plane.service_account_kubeconfig("volcano-system", "vcsched-scheduler")
+    # On a busy machine, the API server's restart in the last test outlasts the default renew deadline.
+    lease = "--leader-elect-lease-duration=120s", "--leader-elect-renew-deadline=110s"
     with closing(Installation(kubeconfig, process.install(plane) if has_controllers else None)) as installation:
-        yield installation.start(configuration=CONFIGURATION.replace("backfill", "preempt, backfill"))
+        yield installation.start(*lease, configuration=CONFIGURATION.replace("backfill", "preempt, backfill"))
 
 
 @pytest.fixture

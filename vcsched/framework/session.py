@@ -9,7 +9,7 @@ from __future__ import annotations
 import logging
 import random
 import time
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Container, Iterable, Mapping
 from math import inf
 from typing import TYPE_CHECKING
 
@@ -141,6 +141,7 @@ class Session(SessionAliases):
         self.diagnoser = diagnoser
         self.limited.over_capabilities = diagnoser.over_capabilities
         self.review = review
+        self.reserved_in: Callable[[Container[str], Task], dict[int, float]] | None = None  # of these queues' limit
         self.scale_ups: ScaleUps | None = None  # set on a cluster with an autoscaler
         self.keeps_minimum: Callable[[Job], bool] | None = None  # a plugin's exception to `pass_over`
         self.open_trials = 0  # while there is one, the queues' limits are judged apart from the nodes

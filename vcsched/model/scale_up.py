@@ -11,6 +11,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterable
 
     from vcsched.model.task import Task
+    from vcsched.model.waiting.notes import Why
 
 BACK_OFF: Final = BackOff(300.0, 1800.0)
 """The pauses after attempts that bought nothing. Autoscalers repeat no refusal of a pod within five minutes."""
@@ -35,10 +36,13 @@ class ScaleUp:
         self.awaits = False
         self.awaits_spare = False  # it was refused, but may get the nodes of a gang that cannot use them
         self.is_unhelped = False  # nodes would not start it, and no capability is the cause
-        self.is_denied = False  # the jobs that ask before it would fill a capability
+        self.is_capped = False  # it exceeds a capability beside the running jobs and those that await nodes
+        self.denial: Why | None = None  # the jobs that ask before it would fill a capability
+        self.granted: list[Task] = []  # the pods that capabilities allow to ask in this attempt
 
         self.task: Task | None = None  # one of its dearest pods
         self.pods = 0  # how many of those it needs
+        self.amounts: tuple[tuple[int, float], ...] = ()  # by column: what all its needed pods request
         self.by_type: dict[int, float] = {}  # by column: what it may get of the GPU types that capabilities limit
         self.barred_types: list[str] = []  # those for which some of its pods may not ask
         self.fitting = 0  # for how many of them nodes are held
@@ -66,6 +70,7 @@ class ScaleUp:
         self.was_scattered = False  # its first attempt has left enough free nodes, but in several domains
         self.has_new_nodes = False  # some have come all the same, and it would fit if the others were empty
         self.peaks: dict[str, tuple[float, float]] | None = None  # of a full pool by domain: its slots, and used ones
+        self.headroom: float | None = None  # the slots that this pool has lost since, and could get again
         self.uncharged_s = 0.0  # the cost of the failed attempt, if its nodes turn out to stay empty
         self._wasted_s = 0.0
         self._kept_since: dict[str, float] = {}  # by node name: since when each attempt has found it empty
@@ -75,6 +80,15 @@ class ScaleUp:
     def is_open(self) -> bool:
         """Whether an attempt is in progress."""
         return self.since < inf
+
+    @property
+    def has_order(self) -> bool:
+        """Whether nodes have been ordered for its start, in its first attempt."""
+        return self.awaits and self.is_confirmed and not (self.has_started or self.cause)
+
+    @property
+    def is_denied(self) -> bool:
+        return self.denial is not None
 
     @property
     def may_evict(self) -> bool:
@@ -92,6 +106,7 @@ class ScaleUp:
         """Stop asking, without a pause."""
         self.since = self.deadline = self.due = inf
         self.asks = self.keeps_asking = self.awaits = False
+        self.granted = []
 
     def fail(self, cause: str, steady: float, *, was_refused: bool = False, empty_nodes: Iterable[str] = ()) -> None:
         """End the attempt with a pause. It has kept the autoscaler from removing the `empty_nodes`."""

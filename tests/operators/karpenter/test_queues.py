@@ -85,3 +85,15 @@ def test_a_capability_stops_a_purchase(start):
 
     cloud.expect_waiting("second")
     cloud.expect_settled(bought=2)
+
+
+def test_a_capability_also_counts_the_nodes_that_boot(start):
+    cloud = start(k.pool(8))
+    cloud.machines.boot_s = itertools.repeat(30)
+    cloud.apply(m.queue("limited", capability={k.GPU: "16"}), k.job("first", 2, queue="limited"))
+    cloud.wait(lambda: cloud.bought == 2)
+
+    cloud.apply(k.job("another", 2, queue="limited"))
+
+    cloud.expect_running("first", 2)
+    cloud.expect_settled(bought=2)

@@ -269,3 +269,14 @@ def test_a_pod_that_counted_on_a_booting_node_learns_that_a_gang_has_reserved_it
     small = cluster.submit("small", "a", gpus=8)
 
     assert cluster.run(5 * MINUTE, lambda: "held" in cluster.why(small)), cluster.why(small)
+
+
+@pytest.mark.parametrize("cluster_with", ["karpenter"], indirect=True)
+def test_a_refusal_names_no_pool_that_the_job_could_not_use(cluster_with):
+    cluster = cluster_with(Pool("h100", 1), Pool("a100", 1, model="a100"))
+    for model in "h100", "a100":
+        running(cluster, model, gpus=8, model=model)
+    job = cluster.submit("more", "a", gpus=8, model="a100")
+
+    assert cluster.run(MINUTE, lambda: "NodePool=a100" in cluster.why(job))
+    assert "h100)" not in cluster.why(job)

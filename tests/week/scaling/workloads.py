@@ -30,6 +30,7 @@ class Workloads:
     def vcjob(self, name, team, size, **options):
         task = {"name": "worker", "replicas": size, "template": pod_template(Job(name, team, **options))}
         spec = {"schedulerName": "volcano", "queue": team, "minAvailable": size, "tasks": [task]}
+        spec["priorityClassName"] = task["template"]["spec"]["priorityClassName"]
         self._api.create(api_object("batch.volcano.sh/v1alpha1", "Job", {"name": name, "namespace": team}, spec=spec))
 
     def deployment(self, name, team, size, **options):

@@ -20,6 +20,7 @@ if TYPE_CHECKING:
 
     from vcsched.cache.cache import SchedulerCache
     from vcsched.columns.table import FloatArray
+    from vcsched.model.job import Job
     from vcsched.model.node import Node
     from vcsched.model.task import Task
 
@@ -139,7 +140,9 @@ class Autoscaler:
         state.queue_log.invalidate()
         state.touched.update(state.pending_jobs())
         for node in state.nodes_by_name.values() if is_on else ():
-            waits_s = [created(node) - task.job.created for task in node.tasks.values() if task.job is not None]
+            jobs = [task.job for task in node.tasks.values() if task.job is not None]
+            is_new = self._cache.clock() < created(node) + self._cache.options.node_wait_s
+            waits_s = [created(node) - job.created for job in jobs or (state.pending_jobs().values() if is_new else ())]
             if any(0 < each < self._cache.options.node_wait_s for each in waits_s):
                 self._expected_at[node.name] = frozenset([True, False])  # it came in a job's first attempt
             self.node_changed(node)
@@ -190,6 +193,19 @@ class Autoscaler:
             return False
         types = task.request.types
         return types is None or not types.scope or not self.scaling.isdisjoint(types.scope)
+
+    def adds_nodes_for_job(self, job: Job) -> bool:
+        """Return the same for a job's dearest pods, or for its `minResources` while it has none."""
+        if job.scale_up is not None and job.scale_up.task is not None:
+            return self.adds_nodes_for(job.scale_up.task)
+        if job.pending:  # it has not been judged yet
+            return all(self.adds_nodes_for(task) for task in job.pending.values())
+        names = dearest_first(job.min_resources or {})
+        return bool(names) and self._cache.cluster_state.space.index.get(names[0]) in self.scaling
+
+    def may_buy_for(self, job: Job) -> bool:
+        """Return whether a job can count on new nodes: its resource scales, and no attempt of it has failed."""
+        return self.is_on and not (job.scale_up is not None and job.scale_up.cause) and self.adds_nodes_for_job(job)
 
     def unbounded(self, total: FloatArray, but: Collection[int] = ()) -> FloatArray:
         """Return amounts of the cluster, with infinity for the resources that scale."""

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import re
 from math import inf
 from typing import TYPE_CHECKING, Final
 
 from vcsched.cache.autoscaling.autoscaler import main_resource
+from vcsched.framework.autoscaling.rivals import could_use
+from vcsched.kube.keys import KARPENTER_POOL
 from vcsched.model.waiting import codes
 
 if TYPE_CHECKING:
@@ -16,6 +19,7 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 _AT_LIMIT: Final = codes.as_reason(codes.LIMIT)
+_POOL: Final = re.compile(r"NodePool=([\w.-]+)")
 SETTLE_S: Final = 3.0
 """The events of one decision come in any order, so a refusal counts only after this time."""
 
@@ -44,10 +48,17 @@ class Answers:
                 self.ordered_at = max(self.ordered_at, answer.at)
             else:
                 self.refused += 1
-                self.refusal, self.refused_at = answer.text or "no", min(self.refused_at, answer.at)
+                self.refusal = self.refusal or _relevant(answer.text, task, autoscaler.found.pools) or "no"
+                self.refused_at = min(self.refused_at, answer.at)
                 self.is_for_main = self.is_for_main and task.request is shortfall.task.request
         if (self.has_purchase or state.is_confirmed) and len(pods) - self.refused >= len(shortfall.needed):
             self.refusal = ""  # only pods above its minimum get no node
+
+
+def _relevant(text: str, task: Task, pools: dict[str, dict[str, list[str]]]) -> str:
+    """Return a refusal without the NodePools that a pod could not use. Karpenter names each one that is full."""
+    others = {name for each in pools.values() if not could_use(task, each) for name in each.get(KARPENTER_POOL, ())}
+    return "; ".join([cause for cause in text.split("; ") if others.isdisjoint(_POOL.findall(cause))]) or text
 
 
 def _asks(task: Task) -> bool:

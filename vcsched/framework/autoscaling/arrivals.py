@@ -31,7 +31,7 @@ if TYPE_CHECKING:
 
 REASON: Final = "node(s) held for a gang that waits for more nodes"
 _WAITS: Final = "which waits for more nodes"
-_LOSES_NODE: Final = "which is about to lose a node"
+LOSES_NODE: Final = "which is about to lose a node"
 
 
 class Demand(NamedTuple):
@@ -63,12 +63,12 @@ class Arrivals:
     def _divide(self, ssn: Session, gangs: dict[Job, ScaleUp], leaving: dict[Job, Demand]) -> None:
         free = np.maximum(ssn.node_table.idle[:, : ssn.node_table.n], 0.0)
         for hold in ssn.cache.withheld.table().holds:
-            if hold.purpose not in (_WAITS, _LOSES_NODE) and hold.job not in gangs:
+            if hold.purpose not in (_WAITS, LOSES_NODE) and hold.job not in gangs:
                 free[:, list(hold.rows)] = 0.0
         for job, demand in leaving.items():
             if job not in gangs:
                 self._before[job] = len(self._holds)
-                self._take(job, demand, _LOSES_NODE, free)
+                self._take(job, demand, LOSES_NODE, free)
         exhausted: set[Hashable] = set()
         for job, state in sorted(gangs.items(), key=lambda each: precedence(*each)):
             kind = None if state.task is None else state.task.form, job.queue, state.domain
@@ -154,4 +154,4 @@ class Arrivals:
 
 def _stands(job: Job, hold: Hold) -> bool:
     """Return False for the hold of a waiting gang that has been placed in this session."""
-    return hold.purpose == _LOSES_NODE or not job.is_pipelined()
+    return hold.purpose == LOSES_NODE or not job.is_pipelined()

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 def follow_pause(ssn: Session, job: Job, state: ScaleUp, room: Room) -> None:
     """Lengthen a pause if nodes have come for nothing, and shorten it if a new attempt could start the job."""
-    state.has_pool = state.has_pool or room.has_bought
+    state.has_pool = state.has_pool or bool(room.bought)
     has_arrived = room.newest >= state.asked_at
     would_fit = max(room.capacity.values(), default=0.0) >= state.pods
     if has_arrived and state.uncharged_s:
@@ -26,9 +26,13 @@ def follow_pause(ssn: Session, job: Job, state: ScaleUp, room: Room) -> None:
     state.has_new_nodes = has_arrived and state.is_confirmed and would_fit and _is_recent(ssn, state)
     if state.has_new_nodes and job.deferral is not None and (at := job.deferral.latest or 0.0) > ssn.now:
         state.end_pause(ssn.steady + at - ssn.now)  # with these nodes it may evict then
-    if state.peaks is not None and (domain := _freed_domain(state.peaks, room, state.pods)) is not None:
-        state.domain, state.peaks = domain, None
-        state.end_pause()
+    if state.peaks is not None:
+        domain = _freed_domain(state.peaks, room, state.pods)
+        size = sum([each for each, _ in state.peaks.values()])
+        state.headroom = size - sum(room.capacity.values()) if size else None
+        if domain is not None:
+            state.domain, state.peaks = domain, None
+            state.end_pause()
     if state.label and sum(room.free.values()) >= state.pods:
         state.was_scattered = state.failures == 1
     elif state.was_scattered and len(room.free) <= 1 and not ssn.cache.autoscaler.leaving:

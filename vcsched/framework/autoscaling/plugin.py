@@ -47,6 +47,7 @@ class Autoscaling(Plugin):
         ssn.binding.add(self, protection_of)
         ssn.predicate.add(self, vector=self.refuse, reads="node")
         self._scale_ups.begin(ssn)
+        self._scale_ups.line.open(self, ssn, self._scale_ups.awaiting)
         awaiting = self._scale_ups.awaiting.items()
         gangs = [(job, state) for job, state in awaiting if state.is_confirmed and keeps_arrivals(job)]
         self._arrivals.open(self, ssn, gangs, self._replacements.demands(ssn.steady))

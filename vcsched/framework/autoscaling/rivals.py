@@ -33,6 +33,16 @@ def rivals_of(state: ScaleUp, states: dict[Job, ScaleUp]) -> Iterator[tuple[Job,
             yield other, theirs
 
 
+def new_turns(states: dict[Job, ScaleUp], steady: float) -> list[Job]:
+    """Return the denied jobs whose kind of pod has not just been refused, followed by the refused jobs that keep
+    asking. The list is empty unless there are both."""
+    resting = [(job, state, state.task.form) for job, state in states.items() if state.task and not state.is_open]
+    refused = {job: form for job, state, form in resting if state.keeps_asking}
+    forms = set(refused.values())
+    denied = [job for job, state, form in resting if state.denial and not (form in forms or state.pause.lasts(steady))]
+    return [*denied, *refused] if denied and refused else []
+
+
 def may_inherit(state: ScaleUp, gangs: list[ScaleUp]) -> bool:
     """Return whether a job might use the nodes that were bought for one of these gangs."""
     return any(gang is not state and _compete(state.task, gang.task) for gang in gangs)

@@ -21,15 +21,19 @@ if TYPE_CHECKING:
 
 class Room(NamedTuple):
     """By domain, how many pods of a form the nodes take when empty and now. `newest` is when the youngest node with a
-    free slot was created, and `has_bought` whether any such node is the autoscaler's."""
+    free slot was created, and `bought` are the autoscaler's among such nodes."""
 
     capacity: dict[str, float]
     free: dict[str, float]
     newest: float
-    has_bought: bool
+    bought: list[Node]
 
     def used(self, domain: str) -> float:
         return self.capacity.get(domain, 0.0) - self.free.get(domain, 0.0)
+
+    def empty_nodes(self) -> list[str]:
+        """Return the names of the empty nodes that the autoscaler keeps for as long as such a pod asks."""
+        return [node.name for node in self.bought if all(is_daemon(each.pod) for each in node.tasks.values())]
 
 
 def slots_of(ssn: Session, job: Job, task: Task, amounts: FloatArray) -> FloatArray:
@@ -40,25 +44,11 @@ def slots_of(ssn: Session, job: Job, task: Task, amounts: FloatArray) -> FloatAr
     return slots
 
 
-def empty_nodes_for(ssn: Session, job: Job, task: Task) -> list[str]:
-    """Return the names of the empty nodes that the autoscaler keeps for as long as such a pod asks."""
-    _, nodes = _free_slots(ssn, job, task)
-    removable = [node for node in nodes if ssn.cache.autoscaler.may_remove(node)]
-    return [node.name for node in removable if all(is_daemon(each.pod) for each in node.tasks.values())]
-
-
-def _free_slots(ssn: Session, job: Job, task: Task) -> tuple[FloatArray, list[Node]]:
-    """Return the free slots by row, and the nodes that have one."""
-    state = ssn.cluster_state
-    free = slots_of(ssn, job, task, np.maximum(state.nodes.idle[:, : ssn.node_table.n], 0.0))
-    nodes = [state.node_at[row] for row in np.flatnonzero(free).tolist()]
-    return free, [node for node in nodes if node is not None]
-
-
 def _count(ssn: Session, job: Job, task: Task, label: str) -> Room:
     """Return the room for a pod by the values of a label. Without a label, all nodes are in the domain ""."""
     state, n = ssn.cluster_state, ssn.node_table.n
-    free, nodes = _free_slots(ssn, job, task)
+    free = slots_of(ssn, job, task, np.maximum(state.nodes.idle[:, :n], 0.0))
+    nodes = [node for row in np.flatnonzero(free).tolist() if (node := state.node_at[row]) is not None]
     column = state.label(label)
 
     def by_domain(slots: FloatArray) -> dict[str, float]:
@@ -66,8 +56,8 @@ def _count(ssn: Session, job: Job, task: Task, label: str) -> Room:
         return {value or "": each for value, each in zip(column.values, sums, strict=False) if each}
 
     newest = max([created(node) for node in nodes], default=0.0)
-    has_bought = any(ssn.cache.autoscaler.may_remove(node) for node in nodes)
-    return Room(by_domain(slots_of(ssn, job, task, state.nodes.alloc[:, :n])), by_domain(free), newest, has_bought)
+    bought = [node for node in nodes if ssn.cache.autoscaler.may_remove(node)]
+    return Room(by_domain(slots_of(ssn, job, task, state.nodes.alloc[:, :n])), by_domain(free), newest, bought)
 
 
 class Rooms:

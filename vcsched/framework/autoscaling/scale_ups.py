@@ -13,15 +13,24 @@ from typing import TYPE_CHECKING, Final
 
 from vcsched.cache.autoscaling.autoscaler import main_resource
 from vcsched.framework.autoscaling.answers import SETTLE_S, Answers
+from vcsched.framework.autoscaling.capability_line import CapabilityLine
 from vcsched.framework.autoscaling.pauses import (
     follow_pause,
     keeps_reserved_nodes,
     leaves_spare_nodes,
     refused_guarantees,
 )
-from vcsched.framework.autoscaling.rivals import could_use, keeps_arrivals, may_inherit, precedence, rivals_of
-from vcsched.framework.autoscaling.room import Room, Rooms, empty_nodes_for
+from vcsched.framework.autoscaling.rivals import (
+    could_use,
+    keeps_arrivals,
+    may_inherit,
+    new_turns,
+    precedence,
+    rivals_of,
+)
+from vcsched.framework.autoscaling.room import Room, Rooms
 from vcsched.framework.autoscaling.shortfall import Shortfall, requests_to_keep
+from vcsched.framework.queues.borrowing import total_of
 from vcsched.framework.reporting.needs import needs_of
 from vcsched.framework.reporting.scale_ups import NODES_MAY_HELP, last_reported
 from vcsched.kube.keys import CLUSTER_AUTOSCALER
@@ -59,8 +68,10 @@ class ScaleUps:
         self._states: dict[Job, ScaleUp] = {}
         self.awaiting: dict[Job, ScaleUp] = {}
         self._rooms = Rooms()
+        self.line = CapabilityLine(self._rooms)
         self._look_at = -inf
         self._nodes_at = -1
+        self._has_stopped = False  # some job was refused or denied since the last look
         self._pools: dict[str, dict[str, list[str]]] = {}  # as last seen
 
     def begin(self, ssn: Session) -> None:
@@ -100,7 +111,7 @@ class ScaleUps:
         _describe(state, shortfall)
         self._begin(job, state)
         if message is messages.NODES_ORDERED:
-            state.domain = domain
+            state.domain, state.granted = domain, shortfall.needed
             self._confirm(job, state)
         else:
             state.is_confirmed, state.asked_at = True, ssn.now - ssn.cache.options.node_wait_s  # nodes may still come
@@ -116,6 +127,7 @@ class ScaleUps:
     def _drop(self, job: Job) -> None:
         job.scale_up = None
         self._states.pop(job, None)
+        self.line.leave(job)
         self.awaiting.pop(job, None)
         self._ssn.cache.autoscaler.request_pods.want(job, [])
 
@@ -133,6 +145,7 @@ class ScaleUps:
             state.has_pool = state.task is not None and state.task.form in with_pool
             if changed and any(could_use(state.task, labels) for labels in changed):
                 state.refused_domains.clear()
+                state.headroom = None
                 state.end_pause()
             if state.task is not None and (keeps_arrivals(job) or not state.asks):
                 self._observe(job, state, self._rooms.of(ssn, job, state.task, state.label))
@@ -147,12 +160,22 @@ class ScaleUps:
                 and job.queue.obj.spec.guarantee.resource
             ):
                 exhausted.update(refused_guarantees(ssn, job, state, self._rooms.of(ssn, job, state.task, "")))
+        if self._has_stopped:
+            self._pass_turns()
         if exhausted != autoscaler.exhausted:
             autoscaler.exhausted = frozenset(exhausted)
             ssn.committed()
         autoscaler.expected = frozenset()
         for state in self.awaiting.values():
             self._expect(state)
+
+    def _pass_turns(self) -> None:
+        """Have denied jobs judged before the refused pods that keep asking for other nodes. Those would otherwise fill
+        a capability for ever."""
+        self._has_stopped, touched = False, self._ssn.cluster_state.touched
+        for job in new_turns(self._states, self._ssn.steady):
+            touched.pop(job.key, None)
+            touched[job.key] = job
 
     def _observe(self, job: Job, state: ScaleUp, room: Room) -> None:
         """Follow the nodes that come and go during an attempt or a pause."""
@@ -183,6 +206,7 @@ class ScaleUps:
         ssn, requests = self._ssn, []
         if job.queue is None or not (job.pending or job.counts[PIPELINED] or job.counts[ALLOCATED]):
             self._drop(job)
+            ssn.node_requests.withdraw(job)
         else:
             state = self._state_of(job)
             before = state.awaits, state.may_evict, state.is_denied, state.is_open
@@ -191,9 +215,14 @@ class ScaleUps:
             if state.awaits:
                 self.awaiting[job] = state
                 self._expect(state)
-            if not state.asks:
+            if (state.is_capped or state.is_denied) and ssn.cache.autoscaler.may_buy_for(job):
+                self.line.join(job, state)
+            else:
+                self.line.leave(job)
+            if not (state.asks or state.is_denied):
                 ssn.node_requests.withdraw(job)
             if before != (state.awaits, state.may_evict, state.is_denied, state.is_open):
+                self._has_stopped = self._has_stopped or not state.is_open
                 ssn.reconsider(job)
                 ssn.committed()
         ssn.cache.autoscaler.request_pods.want(job, requests + requests_to_keep(ssn, job))
@@ -201,17 +230,20 @@ class ScaleUps:
     def _advance(self, job: Job, state: ScaleUp) -> list[NodeRequest]:
         ssn = self._ssn
         found = ssn.diagnoser.on_present_nodes(job, is_brief=True)
-        if job.pending_phase or not job.pending or found.code not in _OF_PLACEMENT:
-            state.is_denied = False
+        is_over = bool(ssn.diagnoser.over_capabilities(job, needs_of(job)))
+        if (job.pending_phase and not is_over) or not job.pending or found.code not in _OF_PLACEMENT:
+            state.denial, state.is_capped = None, False
             state.rest()
             return []
         shortfall = Shortfall(ssn, job)
         _describe(state, shortfall)
         room = self._rooms.of(ssn, job, shortfall.task, shortfall.label)
-        helps = self._would_help(job, found, shortfall, room)
+        helps = not job.pending_phase and self._would_help(job, found, shortfall, room)
         denied = ssn.node_requests.ask(ssn, job) if helps else None
-        state.is_unhelped = not helps and not ssn.diagnoser.over_capabilities(job, needs_of(job))
-        state.is_denied = denied is not None and all(task.uid in denied.pods for task in shortfall.needed)
+        is_held = any(cause.message is messages.HELD_FOR_PURCHASES for cause in found.causes)
+        state.is_capped = not helps and (is_held or is_over)
+        state.is_unhelped = not (helps or state.is_capped)
+        state.denial = denied.why if denied and all(task.uid in denied.pods for task in shortfall.needed) else None
         if state.is_unhelped and state.is_open and state.is_confirmed:
             self._fail(job, state, "the new nodes do not suit it", room)
         if not helps or state.is_denied:
@@ -224,6 +256,8 @@ class ScaleUps:
             state.domain = ssn.nodes[name].labels.get(state.label, "") if name in ssn.nodes else ""
         if not (state.domain and shortfall.has_choice):
             state.domain = shortfall.next_domain(room, state.refused_domains)
+        asking = job.pending.values() if state.is_open else ()
+        state.granted = [task for task in asking if denied is None or task.uid not in denied.pods]
         allowed = [task for task in shortfall.tasks if denied is None or task.uid not in denied.pods]
         return shortfall.requests(allowed, state.domain, state.refused_domains)
 
@@ -277,8 +311,7 @@ class ScaleUps:
     def _fail(self, job: Job, state: ScaleUp, cause: str, room: Room, *, was_refused: bool = False) -> None:
         if not state.cause or state.is_confirmed:
             log.info("job %s has not got its nodes: %s", job.key, printable(cause))
-        empty = [] if state.task is None else empty_nodes_for(self._ssn, job, state.task)
-        state.fail(cause, self._ssn.steady, was_refused=was_refused, empty_nodes=empty)
+        state.fail(cause, self._ssn.steady, was_refused=was_refused, empty_nodes=room.empty_nodes())
         follow_pause(self._ssn, job, state, room)
         self._look_at = self._ssn.steady  # before it may evict
 
@@ -348,6 +381,7 @@ class ScaleUps:
 def _describe(state: ScaleUp, shortfall: Shortfall) -> None:
     state.task, state.pods, state.by_type = shortfall.task, shortfall.pods, shortfall.by_type
     state.label, state.is_steered = shortfall.label, shortfall.is_steered
+    state.amounts = tuple(total_of([task.request for task in shortfall.needed]).items())
     state.barred_types = sorted(shortfall.pods_of_type)
 
 

@@ -133,13 +133,16 @@ class Shortfall:
         if self.has_choice and not domain:
             elsewhere = [requirement(self.label, NOT_IN, refused)] if refused else []
             return [request_for(ssn, job, self.task, self._of_queue(0) + elsewhere)]
-        found = []
-        for number, task in enumerate(tasks if self.can_request else []):
-            if self.is_steered or task.is_placeholder:
-                value = (self._homes[task] or domain) if task in self._homes else ""
-                inside = [Requirement(self.label, IN, (value,))] if value else []
-                found.append(request_for(ssn, job, task, self._of_queue(number) + inside))
-        return found
+        return [
+            request_for(ssn, job, task, self.conditions(task, domain, number))
+            for number, task in enumerate(tasks if self.can_request else [])
+            if self.is_steered or task.is_placeholder
+        ]
+
+    def conditions(self, task: Task, domain: str, number: int = 0) -> list[Requirement]:
+        """Return what its queue and topology require of the node for the pod at a position in `tasks`."""
+        value = (self._homes[task] or domain) if task in self._homes else ""
+        return self._of_queue(number) + ([Requirement(self.label, IN, (value,))] if value else [])
 
     def _accepts(self, task: Task, label: str, value: str) -> bool:
         return any(all(part.accepts(value) for part in term if part.key == label) for term in terms_of(self._ssn, task))

@@ -19,6 +19,8 @@ from vcsched.model.waiting import messages
 from vcsched.model.waiting.notes import Why
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable
+
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.task import Task
@@ -31,6 +33,7 @@ class Cap:
     def __init__(self, capability: Capability) -> None:
         self.name = capability.queue
         self.most: FloatArray = np.array(capability.most)
+        self.members = capability.members
         self.rows = list(capability.members.values())
         self.granted: dict[str, FloatArray] = {}
         self.asked: FloatArray = np.zeros(len(self.most))
@@ -59,23 +62,45 @@ class NodeRequests:
         self._of_job: dict[str, list[Cap]] = {}  # by job key: where it is granted or denied
 
     def begin(self, ssn: Session) -> None:
-        """Drop the requests of jobs that changed or left; those that still wait ask again. Call it before `ask`."""
+        """Drop the requests of jobs that changed or left; those that still wait ask again. The pods of an attempt in
+        progress keep their turn, or nodes would be bought for them and for others. Call it before `ask`."""
         state = ssn.cluster_state
         if (capabilities := ssn.diagnoser.capabilities.by_queue()) is not self._capabilities:
             self._start_again(ssn, capabilities)
         if self._of_job:
             for key in (*state.departed, *ssn.touched):
                 self._release(key)
+        for job in ssn.touched.values() if ssn.scale_ups is not None else ():
+            if job.scale_up is not None and job.scale_up.granted and job.queue_name in self._caps:
+                self._grant(ssn, job, [task for task in job.scale_up.granted if task.uid in job.pending])
 
     def ask(self, ssn: Session, job: Job) -> Denied | None:
         """Let a job's pending pods ask for nodes as far as capabilities allow, and return those that may not. The pods
         that a gang lacks for its minimum ask together or not at all."""
+        self._release(job.key)
+        return self._grant(ssn, job, job.pending.values())
+
+    def offer(self, ssn: Session, job: Job, tasks: list[Task]) -> bool:
+        """Let just these pods of a job ask, and return whether all of them may."""
+        self._release(job.key)
+        return self._grant(ssn, job, tasks) is None
+
+    def unasked(self, ssn: Session, queue: str) -> list[float]:
+        """Return by column what a queue's jobs could still ask for; nothing while `begin` has a change to take in."""
+        caps = self._caps.get(queue) if ssn.diagnoser.capabilities.by_queue() is self._capabilities else None
+        left: list[float] = np.min([cap.left(ssn) for cap in caps], axis=0).tolist() if caps else []
+        return left or [0.0] * ssn.space.width
+
+    def _grant(self, ssn: Session, job: Job, pending: Iterable[Task]) -> Denied | None:
         caps = self._caps.get(job.queue_name)
         if not caps:
             return None
-        self._release(job.key)
-        tasks = [task for task in job.pending.values() if not task.gated]
+        tasks = [task for task in pending if not task.gated]
         lefts = [cap.left(ssn) for cap in caps]
+        if tasks and ssn.scale_ups is not None and ssn.reserved_in is not None:
+            for cap, each in zip(caps, lefts, strict=True):
+                for column, amount in ssn.reserved_in(cap.members, tasks[0]).items():
+                    each[column] -= amount
         left: list[float] = np.min(lefts, axis=0).tolist()
         asked, count, short = [0.0] * len(left), 0, -1
         for task in tasks:

@@ -24,7 +24,7 @@ from vcsched.framework.reporting.filters import refused_by_filters
 from vcsched.framework.reporting.findings import Findings
 from vcsched.framework.reporting.holders import held_in_sums, held_on_nodes
 from vcsched.framework.reporting.missing_pods import incomplete
-from vcsched.framework.reporting.scale_ups import NODES_MAY_HELP, with_scale_up
+from vcsched.framework.reporting.scale_ups import NODES_MAY_HELP, omit_absent_nodes, with_scale_up
 from vcsched.framework.reporting.supply import JobDemand, Supply
 from vcsched.model.amounts.resources import dearest_first
 from vcsched.model.job_names import kind_and_name
@@ -64,7 +64,11 @@ class Diagnoser:
     def diagnose(self, job: Job, *, is_brief: bool = False) -> Diagnosis:
         """Return why a job waits. With `is_brief`, costly notes that only the full sentence has are left out."""
         found, cache = self.on_present_nodes(job, is_brief=is_brief), self._cache
-        return found if job.scale_up is None else with_scale_up(found, job.scale_up, cache.clock(), cache.steady())
+        if job.scale_up is not None:
+            found = with_scale_up(found, job.scale_up, cache.clock(), cache.steady())
+        if cache.autoscaler.is_on:
+            omit_absent_nodes(found, cache, job)
+        return found
 
     def on_present_nodes(self, job: Job, *, is_brief: bool) -> Diagnosis:
         """Return why a job waits, apart from what it has asked of an autoscaler."""
@@ -148,6 +152,8 @@ class Diagnoser:
         refusal, limits = demand.job.refusal, self.over_capabilities(demand.job, demand.needs)
         if refusal is None or refusal.message is messages.OVER_CAPABILITY:
             return limits
+        if refusal.message is messages.HELD_FOR_PURCHASES:
+            return limits or [refusal]
         return [*limits, refusal] if refusal.stage in (codes.LIMIT, codes.QUOTA) else limits
 
     def _passing_causes(

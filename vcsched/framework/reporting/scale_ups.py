@@ -11,6 +11,7 @@ from vcsched.model.waiting.diagnosis import Diagnosis
 from vcsched.model.waiting.words import counted, time_text
 
 if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
     from vcsched.model.job import Job
     from vcsched.model.scale_up import ScaleUp
     from vcsched.model.waiting.notes import Message
@@ -25,9 +26,9 @@ _ORDERED: Final = re.compile(messages.NODES_ORDERED.brief.format(where=r"(?: wit
 
 def with_scale_up(found: Diagnosis, state: ScaleUp, now: float, steady: float) -> Diagnosis:
     """Return the diagnosis of a job, given that for the present nodes."""
-    if state.is_denied:
-        found.asks = True  # `NodeRequests` tells its pods otherwise, and has it judged again
-    if found.code not in NODES_MAY_HELP or state.is_denied or not (state.awaits or state.cause):
+    if state.denial is not None and found.causes and not state.pause.lasts(steady):
+        found.causes.append(state.denial)
+    if found.code not in NODES_MAY_HELP or not (state.awaits or state.cause):
         return found
     if state.awaits:
         why = (messages.NODES_ORDERED if state.is_confirmed else messages.NODES_REQUESTED)(
@@ -41,6 +42,16 @@ def with_scale_up(found: Diagnosis, state: ScaleUp, now: float, steady: float) -
         _add_failure(found, state, now, steady)
     found.asks = state.asks and not state.is_steered
     return found
+
+
+def omit_absent_nodes(found: Diagnosis, cache: SchedulerCache, job: Job) -> None:
+    """Leave out that the present nodes cannot hold a job, if only a limit keeps it from asking for nodes."""
+    if any(cause.stage in (codes.LIMIT, codes.QUOTA) for cause in found.causes):
+        others = [
+            cause for cause in found.causes if cause.stage != codes.UNFIT and cause.message not in _OF_ABSENT_NODES
+        ]
+        if len(others) < len(found.causes) and cache.autoscaler.may_buy_for(job):
+            found.causes = others
 
 
 def _add_failure(found: Diagnosis, state: ScaleUp, now: float, steady: float) -> None:

@@ -164,6 +164,9 @@ OVER_WITH_SHARED: Final = Message(
 NO_NEW_NODES: Final = Message(
     codes.LIMIT, "it asks an autoscaler for no node, because " + _AT_LIMIT + ", which the pods before it would fill"
 )
+HELD_FOR_PURCHASES: Final = Message(
+    codes.LIMIT, "the rest of what queue {queue} may use is held for jobs before it, which wait for new nodes"
+)
 _PROTECTED: Final = "with {protection} it may run only within queue {queue}'s own share of {resource}"
 OVER_PROTECTED_SHARE: Final = Message(
     codes.LIMIT,

@@ -19,7 +19,7 @@ from vcsched.model.task import Request
 from vcsched.model.waiting.hold import Hold
 from vcsched.plugins.reservation.exclusion import Exclusions
 from vcsched.plugins.reservation.placements import conflict_kinds
-from vcsched.plugins.reservation.queue_time import is_charged
+from vcsched.plugins.reservation.queue_time import is_charged, total_request
 from vcsched.plugins.reservation.rank import Rank
 
 if TYPE_CHECKING:
@@ -61,7 +61,7 @@ class ActiveReservation:
         self.plan = plan
         self.rank = rank
         self.wanted = total_of([task.request for task in tasks])
-        self.request = plan.total()  # with the number of pods, and the GPU types of its nodes
+        self.request = plan.total() or total_request(tasks)  # with the number of pods, and the GPU types of its nodes
         self.requests = list({task.request: None for task in tasks})
         self.conflict_kinds = frozenset[str]().union(*[conflict_kinds(task) for task in tasks])
         self.exclusions = Exclusions(ssn, plan)

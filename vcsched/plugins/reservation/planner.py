@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.framework.faults import FAULTS
 from vcsched.framework.queues.type_filter import choices, unlimited_types
+from vcsched.framework.reporting.needs import needs_of
 from vcsched.model import readiness
 from vcsched.model.status import RELEASING
 from vcsched.placement.eligibility import may_be_placed
@@ -20,7 +21,7 @@ from vcsched.plugins.reservation.domains import plan_in_domains
 from vcsched.plugins.reservation.kept import ActiveReservation, precedence
 from vcsched.plugins.reservation.outlook import Outlook
 from vcsched.plugins.reservation.plan import Plan, make_plan, needed_by
-from vcsched.plugins.reservation.queue_time import queue_would_allow, with_queue_time
+from vcsched.plugins.reservation.queue_time import capability_ends, queue_would_allow, total_request, with_queue_time
 from vcsched.plugins.reservation.rank import HORIZON_S, Rank, Ranking, must_be_displaced, outranks, wanted_by
 
 if TYPE_CHECKING:
@@ -113,7 +114,11 @@ class Planner:
             return None
         self.is_planning = True
         try:
-            if not may_be_placed(ssn, job) or not queue_would_allow(ssn, queue, tasks):
+            if not may_be_placed(ssn, job):
+                return None
+            if self._will_buy_nodes(job):
+                return self._without_nodes(job, tasks)
+            if not queue_would_allow(ssn, queue, tasks):
                 return None
             taken = self._freed_for_others(job)
             if among is None:
@@ -128,6 +133,20 @@ class Planner:
         finally:
             self.is_planning = False
         return None
+
+    def _will_buy_nodes(self, job: Job) -> bool:
+        """Return whether a job reserves only its queue's capability. Its nodes may not exist yet, and an autoscaler
+        would count reserved ones as room for other jobs."""
+        ssn, own = self._ssn, self._table.all.get(job.key)
+        if job.partially_bound or not ssn.cache.autoscaler.may_buy_for(job):
+            return False
+        return (own is not None and not own.rows) or bool(ssn.diagnoser.over_capabilities(job, needs_of(job)))
+
+    def _without_nodes(self, job: Job, tasks: list[Task]) -> Plan | None:
+        ends = capability_ends(self._ssn, job, self._with_those_ahead(job, total_request(tasks)), self._outlook(job))
+        if ends is None:
+            return None
+        return Plan(max(ends.values(), default=self._ssn.now), {}, tuple(ends), tuple(ends), waits_for_queue=True)
 
     def _timed(self, job: Job, tasks: list[Task], plan: Plan, taken: set[str], among: list[int] | None) -> Plan | None:
         """Return a plan that also waits for the queue's limits, or an earlier one on other GPU types."""

@@ -115,7 +115,7 @@ class Reservation(Plugin):
             return
         ssn.reserved_nodes.add(self, self.prepare)
         ssn.reserved_against, ssn.leaves_reserved = rules.reserved_against, rules.leaves_share
-        ssn.end_used_reservations = self._upkeep.end_used
+        ssn.end_used_reservations, ssn.reserved_in = self._upkeep.end_used, rules.reserved_in
         ssn.pre_predicate.add(self, rules.examine)
         ssn.predicate.add(self, vector=rules.filter, reads="job", version=rules.version, hint=rules.nodes_hint)
         ssn.allocatable.add(

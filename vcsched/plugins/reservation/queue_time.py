@@ -16,6 +16,7 @@ if TYPE_CHECKING:
 
     from vcsched.framework.rule_points import Limit
     from vcsched.framework.session import Session
+    from vcsched.model.job import Job
     from vcsched.model.queue import Queue
     from vcsched.model.task import Task
     from vcsched.plugins.reservation.outlook import Outlook
@@ -99,6 +100,22 @@ def with_queue_time(
         if not _allows(ssn, queue, probe, request):
             return None
     return plan._replace(at=at, awaited_in_queue=tuple(awaited), ending_in_queue=(*on_nodes, *ending))
+
+
+def capability_ends(ssn: Session, job: Job, wanted: dict[int, float], outlook: Outlook) -> dict[Task, float] | None:
+    """Return the pods that must end for the capabilities over a job to allow `wanted`, with their times; None if they
+    never do. Shares do not count, because they grow with the nodes that the job will get."""
+    awaited: dict[Task, float] = {}
+    for capability in ssn.diagnoser.capabilities.by_queue().get(job.queue_name, ()):
+        short = {column: n - capability.left(ssn.queue_table.cells.charged, column) for column, n in wanted.items()}
+        queues = [ssn.queues[name] for name in capability.members] if max(short.values()) > 0 else []
+        for end, task in _ends_in(ssn, queues, outlook):
+            for column, amount in task.request.items:
+                if amount > 0 and short.get(column, 0.0) > 0:
+                    awaited[task], short[column] = end, short[column] - amount
+        if max(short.values()) > 0:
+            return None
+    return awaited
 
 
 def is_charged(ssn: Session, task: Task) -> bool:

@@ -18,14 +18,14 @@ from vcsched.model.waiting.notes import Why
 from vcsched.model.waiting.words import as_holder
 from vcsched.placement.fit import nominated_node
 from vcsched.plugins.reservation.exclusion import Domain, refuse_domains, rivals_of, wide_terms
-from vcsched.plugins.reservation.kept import PURPOSE
+from vcsched.plugins.reservation.kept import PURPOSE, missing_in
 from vcsched.plugins.reservation.placements import PlacementChecks, conflict_kinds
 from vcsched.plugins.reservation.rank import FIRM, OWNED
 from vcsched.plugins.reservation.table import ANY_OTHER, ReservationQuery, respects
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
-    from collections.abc import Hashable
+    from collections.abc import Container, Hashable
 
     from vcsched.columns.table import BoolArray, IntArray
     from vcsched.framework.plugin import Ask, Nodes
@@ -62,7 +62,7 @@ class Demand(NamedTuple):
 class Standing(NamedTuple):
     """What decides how reservations treat a pod, apart from its form: the lowest priority of reservations that it must
     respect, its declared run time, the key of its job if that has a reservation, whether it may be a guest, what it
-    needs of its queue's share, and the row of its nominated node."""
+    needs of its queue's share, the row of its nominated node, and whether nodes have been ordered for it."""
 
     priority: float
     length_s: float | None
@@ -70,6 +70,7 @@ class Standing(NamedTuple):
     may_be_guest: bool
     demand: Demand | None = None
     nominated: int = -1
+    has_order: bool = False  # its queue's limits allowed that beside the reservations of the time
 
 
 class Rules:
@@ -112,11 +113,12 @@ class Rules:
         node = nominated_node(self._ssn, task)
         key = job.key if job.key in self._table.all else ""
         may_be_guest = not key and self._guests.may_be_guest(task)
-        return Standing(priority, length_s, key, may_be_guest, demand, -1 if node is None else node.row)
+        has_order = job.scale_up is not None and job.scale_up.has_order
+        return Standing(priority, length_s, key, may_be_guest, demand, -1 if node is None else node.row, has_order)
 
     def asker(self, standing: Standing, form: Form) -> ReservationQuery:
         """Return the `ReservationQuery` for a pod of this standing and form that starts now."""
-        priority, length_s, key, may_be_guest, demand, nominated = standing
+        priority, length_s, key, may_be_guest, demand, nominated, _ = standing
         if length_s is None and self._learns:
             length_s = self._ssn.cluster.lengths.learned_s(form)
         own = self._table.all.get(key)
@@ -268,17 +270,26 @@ class Rules:
             return True
         if self._upkeep.restored:
             self._upkeep.end_started()
-        if not self._table.in_queue(queue) and not self._shared_capabilities(queue):
+        if not self._table.in_queue(queue) and not self._capabilities_to_check(queue):
             return True
-        return self._share_covers(queue, task, self.asker(self.standing(task), task.form))
+        standing = self.standing(task)
+        return standing.has_order or self._share_covers(queue, task, self.asker(standing, task.form))
 
-    def _shared_capabilities(self, queue: Queue) -> list[Capability]:
-        capabilities = self._ssn.diagnoser.capabilities.by_queue().get(queue.name, ())
-        return [each for each in capabilities if each.queue not in (queue.name, ROOT)]
+    def reserved_in(self, queues: Container[str], task: Task) -> dict[int, float]:
+        """Return by column what a task must leave of these queues' limit to reserved jobs that ask for no nodes."""
+        if (standing := self.standing(task)).has_order:
+            return {}
+        before = self._table.before_in(self.asker(standing, task.form)._replace(is_guest=False), queues)
+        return missing_in(self._ssn, queues, [k for k in before if k.job.scale_up is None or not k.job.scale_up.asks])
+
+    def _capabilities_to_check(self, queue: Queue) -> list[Capability]:
+        capabilities = self._ssn.diagnoser.capabilities.by_queue().get(queue.name, [])
+        in_share = (queue.name, ROOT) if self._ssn.scale_ups is None else (ROOT,)  # see `beside_under`
+        return [each for each in capabilities if each.queue not in in_share]
 
     def _share_covers(self, queue: Queue, task: Task, asker: ReservationQuery) -> bool:
         """Return whether the queue and its parents could hold the task together with the reservations before it."""
-        for capability in self._shared_capabilities(queue):
+        for capability in self._capabilities_to_check(queue):
             beside = self._table.beside_under(self._ssn, asker, capability, task.request)
             if beside is not None and _exceeds(self._ssn, capability, beside.request, task.request):
                 self._share_for[queue.name] = beside.gang

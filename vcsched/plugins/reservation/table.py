@@ -213,15 +213,19 @@ class ReservationTable:
         in_queue = self.in_queue(queue) if asker.nominated < 0 else ()
         return [kept for kept in in_queue if respects(asker, kept) and not kept.job.is_pipelined()]
 
+    def before_in(self, asker: ReservationQuery, names: Container[str]) -> list[ActiveReservation]:
+        """Return the same for several queues."""
+        queues = [queue for queue in self._in_queue if queue is not None and queue.name in names]
+        return [kept for queue in queues for kept in self.before(asker, queue)]
+
     def beside(self, ssn: Session, asker: ReservationQuery, queue: Queue, request: Request) -> Beside | None:
         """Return what the queue's share must cover for such a task to start; None if it respects no reservation."""
-        before = tuple(self.before(asker, queue))
+        before = tuple([kept for kept in self.before(asker, queue) if kept.rows])
         return self._with(ssn, queue.name, {queue.name}, before, request) if before else None
 
     def beside_under(self, ssn: Session, asker: ReservationQuery, cap: Capability, request: Request) -> Beside | None:
-        """Return the same for the capability of a parent queue."""
-        queues = [queue for queue in self._in_queue if queue is not None and queue.name in cap.members]
-        before = tuple([kept for queue in queues for kept in self.before(asker, queue)])
+        """Return the same for a capability, against which reservations without nodes count too."""
+        before = tuple(self.before_in(asker, cap.members))
         return self._with(ssn, cap.queue, cap.members, before, request) if before else None
 
     def _with(
@@ -234,8 +238,8 @@ class ReservationTable:
     # ------------------------------------------------------------------ nodes
 
     def holds(self) -> list[Hold]:
-        """Return the reservations, for the list of holds."""
-        return [kept.hold() for kept in self.all.values()]
+        """Return the reservations of nodes, for the list of holds."""
+        return [kept.hold() for kept in self.all.values() if kept.rows]
 
     def has_sensitive(self) -> bool:
         """Return whether the pods of some reservation may conflict with any other pod."""

@@ -191,10 +191,10 @@ class Upkeep:
 
     def _add(self, job: Job, plan: Plan, number: int, rank: Rank) -> None:
         ssn = self._ssn
-        job.reserved = Reserved(tuple(plan.parts), plan.at)
+        job.reserved = Reserved(tuple(plan.parts), plan.at) if plan.parts else None
         job.reserved_by_guess = not self._planner.has_known_end(plan)
         kept = ActiveReservation(ssn, job, needed_by(job), plan, partial(self._planner.known_ends, job), number, rank)
-        kept.lends = self._guests.are_allowed and not kept.was_free
+        kept.lends = self._guests.are_allowed and bool(plan.parts) and not kept.was_free
         self._table.add(kept)
         if not self._ranking.is_shared():
             self._last_unshared = max(self._last_unshared, number)
@@ -367,6 +367,8 @@ def _version_of(queue: Queue) -> object:
 def _still_waits(ssn: Session, kept: ActiveReservation) -> bool:
     """Return whether the gang of a reservation still has pods in the same queue, is admitted, and has not started."""
     job = kept.job
+    if not kept.plan.parts and job.scale_up is not None and (job.scale_up.is_open or job.scale_up.cause):
+        return False  # it has had its turn to ask for nodes
     is_same = job.uid == kept.uid and job.queue is kept.queue
     has_pods = bool(job.pending) or readiness.holding(job.counts) + readiness.waiting(job.counts) > 0
     return is_same and has_pods and ssn.jobs.get(job.key) is job and not job.is_ready() and not job.pending_phase

@@ -1,0 +1,132 @@
+"""Holds a queue's capability for the jobs that would be running by now if their nodes existed.
+
+Otherwise the capability that a pod frees would always go to a job that fits the pod's node, whatever the order of jobs.
+"""
+
+from __future__ import annotations
+
+from functools import partial
+from itertools import islice
+from math import inf
+from typing import TYPE_CHECKING, NamedTuple
+
+from vcsched.cache.writes.nominations import nominated_node_name
+from vcsched.framework import orders
+from vcsched.framework.reporting.needs import needed_tasks
+from vcsched.model.waiting import messages
+from vcsched.model.waiting.blocked import RetryHint
+
+if TYPE_CHECKING:
+    from vcsched.framework.autoscaling.room import Rooms
+    from vcsched.framework.plugin import Plugin
+    from vcsched.framework.queues.capabilities import Capability
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.queue import Queue
+    from vcsched.model.scale_up import ScaleUp
+    from vcsched.model.task import Task
+    from vcsched.model.waiting.notes import Why
+
+
+class _Kind(NamedTuple):
+    queue: str
+    priority: int
+    amounts: tuple[tuple[int, float], ...]  # by column
+
+
+class CapabilityLine:
+    """The jobs that only a capability keeps from asking for nodes, and what is held in the current session."""
+
+    _ssn: Session
+
+    def __init__(self, rooms: Rooms) -> None:
+        self._rooms = rooms
+        self._lines: dict[_Kind, dict[Job, ScaleUp]] = {}
+        self._kinds: dict[Job, _Kind] = {}
+        self._changes = -1
+        self._called: set[Job] = set()  # those whose turn has come in this session
+        self._held: dict[tuple[str, int], dict[int, float]] = {}  # by limiting queue and column, and then by priority
+
+    def join(self, job: Job, state: ScaleUp) -> None:
+        if self._kinds.get(job) != (kind := _Kind(job.queue_name, job.priority, state.amounts)):
+            self.leave(job)
+        self._kinds[job], self._lines.setdefault(kind, {})[job] = kind, state
+
+    def leave(self, job: Job) -> None:
+        if (kind := self._kinds.pop(job, None)) is not None:
+            del self._lines[kind][job]
+            if not self._lines[kind]:
+                del self._lines[kind]
+
+    def open(self, plugin: Plugin, ssn: Session, awaiting: dict[Job, ScaleUp]) -> None:
+        """Give the next jobs their turn, and register the limit that holds their amounts and those of `awaiting`."""
+        self._ssn, self._held, self._called = ssn, {}, set()
+        if self._lines and self._changes != ssn.cluster_state.changes:
+            self._changes = ssn.cluster_state.changes
+            self._call_next()
+        for job, state in awaiting.items():
+            if not state.has_started and ssn.cache.autoscaler.adds_nodes_for_job(job):
+                self._hold(job, state)
+        if self._held:
+            ssn.allocatable.add(plugin, self._fits, why=self._why_not, hint=self._hint, alike=self._standing)
+
+    def _call_next(self) -> None:
+        """Divide what is left of the capabilities in the order of jobs."""
+        ssn, waiting = self._ssn, orders.job_queue(self._ssn)
+        unasked = {queue: ssn.node_requests.unasked(ssn, queue) for queue in {kind.queue for kind in self._lines}}
+        for kind, line in self._lines.items():
+            most = min([unasked[kind.queue][column] / amount for column, amount in kind.amounts], default=0.0)
+            for job in islice(line, int(max(0.0, min(most, len(line))))):
+                if job.pending and job.queue is not None:
+                    waiting.push(job)
+        while waiting:
+            job = waiting.pop()
+            state, needed = self._lines[self._kinds[job]][job], needed_tasks(job)
+            if state.task is not None and ssn.node_requests.offer(ssn, job, needed):
+                self._called.add(job)
+                ssn.touched[job.key], state.granted = job, needed
+                if max(self._rooms.of(ssn, job, state.task, state.label).free.values(), default=0.0) < state.pods:
+                    self._hold(job, state)
+
+    def _capabilities(self, queue: str) -> list[Capability]:
+        return self._ssn.diagnoser.capabilities.by_queue().get(queue, [])
+
+    def _hold(self, job: Job, state: ScaleUp) -> None:
+        for capability in self._capabilities(job.queue_name):
+            for column, amount in state.amounts:
+                if capability.most[column] < inf:
+                    held = self._held.setdefault((capability.queue, column), {})
+                    held[job.priority] = held.get(job.priority, 0.0) + amount
+
+    def _standing(self, task: Task) -> float:
+        """Return the lowest priority of the holds that count for a pod. None does if its job has had its turn."""
+        job = task.job
+        if job is None or job.partially_bound or job.reserved is not None or nominated_node_name(task):
+            return inf
+        if (state := job.scale_up) is not None and not state.has_started:
+            return inf if state.awaits or state.cause or job in self._called else float(job.priority)
+        return float(job.priority)
+
+    def _left(self, queue: str, priority: float, column: int) -> float:
+        """Return what the holds leave of the capabilities over a queue, or infinity if none counts."""
+        left = inf
+        for capability in self._capabilities(queue):
+            by_priority = self._held.get((capability.queue, column), {})
+            if held := sum([amount for of, amount in by_priority.items() if of >= priority]):
+                left = min(left, capability.left(self._ssn.queue_table.cells.charged, column) - held)
+        return left
+
+    def _hint(self, queue: Queue, task: Task) -> RetryHint | None:
+        """Return what a pod lacks, or None if the holds leave it enough."""
+        priority = self._standing(task)
+        for column, amount in task.request.items:
+            if amount > max(0.0, self._left(queue.name, priority, column)):
+                left = partial(self._left, queue.name, priority, column)
+                return RetryHint(left, amount, ("line", queue.name, priority, column))
+        return None
+
+    def _fits(self, queue: Queue, task: Task) -> bool:
+        return self._hint(queue, task) is None
+
+    def _why_not(self, queue: Queue, task: Task) -> Why:
+        return messages.HELD_FOR_PURCHASES(queue=queue.name)

@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+import msgspec
 import pytest
 from axe_playwright_python.sync_playwright import Axe
 from playwright.sync_api import Page, Route, expect, sync_playwright
@@ -24,6 +25,7 @@ from tests.history.served import served
 from tests.programs import program
 from tests.workloads import operators
 from vcsched.daemon.questions import node_map
+from vcsched.daemon.questions.schema import Estimate, Reason
 from vcsched.kube.keys import GPU_PRODUCT, GROUP_MIN_MEMBER
 from vcsched.simulator.cluster import ApiServer, Settings
 from vcsched.simulator.workers.kubelet import Pace
@@ -250,6 +252,24 @@ def test_bad_nodes_and_maintenance_are_marked(page: Page, address: str) -> None:
     assert "24 GPUs are free" in shown
     assert "the kubelet rejects pods" in shown
     assert page.locator(".tiles small").all_inner_texts()[:2] == ["set aside", "8 of 8 free, maintenance due"]
+
+
+@pytest.mark.parametrize(
+    ("answer", "shown"),
+    [
+        ({"why": Reason("waiting for nodes", "it waits")}, "When its new nodes are ready."),
+        ({"why": Reason("no room", "the pool is full")}, "No estimate, since it depends on the autoscaler."),
+        ({"seconds": 600, "between": (600, 1500), "reliable": True}, "This assumes that the autoscaler adds"),
+    ],
+)
+def test_an_estimate_says_that_it_depends_on_the_autoscaler(page, address, answer, shown):
+    estimate = msgspec.to_builtins(Estimate("default/wide", started=False, needs_autoscaler=True, **answer))
+    page.route("**/api/when*", lambda route: route.fulfill(json=estimate))
+    look(page, address, "jobs/default/wide")
+
+    page.get_by_role("button", name="Estimate").click()
+
+    expect(page.get_by_label("One job")).to_contain_text(shown)
 
 
 def test_held_gpus_look_neither_free_nor_used(page: Page, address: str) -> None:

@@ -92,7 +92,7 @@ def _cells(job: dict[str, Any], wide: bool) -> tuple[object, ...]:
     nodes = job.get("nodes", [])[:3]
     more = job.get("nodeCount", 0) - len(nodes)
     mark = "~" if job.get("startIsGuessed") else ""
-    start = "?" if seconds is None else f"in {mark}{age(seconds)}" if seconds else "now"
+    start = "?" if seconds is None else f"in {mark}{age(seconds)}" if seconds or mark else "now"
     return (
         job["namespace"],
         f"{job['kind'].lower()}/{job['name']}",

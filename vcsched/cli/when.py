@@ -11,7 +11,7 @@ from vcsched.cli.asking import ask, asks, show
 from vcsched.cli.explain.words import age, ahead, number, row
 from vcsched.cli.jobs import show_jobs
 from vcsched.cli.targets import TARGET, Target, answer_about, target
-from vcsched.model.waiting import codes, messages
+from vcsched.model.waiting import codes
 
 _STATUS_OF_ENDED = {"completed": 0, "failed": 1}
 
@@ -23,7 +23,7 @@ def when(
     words: tuple[str, ...], namespace: str, all_namespaces: bool, selector: str, daemon: str, token: str, output: str
 ) -> None:
     """Estimate when a waiting job of any kind, a PodGroup or a pod starts. Without a name, or for a queue, list the
-    pending jobs with their expected starts, where ~ marks a guess from how long other jobs ran.
+    pending jobs with their expected starts, where ~ marks one that assumes run times or new nodes.
 
     The scheduler simulates the cluster until the job has started. Ends with status 1 if there is no estimate or the job
     has failed, and with 0 if it runs or has completed.
@@ -75,8 +75,6 @@ def _lines(answer: dict[str, Any], wide: bool) -> Iterator[str]:
     if answer["started"]:
         yield f"{name} has started" + (f" in {answer['domain']}" if answer.get("domain") else "")
         return
-    held, judged = answer["held"]
-    ground, (low, high) = answer["ground"], answer["between"]
     if (reached := answer.get("stoppedAtSeconds")) is not None:
         yield f"{name}: no estimate; the simulation ran out of time, and it had not started after {age(reached)}"
         return
@@ -84,16 +82,20 @@ def _lines(answer: dict[str, Any], wide: bool) -> Iterator[str]:
         why = answer["why"]
         if _stage(answer) == codes.NEW_NODES:
             yield f"{name} starts when its new nodes are ready: {why['sentence']}"
-        elif why and messages.NOT_GROWN.brief in why["sentence"]:
+        elif why and answer.get("needsAutoscaler"):
             yield f"{name}: no estimate, since it depends on the autoscaler; {why['sentence']}"
         elif why and why["stage"] not in ("no pods", "pod failed", "gang incomplete", "quota"):  # not simulated
             yield f"{name} will not start unless something changes: {why['sentence']}"
         else:
             yield f"{name}: no estimate" + (f"; {why['sentence']}" if why else "")
         return
-    if not answer["reliable"]:
-        yield _unreliable(name, answer)
-        return
+    yield from _start(name, answer, wide) if answer["reliable"] else [_unreliable(name, answer)]
+    if answer.get("needsAutoscaler"):
+        yield row("nodes", "this assumes that the autoscaler adds the nodes that jobs ask for; add their boot time")
+
+
+def _start(name: str, answer: dict[str, Any], wide: bool) -> Iterator[str]:
+    (held, judged), ground, (low, high) = answer["held"], answer["ground"], answer["between"]
     about, latest = age(answer["seconds"]), age(high) if high is not None else "an unknown time"
     between = f", between {age(low)} and {latest}" if (age(low), latest) != (about, about) else ""
     yield f"{name} starts in about {about}{between}"

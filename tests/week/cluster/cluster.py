@@ -112,6 +112,9 @@ class Cluster:
     def when(self, job):
         return self._scheduler.when(job)
 
+    def listed(self, job):
+        return self._scheduler.listed(job)
+
     def plan(self, name, team, **options):
         job = Job(name, team, **options)
         job.tasks = [job]

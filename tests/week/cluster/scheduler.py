@@ -16,8 +16,9 @@ from vcsched.daemon.options.flags import parse_options
 from vcsched.daemon.questions.capacity import capacity
 from vcsched.daemon.questions.explain import explain
 from vcsched.daemon.trials import outcome
+from vcsched.daemon.trials.estimates import Estimates
+from vcsched.daemon.trials.listing import listing
 from vcsched.daemon.trials.plan import plan
-from vcsched.daemon.trials.when import when
 from vcsched.framework.scheduler import Scheduler
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.link import Event, Wrote
@@ -107,10 +108,15 @@ class Replica:
         """Return the output of `kubectl vcsched when job/NAME`."""
 
         def ask():
-            answer = when(self._cache, self._scheduler, {"key": self.explain(job).pod_group})
-            return "\n".join(when_command._lines(msgspec.to_builtins(answer), wide=False))
+            branch = Estimates().ask(self._cache, self._scheduler, {"key": self.explain(job).pod_group})
+            return "\n".join(when_command._lines(branch.answer(600.0), wide=False))
 
         return in_a_fork(ask)
+
+    def listed(self, job):
+        """Return a job's row in the answer to `kubectl vcsched when -A`."""
+        rows = in_a_fork(listing, self._cache, self._scheduler, {"start": True, "waiting": True}).jobs
+        return next(row for row in rows if row.name == job.name)
 
     def plan(self, manifest):
         """Return the answer to `kubectl vcsched plan -f` for one job."""

@@ -31,9 +31,13 @@ class Advice:
 def follow(cluster, view, job, text):
     """Return `STARTS` or `FAILS`, or `NOT_FOLLOWED` for other advice, such as any that needs a new Job."""
 
+    if "if the autoscaler" in text:  # nodes may boot for longer
+        return NOT_FOLLOWED
+
     def trial():
+        steps = text.partition(" (the node pool")[0].split(", and ")
         cluster.on_session, cluster.period_s = None, 30
-        if not all(_take_step(cluster, view, job, step) for step in text.split(", and ")):
+        if not all(_take_step(cluster, view, job, step) for step in steps):
             return NOT_FOLLOWED
         waiting = [task for task in job.tasks if not task.is_running]
         return STARTS if cluster.run(3 * MINUTE, lambda: any(task.is_running for task in waiting)) else FAILS

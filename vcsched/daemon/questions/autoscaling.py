@@ -1,14 +1,16 @@
-"""Warnings about a job on a cluster with a node autoscaler."""
+"""Parts of the answers about a job on a cluster with a node autoscaler."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
 from vcsched.cache.autoscaling.autoscaler import removal_warning
+from vcsched.framework.autoscaling.arrivals import LOSES_NODE
 from vcsched.model.status import EVICTABLE
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
+    from vcsched.daemon.questions.schema import Reason
     from vcsched.model.job import Job
 
 MOST_VALUES = 10
@@ -22,6 +24,21 @@ def scaling_warnings(cache: SchedulerCache, job: Job) -> list[str]:
     if state is not None and state.cause and not state.has_pool and (doubt := unknown_label(cache, job)):
         found.append(doubt)
     return found
+
+
+def awaits_autoscaler(job: Job, why: Reason | None) -> bool:
+    """Return whether a job's start turns on nodes that are coming or going now, which no simulation foresees."""
+    if (state := job.scale_up) is None:
+        return False
+    return state.awaits or state.awaits_spare or state.expects_some or (why is not None and LOSES_NODE in why.sentence)
+
+
+def is_short_of_nodes(cache: SchedulerCache, job: Job) -> bool:
+    """Return whether a job has not got its nodes from the autoscaler, or may wait for a job that has not."""
+    pending = cache.cluster_state.pending_jobs().values()
+    jobs = [job] if job.awaited is None else [each for each in pending if each.namespace == job.namespace]
+    states = [each.scale_up for each in jobs if each.scale_up is not None]
+    return any(state.cause or state.awaits or state.is_denied for state in states)
 
 
 def unknown_label(cache: SchedulerCache, job: Job) -> str:

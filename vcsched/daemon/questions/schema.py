@@ -376,7 +376,8 @@ class Estimate(Versioned):
     """`when`: in how many seconds, and between which. `held`: so many of so many earlier estimates were right.
     `reliable`: neither too little is known, nor were too many of them wrong. `domain`: where it is expected to start.
     `ahead`, `podGroup`: as in `explain`. `stoppedAtSeconds`: how far the simulation got, if it ran out of time.
-    `withinSeconds`: where too little is known, the start if no pod with an unknown run time ends."""
+    `withinSeconds`: where too little is known, the start if no pod with an unknown run time ends.
+    `needsAutoscaler`: the start assumes new nodes, or there is none because it depends on the autoscaler."""
 
     job: str
     started: bool
@@ -392,6 +393,7 @@ class Estimate(Versioned):
     ahead: Ahead | None = None
     pod_group: str = ""
     within_seconds: int | None = None
+    needs_autoscaler: bool = False
 
 
 # ------------------------------------------------------------------ lists
@@ -400,7 +402,7 @@ class Estimate(Versioned):
 class ListedJob(Answer):
     """A job that is not over yet. `requests`: of all its pods, in the list's resource. `position`: its place
     among the pending jobs of its queue, from 1. `startsInSeconds` is null where it cannot be estimated.
-    `startIsGuessed`: it may depend on assumed or learned run times. `progress`: as in `explain`.
+    `startIsGuessed`: it may depend on assumed or learned run times, or new nodes. `progress`: as in `explain`.
     `requestsKnown` is false where `requests` is 0 only because there are no pods to read it from.
     `nodes`: the first 20 of `nodeCount`. `secondsLeft`: until the last running pod reaches its time limit, or the
     limit of a waiting job; null without one."""

@@ -12,7 +12,8 @@ import numpy as np
 from msgspec.structs import replace
 
 from vcsched.cache.topology.domains import HYPERNODES
-from vcsched.daemon.trials.ideas import ALTERNATIVES, Idea, can_end, copies_of, ended, kind_for, more_nodes_like
+from vcsched.daemon.trials.ideas import ALTERNATIVES, Idea, can_end, ended, more_nodes_like
+from vcsched.daemon.trials.new_nodes import copies_of, kind_for
 from vcsched.kube.objects import Pod
 from vcsched.kube.objects.topology import ExactMatch, HyperNodeMember, MemberSelector
 

@@ -18,23 +18,21 @@ from msgspec.structs import replace
 
 from vcsched.daemon.questions.names import shown
 from vcsched.daemon.trials.life import upserts
+from vcsched.daemon.trials.new_nodes import copies_of, kind_for
 from vcsched.framework.queues.borrowing import total_of
 from vcsched.framework.reporting.needs import needed_tasks
-from vcsched.kube.keys import COMPLETION_INDEX, HOSTNAME, MAINTENANCE, TAINT_UNSCHEDULABLE
+from vcsched.kube.keys import COMPLETION_INDEX, TAINT_UNSCHEDULABLE
 from vcsched.kube.link import Deleted
 from vcsched.kube.objects import Pod, PodGroup, Toleration
 from vcsched.model import readiness
 from vcsched.model.amounts import resources
 from vcsched.model.job_names import called
 from vcsched.model.outages import NOT_READY, outage_of
-from vcsched.model.podflags import is_daemon
 from vcsched.model.queue import ROOT
-from vcsched.model.rules.node_affinity import rule_of
 from vcsched.model.rules.taints import untolerated
 
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
-    from vcsched.columns.table import IntArray
     from vcsched.kube.link import Inbound
     from vcsched.kube.objects import Object, Taint
     from vcsched.model.job import Job
@@ -249,38 +247,6 @@ def more_nodes_like(like: Node, estimate: int, added: Callable[[int], list[Objec
         yield of(estimate)
         estimate *= 2
     yield of(MOST_NODES)
-
-
-def kind_for(cluster_state: ClusterState, task: Task, rows: IntArray) -> tuple[Node | None, int]:
-    """Of these nodes, one of the smallest kind that the pod may run on, and how many such pods it takes when empty."""
-    table, spec = cluster_state.nodes, task.pod.spec
-    holds = np.full(table.n, float(1 << 20))
-    for column, amount in task.request.items:
-        if amount > 0:
-            np.minimum(holds, table.alloc[column, : table.n] // amount, out=holds)
-    for row in rows[np.argsort(holds[rows], kind="stable")].tolist():
-        node = cluster_state.node_at[row]
-        if holds[row] < 1 or node is None or node.obj.spec.unschedulable:
-            continue
-        if not untolerated(node.obj.spec.taints, spec.tolerations) and rule_of(task.form).matches(node.labels, ""):
-            return node, int(holds[row])
-    return None, 0
-
-
-def copies_of(node: Node, count: int) -> list[Object]:
-    """Return nodes like this one, each with the DaemonSet pods and static pods that a new node would get."""
-    copies: list[Object] = []
-    meta = node.obj.metadata
-    meta = replace(meta, annotations={key: text for key, text in meta.annotations.items() if key != MAINTENANCE})
-    pods = [task.pod for task in node.tasks.values() if is_daemon(task.pod)]
-    for number in range(count):
-        name = f"{node.name}-more-{number}"
-        labels = {**meta.labels, HOSTNAME: name} if HOSTNAME in meta.labels else meta.labels
-        copies.append(replace(node.obj, metadata=replace(meta, name=name, uid=name, labels=labels)))
-        for pod in pods:
-            own = replace(pod.metadata, name=f"{pod.metadata.name}-{name}", uid=f"{pod.metadata.uid}-{name}")
-            copies.append(replace(pod, metadata=own, spec=replace(pod.spec, node_name=name)))
-    return copies
 
 
 def _others_gone(cluster_state: ClusterState, job: Job, needed: list[Task], hidden: Container[str]) -> Iterator[Idea]:

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from vcsched.daemon.questions.names import shown
+from vcsched.daemon.trials.autoscaler import SimulatedAutoscaler
 from vcsched.framework.blocked_jobs import BlockedJobs
 from vcsched.framework.search_budget import SearchBudget
 from vcsched.kube.link import Bind, Deleted, Evict, Upsert, Wrote
@@ -33,6 +34,8 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
     from vcsched.model.task import Task
 
+_BUYING_SESSIONS = 8  # the most at one moment
+
 
 class Life:
     """To be used in a branch only: the cache is cut off from the API server for good."""
@@ -43,6 +46,8 @@ class Life:
         self.scheduler = scheduler
         self.evicted: Counter[str] = Counter()  # pods by job
         self.victims: list[Task] = []
+        self.got_nodes: set[Job] = set()  # from the simulated autoscaler
+        self._autoscaler: SimulatedAutoscaler | None = None
         self._binds: list[Bind] = []  # of the pods that have not started
         self._first: Job | None = None
         # What is replaced is kept for good: to take it down would touch, and so copy, most of the cluster.
@@ -62,6 +67,17 @@ class Life:
         ]
         self._keep_others_waiting()
 
+    def simulate_autoscaler(self) -> None:
+        """From now on, add the nodes that jobs ask for, if the cluster has an autoscaler."""
+        if self.cache.autoscaler.is_on:
+            self._autoscaler = SimulatedAutoscaler(self.cache.cluster_state)
+            self.got_nodes = self._autoscaler.served
+            self.scheduler.actions.append(self._autoscaler)
+
+    def expects_nodes(self) -> bool:
+        """Return whether the simulated autoscaler has work to do."""
+        return self._autoscaler is not None and self._autoscaler.is_busy()
+
     def happen(self, news: Iterable[Inbound]) -> None:
         """Take in events."""
         for message in news:
@@ -71,7 +87,14 @@ class Life:
             self._keep_others_waiting()
 
     def session(self) -> None:
-        """One session, and what the cluster does then."""
+        """One session and what the cluster does then, and further ones while jobs get new nodes."""
+        for _ in range(_BUYING_SESSIONS):
+            self._session()
+            if self._autoscaler is None or not self._autoscaler.is_busy():
+                return
+            self.happen(upserts(self._autoscaler.objects))
+
+    def _session(self) -> None:
         self.scheduler.search_budget = SearchBudget(inf)  # an answer must not depend on whose turn it is
         self.scheduler.run_once()
         self.cache.come_true()

@@ -13,6 +13,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from vcsched.cache.job_states import owner_of
+from vcsched.daemon.questions.autoscaling import awaits_autoscaler
 from vcsched.daemon.questions.board import resources_shown
 from vcsched.daemon.questions.podless import needed_pods, podless
 from vcsched.daemon.questions.schema import JobList, ListedJob, Reason
@@ -90,7 +91,9 @@ def listing(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]
             _add_from_workload(cache, job, vcjobs.get(job.key), row)
     if args.get("start"):
         open_rows = {
-            job: row for job, row in rows.items() if job in pending and job.tasks and (job.attached or job.awaited)
+            job: row
+            for job, row in rows.items()
+            if job in pending and job.tasks and (job.attached or job.awaited) and not awaits_autoscaler(job, row.why)
         }
         _estimate(life, open_rows, args.get("deadlines", {}), until if is_waiting else 0.0)
     flaws = unreadable(cache, namespace) if is_waiting and not queue and rule is None else []
@@ -206,7 +209,7 @@ def _seconds_left(cache: SchedulerCache, tasks: list[Task]) -> int | None:
 def _estimate(life: Life, rows: dict[Job, ListedJob], deadlines: Mapping[str, float], until: float) -> None:
     """Fill in the expected starts, as long as they rest on known or learned run times, and mark the guessed ones."""
     has_learned = life.cache.cluster_state.lengths.seen >= ENOUGH
-    certain: dict[str, int] = {}
+    certain: dict[str, tuple[int, bool]] = {}
     if rows:
         with suppress(TookTooLongError):
             cpu_s = CONFIRM_S if has_learned else ESTIMATE_S
@@ -215,20 +218,26 @@ def _estimate(life: Life, rows: dict[Job, ListedJob], deadlines: Mapping[str, fl
     for passed, started in _starts(future, waiting, ESTIMATE_S, until):
         for job in started:
             row = rows[job]
-            if future.has_guessed and is_same_start(certain.get(job.key), passed):
-                row.starts_in_seconds = certain[job.key]
+            if future.has_guessed and job.key in certain and is_same_start(certain[job.key][0], passed):
+                row.starts_in_seconds, row.start_is_guessed = certain[job.key]
             elif has_learned or not future.has_guessed:
-                row.starts_in_seconds, row.start_is_guessed = passed, future.has_guessed
+                row.starts_in_seconds, row.start_is_guessed = passed, future.has_guessed or bool(life.got_nodes)
         if future.has_guessed and not has_learned and not any(job.key in certain for job in waiting):
             return
 
 
-def _certain_starts(life: Life, waiting: set[Job], deadlines: Mapping[str, float], cpu_s: float) -> dict[str, int]:
-    """Return the seconds until each job starts if only the pods with stated ends end, by key."""
+def _certain_starts(
+    life: Life, waiting: set[Job], deadlines: Mapping[str, float], cpu_s: float
+) -> dict[str, tuple[int, bool]]:
+    """Return by key when each job starts if only the pods with stated ends end, and whether that assumes new nodes."""
     future = Future(life, NEVER, deadlines, uses_learned=False)
     if not future.has_stated_ends():
         return {}
-    return {job.key: passed for passed, started in _starts(future, waiting, cpu_s) for job in started}
+    return {
+        job.key: (passed, bool(life.got_nodes))
+        for passed, started in _starts(future, waiting, cpu_s)
+        for job in started
+    }
 
 
 def _starts(future: Future, waiting: set[Job], cpu_s: float, until: float = 0.0) -> Iterator[tuple[int, list[Job]]]:

@@ -88,6 +88,7 @@ def what_helps(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, A
     if scheduler.diagnoser.diagnose(job).code in ("", NEW_NODES, WAITS, VOLUMES, LATER_STAGE) or job.queue is None:
         return Helps([], 0)
     life.happen(_terminated(state))
+    life.simulate_autoscaler()
     tries = _Tries(life, key)
     if (unchanged := tries.seen([])) is None or unchanged["starts"]:
         return tries.helps()
@@ -161,7 +162,16 @@ class _Tries:
             else:
                 too_few = count
             count = (too_few + idea.nodes) // 2
-        return msgspec.convert({**seen, "change": idea.text}, Help)
+        return msgspec.convert({**seen, "change": idea.text + self._remark(idea, seen)}, Help)
+
+    def _remark(self, idea: Idea, seen: dict[str, Any]) -> str:
+        """Return what a working idea needs of the autoscaler, or ""."""
+        cache = self._life.cache
+        if idea.nodes:
+            job = cache.cluster_state.jobs[self._key]
+            return " (the node pool must allow that)" if cache.autoscaler.adds_nodes_for_job(job) else ""
+        is_on_new_nodes = any(name not in cache.cluster_state.nodes_by_name for name, _ in seen["nodes"])
+        return " (if the autoscaler then adds nodes)" if is_on_new_nodes else ""
 
     def seen(self, news: list[Inbound]) -> dict[str, Any] | None:
         """The outcome after these events; None if that exceeds the limits of a trial."""
@@ -176,5 +186,7 @@ class _Tries:
 
 
 def _tried(life: Life, news: list[Inbound], key: str) -> Prediction:
+    if life.expects_nodes():
+        life.session()  # or other jobs would take an idea's nodes in place of those that were ordered for them
     life.happen(news)
     return outcome(life, key)

@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace
 
+from vcsched.daemon.questions.autoscaling import awaits_autoscaler, is_short_of_nodes
 from vcsched.daemon.questions.domains import domain_of
 from vcsched.daemon.questions.names import owned_by
 from vcsched.daemon.questions.podless import podless_job
@@ -69,6 +70,7 @@ GRAIN = 0.05
 ON_NODES = frozenset((ALLOCATED, BINDING, BOUND, RUNNING, RELEASING))
 _UNKNOWN: dict[str, Any] = {"seconds": None, "why": None, "ended": 0, "known": 0, "ahead": 0, "domain": ""}
 _UNKNOWN |= {"assumes": False, "states": False, "stopped_at": None, "timer": False, "too_early": False}
+_UNKNOWN |= {"needs_autoscaler": False}
 
 
 def when(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> Estimate | None:
@@ -100,9 +102,11 @@ def _estimate(cache: SchedulerCache, scheduler: Scheduler, job: Job, args: Mappi
         awaited = f"{job.awaited.sentence}; " if job.awaited is not None else ""
         why = Reason("no pods", f"{awaited}it has no pods yet, so its requests are unknown")
         return Estimate(called(job), started=False, why=why)
-    awaits_nodes = job.scale_up is not None and job.scale_up.awaits
-    if awaits_nodes or incomplete(cache, job) is not None:  # a simulation creates no nodes or pods
-        return Estimate(called(job), started=False, why=reason(scheduler.diagnoser.diagnose(job)))
+    present = Estimate(called(job), started=False, why=reason(scheduler.diagnoser.diagnose(job)))
+    if awaits_autoscaler(job, present.why):
+        return replace(present, needs_autoscaler=True)
+    if incomplete(cache, job) is not None:  # a simulation creates no pods
+        return present
     life, until = Life(cache, scheduler), time.monotonic() + COURSE_S + RANGE_S
 
     def simulated(pace: float, horizon_s: float = math.inf) -> dict[str, Any]:
@@ -120,8 +124,8 @@ def _estimate(cache: SchedulerCache, scheduler: Scheduler, job: Job, args: Mappi
             return _UNKNOWN | {"stopped_at": reached[-1]}
 
     expected = simulated(PACES[1])
-    if expected["why"] is not None and job.scale_up is not None and job.scale_up.cause:  # it may get nodes after all
-        return Estimate(called(job), started=False, why=reason(scheduler.diagnoser.diagnose(job)))
+    if expected["why"] is not None and expected["needs_autoscaler"]:  # it may get nodes after all
+        return replace(present, needs_autoscaler=True)
     learned_from, within_s = cache.cluster_state.lengths.seen, None
     needs_bound = not is_grounded(_ground(expected), learned_from)
     may_be_certain = expected["states"] and expected["known"] < expected["ended"]
@@ -138,11 +142,12 @@ def _estimate(cache: SchedulerCache, scheduler: Scheduler, job: Job, args: Mappi
     elif expected["assumes"] and expected["seconds"] is not None:  # all ends are assumed, so the start scales with them
         times += [round(pace * expected["seconds"]) for pace in (PACES[0], PACES[2])]
     found = [seconds for seconds in times if seconds is not None]
+    boot_s = round(cache.options.node_wait_s) if expected["needs_autoscaler"] else 0
     return Estimate(
         called(job),
         started=False,
         seconds=expected["seconds"],
-        between=(min(found, default=None), None if None in times else max(found)),
+        between=(min(found, default=None), None if None in times else max(found) + boot_s),
         why=Reason(**expected["why"]) if expected["why"] is not None else None,
         ground=_ground(expected),
         learned_from=learned_from,
@@ -150,6 +155,7 @@ def _estimate(cache: SchedulerCache, scheduler: Scheduler, job: Job, args: Mappi
         domain=expected["domain"],
         within_seconds=within_s,
         ahead=ahead_of(life, job),
+        needs_autoscaler=expected["needs_autoscaler"],
     )
 
 
@@ -196,11 +202,14 @@ def _course(life: Life, key: str, future: Future, horizon_s: float) -> dict[str,
             grown = [each for each, ready in before.items() if readiness.ready(each.counts) > ready]
             ahead = sum(each.has_started() and each not in future.expired for each in grown)
             found = {"seconds": round(passed), "ahead": ahead, "domain": domain_of(life.scheduler, job)}
+            if life.got_nodes:  # their domains are unknown
+                found |= {"needs_autoscaler": True, "domain": ""}
             return _UNKNOWN | future.basis() | found | {"timer": future.is_at_timer, "too_early": future.has_merged}
         if why is not None or passed > horizon_s:
             break
         report(round(passed))
-    return _UNKNOWN | future.basis() | {"why": why or reason(life.scheduler.diagnoser.diagnose(job))}
+    found = {"needs_autoscaler": why is None and is_short_of_nodes(life.cache, job)}
+    return _UNKNOWN | future.basis() | found | {"why": why or reason(life.scheduler.diagnoser.diagnose(job))}
 
 
 class Future:
@@ -238,6 +247,7 @@ class Future:
         ends = [hold.until for hold in cache.withheld.table().holds if not hold.rows and hold.until < math.inf]
         self._hold_ends_s = sorted(end - self._began for end in ends)  # of the admitted jobs that lack pods now
         cache.clock, cache.steady = lambda: self._began + self._passed, lambda: steady + self._passed
+        life.simulate_autoscaler()
 
     def basis(self) -> dict[str, Any]:
         """Return what the simulation so far depends on."""

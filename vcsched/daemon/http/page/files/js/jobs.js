@@ -167,7 +167,9 @@ function estimate(when) {
   if (!when || when === "asking") return html`<p class="soft">${when ? "The cluster lives on in a copy…" : ""}</p>`;
   if (typeof when === "string") return html`<p>${when}</p>`;
   if (when.started) return html`<p>It has started.</p>`;
-  if (["no pods", "pod failed", "gang incomplete"].includes(when.why?.stage)) return html`<p>No estimate: ${when.why.sentence}</p>`;
+  if (when.why?.stage === "waiting for nodes") return html`<p>When its new nodes are ready.</p>`;
+  if (when.why && when.needsAutoscaler) return html`<p>No estimate, since it depends on the autoscaler.</p>`;
+  if (["no pods", "pod failed", "gang incomplete", "quota"].includes(when.why?.stage)) return html`<p>No estimate: ${when.why.sentence}</p>`;
   if (when.stoppedAtSeconds !== null)
     return html`<p>No estimate: the simulation ran out of time, and it had not started after ${age(when.stoppedAtSeconds)}.</p>`;
   if (when.withinSeconds) return html`<p><b>In about ${age(when.withinSeconds)}</b>, or sooner if pods with unknown run times end.</p>`;
@@ -177,6 +179,7 @@ function estimate(when) {
   return html`<p>
     <b>In about ${about}</b>${low === about && high === about ? "" : `, between ${low} and ${high === "?" ? "an unknown time" : high}`}.
     ${when.domain ? `Expected in ${when.domain}.` : ""}
+    ${when.needsAutoscaler ? "This assumes that the autoscaler adds the nodes that jobs ask for." : ""}
   </p>`;
 }
 

@@ -1,0 +1,157 @@
+"""Several jobs of one queue want more new nodes than its capability allows."""
+
+import pytest
+
+from tests.week.clock import HOUR, MINUTE
+from tests.week.faults import test_autoscaled_queues
+from tests.week.faults.test_autoscalers import PURCHASE_S, has_pods, running
+from tests.week.scaling.cloud import Pool
+
+pytestmark = pytest.mark.slow
+
+cluster_with, conf = test_autoscaled_queues.cluster_with, test_autoscaled_queues.conf
+
+
+@pytest.mark.parametrize("event", ["nothing", "restart_scheduler", "reload_configuration"])
+@pytest.mark.parametrize("one_zone", [False, True], ids=["any zone", "one zone"])
+def test_the_gang_that_asked_first_keeps_its_turn(cluster_with, event, one_zone):
+    cluster = cluster_with(Pool("gpu", 8, boots_s=(6 * MINUTE,)), period_s=30)
+    cluster.set_capability("a", 16)
+    first = cluster.submit("one", "a", size=2, gpus=8, one_zone=one_zone)
+    cluster.run(5)
+    second = cluster.submit("another", "a", size=2, gpus=8, one_zone=one_zone)
+    cluster.run(MINUTE)
+
+    getattr(cluster, event, lambda: None)()
+    cluster.run(MINUTE)
+
+    assert cluster.explain(second).why.stage == "queue limit"
+    assert cluster.starts(first, 6 * MINUTE)
+    assert len(cluster.cloud.bought) == 2
+
+
+def test_the_next_gang_asks_when_the_first_is_cancelled(cluster_with):
+    cluster = cluster_with(Pool("h100", 2, boots_s=(HOUR,)), Pool("a100", 2, model="a100"))
+    cluster.set_capability("a", 16)
+    first, second = (cluster.submit(model, "a", size=2, gpus=8, model=model) for model in ("h100", "a100"))
+    assert not cluster.starts(second, PURCHASE_S)
+
+    cluster.cancel(first)
+
+    assert cluster.starts(second, PURCHASE_S)
+
+
+@pytest.mark.parametrize("model", ["h100", "h10o"], ids=["full pool", "typo"])
+@pytest.mark.parametrize("later_s", [0, 2 * MINUTE])
+def test_refused_pods_do_not_keep_their_queue_from_another_pool(cluster_with, model, later_s):
+    cluster = cluster_with(Pool("h100", 1), Pool("a100", 4, model="a100"), period_s=10)
+    running(cluster, "other", "b", gpus=8, model="h100")
+    cluster.set_capability("a", 16)
+    for number in range(5):
+        cluster.submit(f"refused-{number}", "a", gpus=8, model=model)
+    cluster.run(later_s)
+
+    gang = cluster.submit("train", "a", size=2, gpus=8, model="a100")
+
+    assert cluster.starts(gang, MINUTE + PURCHASE_S), cluster.why(gang)
+
+
+def test_a_gang_at_the_capability_is_not_told_to_add_nodes(cluster_with):
+    cluster = cluster_with(Pool("gpu", 8))
+    cluster.set_capability("a", 32)
+    running(cluster, "first", size=2, gpus=8)
+    gang = cluster.submit("train", "a", size=3, gpus=8)
+    cluster.run(MINUTE)
+
+    assert cluster.why(gang).endswith("would exceed that capability")
+    assert cluster.helps(gang) == [
+        "raise the capability of queue a by nvidia.com/gpu 8 (if the autoscaler then adds nodes)"
+    ]
+    cluster.set_capability("a", 40)
+    assert cluster.starts(gang, PURCHASE_S)
+
+
+def beside_a_sweep(cluster_with):
+    """Return a cluster in which an array keeps queue `a` at its capability. One of its tasks ends every few minutes."""
+    cluster = cluster_with(Pool("h100", 8), Pool("a100", 8, model="a100"), period_s=30)
+    cluster.set_capability("a", 32)
+    cluster.submit_array("sweep", "a", [7 * MINUTE + 211 * number % 401 for number in range(40)], gpus=8, model="h100")
+    cluster.run(PURCHASE_S)
+    return cluster
+
+
+@test_autoscaled_queues.EACH_PLUGIN
+def test_an_urgent_pod_gets_the_next_free_capability_for_a_node_of_another_type(cluster_with):
+    cluster = beside_a_sweep(cluster_with)
+    urgent = cluster.submit("urgent", "a", gpus=8, model="a100", priority="high")
+    cluster.run(10 * MINUTE, lambda: "it waits for nodes" in cluster.why(urgent))
+
+    assert "held for jobs before it, which wait for new nodes" in cluster.why(cluster.jobs["sweep-39"])
+    assert cluster.starts(urgent, PURCHASE_S)
+    assert len(cluster.cloud.bought) == 5
+
+
+@test_autoscaled_queues.EACH_PLUGIN
+@pytest.mark.parametrize("restarts", [False, True])
+def test_a_gang_without_any_node_is_not_starved_by_its_own_queue(cluster_with, restarts):
+    cluster = beside_a_sweep(cluster_with)
+    gang = cluster.submit("train", "a", size=3, gpus=8, model="a100")
+    if restarts:
+        cluster.clock.after(13 * MINUTE, cluster.restart_scheduler)
+
+    assert cluster.starts(gang, 35 * MINUTE), cluster.why(gang)
+    assert len(cluster.cloud.bought) == 7
+
+
+def test_neither_is_a_vcjob(cluster_with):
+    cluster = beside_a_sweep(cluster_with)
+
+    cluster.workloads.vcjob("train", "a", size=3, gpus=8, model="a100")
+
+    assert has_pods(cluster, "train", 3, 35 * MINUTE)
+
+
+def test_a_gang_with_a_typo_stops_its_queue_only_once(cluster_with):
+    cluster = beside_a_sweep(cluster_with)
+    typo = cluster.submit("typo", "a", size=3, gpus=8, model="a10o")
+    assert cluster.run(35 * MINUTE, lambda: "did not grow" in cluster.why(typo))
+
+    for _ in range(6):
+        cluster.run(7 * MINUTE)
+        assert cluster.run(10, lambda: sum(job.is_running for job in cluster.jobs.values()) == 4)
+
+
+def test_a_reservation_stops_purchases_in_its_queue_but_not_a_job_whose_node_is_ordered(cluster_with):
+    cluster = cluster_with(Pool("gpu", 8, boots_s=(30, 30, 6 * MINUTE)))
+    cluster.set_capability("a", 32)
+    running(cluster, "first", size=2, gpus=8, estimate_s=HOUR)
+    cluster.submit("train", "a", size=4, gpus=8)
+    cluster.run(8 * MINUTE)
+
+    assert cluster.starts(cluster.submit("early", "a", gpus=8), 8 * MINUTE)
+    assert not cluster.starts(cluster.submit("late", "a", gpus=8), PURCHASE_S)
+    assert len(cluster.cloud.bought) == 3
+
+
+def test_jobs_ask_in_their_order_when_the_capability_has_room_again(cluster_with):
+    cluster = cluster_with(Pool("h100", 8), Pool("a100", 8, model="a100"))
+    cluster.set_capability("a", 16)
+    first = running(cluster, "first", size=2, gpus=8, model="h100")
+    priorities = "normal", "high", "low"
+    jobs = [cluster.submit(each, "a", size=2, gpus=8, model="a100", priority=each) for each in priorities]
+    cluster.run(MINUTE)
+
+    cluster.cancel(first)
+
+    assert cluster.starts(jobs[1], PURCHASE_S)
+
+
+def test_a_gang_that_waits_for_its_capability_keeps_no_node_from_other_queues(cluster_with):
+    cluster = cluster_with(Pool("gpu", 8), idle_s=HOUR)
+    cluster.set_capability("a", 24)
+    running(cluster, "first", size=2, gpus=8, estimate_s=5 * HOUR)
+    cluster.cancel(running(cluster, "ended", "b", gpus=8))
+    cluster.submit("train", "a", size=3, gpus=8)
+    cluster.run(15 * MINUTE)
+
+    assert cluster.starts(cluster.submit("other", "b", size=2, gpus=8), PURCHASE_S)

@@ -1,0 +1,52 @@
+"""The nodes that a trial adds to the cluster."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+import numpy as np
+from msgspec.structs import replace
+
+from vcsched.kube.keys import HOSTNAME, MAINTENANCE
+from vcsched.model.podflags import is_daemon
+from vcsched.model.rules.node_affinity import rule_of
+from vcsched.model.rules.taints import untolerated
+
+if TYPE_CHECKING:
+    from vcsched.cache.cluster_state import ClusterState
+    from vcsched.columns.table import IntArray
+    from vcsched.kube.objects import Object
+    from vcsched.model.node import Node
+    from vcsched.model.task import Task
+
+
+def kind_for(cluster_state: ClusterState, task: Task, rows: IntArray) -> tuple[Node | None, int]:
+    """Of these nodes, one of the smallest kind that the pod may run on, and how many such pods it takes when empty."""
+    table, spec = cluster_state.nodes, task.pod.spec
+    holds = np.full(table.n, float(1 << 20))
+    for column, amount in task.request.items:
+        if amount > 0:
+            np.minimum(holds, table.alloc[column, : table.n] // amount, out=holds)
+    for row in rows[np.argsort(holds[rows], kind="stable")].tolist():
+        node = cluster_state.node_at[row]
+        if holds[row] < 1 or node is None or node.obj.spec.unschedulable:
+            continue
+        if not untolerated(node.obj.spec.taints, spec.tolerations) and rule_of(task.form).matches(node.labels, ""):
+            return node, int(holds[row])
+    return None, 0
+
+
+def copies_of(node: Node, count: int, infix: str = "more") -> list[Object]:
+    """Return nodes like this one, each with the DaemonSet pods and static pods that a new node would get."""
+    copies: list[Object] = []
+    meta = node.obj.metadata
+    meta = replace(meta, annotations={key: text for key, text in meta.annotations.items() if key != MAINTENANCE})
+    pods = [task.pod for task in node.tasks.values() if is_daemon(task.pod)]
+    for number in range(count):
+        name = f"{node.name}-{infix}-{number}"
+        labels = {**meta.labels, HOSTNAME: name} if HOSTNAME in meta.labels else meta.labels
+        copies.append(replace(node.obj, metadata=replace(meta, name=name, uid=name, labels=labels)))
+        for pod in pods:
+            own = replace(pod.metadata, name=f"{pod.metadata.name}-{name}", uid=f"{pod.metadata.uid}-{name}")
+            copies.append(replace(pod, metadata=own, spec=replace(pod.spec, node_name=name)))
+    return copies

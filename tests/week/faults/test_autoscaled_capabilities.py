@@ -10,6 +10,7 @@ from tests.week.scaling.cloud import Pool
 pytestmark = pytest.mark.slow
 
 cluster_with, conf = test_autoscaled_queues.cluster_with, test_autoscaled_queues.conf
+PREEMPT = pytest.mark.parametrize("conf", ["preempt"], indirect=True)
 
 
 @pytest.mark.parametrize("event", ["nothing", "restart_scheduler", "reload_configuration"])
@@ -103,7 +104,7 @@ def test_a_gang_without_any_node_is_not_starved_by_its_own_queue(cluster_with, r
     assert len(cluster.cloud.bought) == 7
 
 
-def test_neither_is_a_vcjob(cluster_with):
+def test_a_vcjob_without_pods_is_not_starved_either(cluster_with):
     cluster = beside_a_sweep(cluster_with)
 
     cluster.workloads.vcjob("train", "a", size=3, gpus=8, model="a100")
@@ -155,3 +156,85 @@ def test_a_gang_that_waits_for_its_capability_keeps_no_node_from_other_queues(cl
     cluster.run(15 * MINUTE)
 
     assert cluster.starts(cluster.submit("other", "b", size=2, gpus=8), PURCHASE_S)
+
+
+@pytest.mark.parametrize("conf", ["shipped", "sharing"], indirect=True)
+def test_drained_nodes_of_a_full_pool_are_kept(cluster_with):
+    cluster = cluster_with(Pool("gpu", 6))
+    cluster.set_capability("a", 24)
+    running(cluster, "other", "b", size=3, gpus=8)
+    for seconds in 2400, 3000, 3600:
+        running(cluster, f"r{seconds}", gpus=8, work_s=seconds, estimate_s=seconds)
+    gang = cluster.submit("train", "a", size=3, gpus=8)
+    cluster.run(20 * MINUTE)
+    later = [cluster.submit(f"b{number}", "b", gpus=8) for number in range(3)]
+
+    assert cluster.starts(gang, HOUR), cluster.why(gang)
+    assert not any(job.failures for job in later)
+
+
+def beside_a_boot(cluster_with, count, gpus):
+    cluster = cluster_with(Pool("h100", 2), Pool("a100", 2, model="a100", boots_s=(800,)), period_s=30)
+    cluster.set_capability("a", count * gpus + 8)
+    low = [running(cluster, f"low{n}", gpus=gpus, model="h100", priority="low") for n in range(count)]
+    cluster.submit("booting", "a", gpus=8, model="a100", priority="high")
+    cluster.run(MINUTE)
+    return cluster, low, cluster.submit("urgent", "a", gpus=gpus, model="h100", priority="high")
+
+
+@PREEMPT
+def test_a_hold_costs_no_second_victim(cluster_with):
+    cluster, low, urgent = beside_a_boot(cluster_with, 2, 8)
+    cluster.run(20 * MINUTE)
+    assert urgent.is_running
+    assert sum(job.failures for job in low) == 1
+
+
+@PREEMPT
+def test_a_held_job_preempts(cluster_with):
+    cluster, _, urgent = beside_a_boot(cluster_with, 1, 4)
+    assert cluster.starts(urgent, PURCHASE_S), cluster.why(urgent)
+
+
+def test_a_typo_does_not_stop_its_queue_for_hours(cluster_with):
+    cluster = cluster_with(Pool("gpu", 8))
+    cluster.set_capability("a", 32)
+    running(cluster, "long", gpus=8, estimate_s=9 * HOUR)
+    cluster.submit("typo", "a", size=4, gpus=8, model="h10o")
+    cluster.run(20 * MINUTE)
+    assert cluster.starts(cluster.submit("small", "a", gpus=8), PURCHASE_S)
+
+
+@pytest.mark.parametrize(("options", "word"), [({"model": "h10o"}, "h10o"), ({"tolerates": False}, "taint")])
+def test_a_flaw_is_named_at_the_capability(cluster_with, options, word):
+    cluster = cluster_with(Pool("gpu", 4))
+    cluster.set_capability("a", 16)
+    running(cluster, "first", size=2, gpus=8, estimate_s=HOUR)
+    job = cluster.submit("flawed", "a", gpus=8, **options)
+    cluster.run(MINUTE)
+    assert word in cluster.why(job)
+    is_unknowable = word == "h10o" and cluster.autoscaler.NAME != "karpenter"  # it does not show its pools' labels
+    assert ("assumes that the autoscaler" if is_unknowable else "no estimate") in cluster.when(job)
+
+
+def test_an_urgent_deployment_gets_all_replicas(cluster_with):
+    cluster = beside_a_sweep(cluster_with)
+    cluster.workloads.deployment("urgent", "a", 3, gpus=8, model="a100", priority="high")
+    assert has_pods(cluster, "urgent", 3, 40 * MINUTE)
+
+
+def test_an_urgent_array_gets_all_its_tasks(cluster_with):
+    cluster = beside_a_sweep(cluster_with)
+    tasks = cluster.submit_array("urgent", "a", [9 * HOUR] * 3, gpus=8, model="a100", priority="high")
+    assert cluster.run(40 * MINUTE, lambda: all(task.is_running for task in tasks))
+
+
+@pytest.mark.parametrize("has_node", [False, True])
+def test_a_broken_gang_comes_before_a_low_pod(cluster_with, has_node):
+    cluster = cluster_with(Pool("h100", 8), Pool("a100", 8, minimum=int(has_node), model="a100"), period_s=30)
+    cluster.set_capability("a", 16)
+    gang = running(cluster, "train", size=2, gpus=8, model="h100")
+    cluster.submit("low", "a", gpus=8, model="a100", priority="low")
+    cluster.run(15 * MINUTE)
+    cluster.cloud.terminate(gang.pods[0].node)
+    assert cluster.starts(gang, PURCHASE_S), cluster.why(gang)

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, NamedTuple
 import numpy as np
 from msgspec.structs import replace
 
-from vcsched.cache.autoscaling.autoscaler import main_resource
+from vcsched.cache.autoscaling.autoscaler import is_leaving, main_resource
 from vcsched.daemon.trials.new_nodes import copies_of, kind_for
 from vcsched.framework.autoscaling.manifests import terms_of
 from vcsched.framework.autoscaling.rivals import could_use
@@ -23,13 +23,15 @@ from vcsched.kube.keys import HOSTNAME, KARPENTER_POOL, PODS
 from vcsched.kube.objects import Node, NodeStatus, ObjectMeta
 from vcsched.model import readiness
 from vcsched.model.amounts.resources import quantities
+from vcsched.model.outages import outage_of
 from vcsched.model.rules.node_affinity import rule_of
 from vcsched.model.rules.selectors import EXISTS, IN
 
 if TYPE_CHECKING:
     from collections.abc import Hashable, Iterator
 
-    from vcsched.cache.cluster_state import ClusterState
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.columns.table import IntArray
     from vcsched.framework.session import Session
     from vcsched.kube.objects import Object
     from vcsched.kube.objects.base import Quantities
@@ -63,8 +65,11 @@ class SimulatedAutoscaler:
 
     name = "autoscaler"
 
-    def __init__(self, cluster_state: ClusterState) -> None:
-        self._cluster_state = cluster_state
+    def __init__(self, cache: SchedulerCache) -> None:
+        self._cluster_state = cache.cluster_state
+        nodes = [node for node in cache.cluster_state.nodes_by_name.values() if cache.autoscaler.may_remove(node)]
+        self._bought = [node for node in nodes if not (outage_of(node) or is_leaving(node))]
+        self._rows: dict[_Order, IntArray] = {}  # until the session ends
         self.objects: list[Object] = []
         self.served: set[Job] = set()
         self._has_refused = False
@@ -81,7 +86,7 @@ class SimulatedAutoscaler:
         return bool(self.objects) or self._has_refused or any(self._asks(job, s) for job, s, _ in self._pending())
 
     def execute(self, ssn: Session) -> None:
-        self.objects, self._has_refused = [], False
+        self.objects, self._has_refused, self._rows = [], False, {}
         orders: dict[_Order, list[Task]] = {}
         for job, state, _ in list(self._pending()):
             if self._asks(job, state):
@@ -122,27 +127,35 @@ class SimulatedAutoscaler:
 
     def _grants(self, ssn: Session, state: ScaleUp, order: _Order, task: Task, lacking: list[Task]) -> bool:
         """Return whether nodes can be expected that have not been ordered yet, and count them against a full pool."""
-        autoscaler = ssn.cache.autoscaler
-        has_pool = any(could_use(task, each) for each in autoscaler.found.pools.values()) or not autoscaler.found.pools
         resource, labels = main_resource(task), order.labels()
         amount = len(lacking) * task.request.get(resource)
         pools = [pool for pool in self._headroom if pool[1] == resource and rule_of(pool[0]).matches(labels, "")]
-        if not (has_pool and autoscaler.adds_nodes_for(task)) or any(self._headroom[pool] < amount for pool in pools):
+        if not self._has_pool(ssn, order, task) or any(self._headroom[pool] < amount for pool in pools):
             return False
         for pool in pools:
             self._headroom[pool] -= amount
         return bool(pools) or not state.cause
 
+    def _has_pool(self, ssn: Session, order: _Order, task: Task) -> bool:
+        """Return whether a pod's resource scales, and nothing that is known of the pools speaks against the pod."""
+        pools, models = ssn.cache.autoscaler.found.pools.values(), self._models(ssn, order, task)
+        if not ssn.cache.autoscaler.adds_nodes_for(task) or (pools and not any(could_use(task, p) for p in pools)):
+            return False
+        return not len(models) or kind_for(self._cluster_state, task, models)[0] is not None
+
+    def _models(self, ssn: Session, order: _Order, task: Task) -> IntArray:
+        """Return the rows of the real, bought nodes that have an order's labels and its main resource."""
+        if order not in self._rows:
+            keys = {each.key for each in order.conditions} - {order.label}
+            offered = ssn.node_table.cells.alloc[ssn.space.index[main_resource(task)]]
+            nodes = [node for node in self._bought if all(order.allows(key, node.labels.get(key)) for key in keys)]
+            self._rows[order] = np.array([node.row for node in nodes if offered[node.row]], np.int64)
+        return self._rows[order]
+
     def _buy(self, ssn: Session, order: _Order, tasks: list[Task]) -> None:
         """Add copies of a bought node that suits these pods, or else a node of its own size for each."""
         autoscaler, task, labels = ssn.cache.autoscaler, tasks[0], order.labels()
-        keys = {each.key for each in order.conditions} - {order.label}
-        rows = [
-            node.row
-            for node in ssn.nodes.values()
-            if autoscaler.may_remove(node) and all(order.allows(key, node.labels.get(key)) for key in keys)
-        ]
-        like, holds = kind_for(self._cluster_state, task, np.array(rows, np.int64))
+        like, holds = kind_for(self._cluster_state, task, self._models(ssn, order, task))
         prefix = f"new-{len(ssn.nodes) + len(self.objects)}"
         if like is None:
             objects = [_node_for(task, f"{prefix}-{number}") for number in range(len(tasks))]

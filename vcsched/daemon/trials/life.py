@@ -70,7 +70,7 @@ class Life:
     def simulate_autoscaler(self) -> None:
         """From now on, add the nodes that jobs ask for, if the cluster has an autoscaler."""
         if self.cache.autoscaler.is_on:
-            self._autoscaler = SimulatedAutoscaler(self.cache.cluster_state)
+            self._autoscaler = SimulatedAutoscaler(self.cache)
             self.got_nodes = self._autoscaler.served
             self.scheduler.actions.append(self._autoscaler)
 

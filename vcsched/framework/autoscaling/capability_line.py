@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.framework import orders
 from vcsched.framework.reporting.needs import needed_tasks
+from vcsched.framework.reporting.node_requests import lost_in
 from vcsched.model.waiting import messages
 from vcsched.model.waiting.blocked import RetryHint
 
@@ -44,8 +45,11 @@ class CapabilityLine:
         self._lines: dict[_Kind, dict[Job, ScaleUp]] = {}
         self._kinds: dict[Job, _Kind] = {}
         self._changes = -1
+        self._is_open = False
         self._called: set[Job] = set()  # those whose turn has come in this session
         self._held: dict[tuple[str, int], dict[int, float]] = {}  # by limiting queue and column, and then by priority
+        self._holders: dict[Job, ScaleUp] = {}
+        self._placed = 0  # how many of the session's placed jobs have been taken out of these
 
     def join(self, job: Job, state: ScaleUp) -> None:
         if self._kinds.get(job) != (kind := _Kind(job.queue_name, job.priority, state.amounts)):
@@ -61,14 +65,26 @@ class CapabilityLine:
     def open(self, plugin: Plugin, ssn: Session, awaiting: dict[Job, ScaleUp]) -> None:
         """Give the next jobs their turn, and register the limit that holds their amounts and those of `awaiting`."""
         self._ssn, self._held, self._called = ssn, {}, set()
+        self._holders, self._placed, self._is_open = {}, 0, True
         if self._lines and self._changes != ssn.cluster_state.changes:
             self._changes = ssn.cluster_state.changes
             self._call_next()
         for job, state in awaiting.items():
-            if not state.has_started and ssn.cache.autoscaler.adds_nodes_for_job(job):
+            if ssn.cache.autoscaler.adds_nodes_for_job(job):
                 self._hold(job, state)
-        if self._held:
+        if self._held or ssn.cluster_state.replacing:
             ssn.allocatable.add(plugin, self._fits, why=self._why_not, hint=self._hint, alike=self._standing)
+
+    def close(self) -> None:
+        """End the holds. Retry hints outlive the session, and the next one may have no autoscaler."""
+        self._is_open = False
+
+    def holds_back(self, job: Job) -> bool:
+        """Return whether the holds leave a job too little."""
+        if (state := job.scale_up) is None or state.task is None:
+            return False
+        priority = self._standing(state.task)
+        return any(amount > self._left(job.queue_name, priority, column) for column, amount in state.amounts)
 
     def _call_next(self) -> None:
         """Divide what is left of the capabilities in the order of jobs."""
@@ -82,7 +98,7 @@ class CapabilityLine:
         while waiting:
             job = waiting.pop()
             state, needed = self._lines[self._kinds[job]][job], needed_tasks(job)
-            if state.task is not None and ssn.node_requests.offer(ssn, job, needed):
+            if state.task is not None and ssn.node_requests.ask(ssn, job, needed) is None:
                 self._called.add(job)
                 ssn.touched[job.key], state.granted = job, needed
                 if max(self._rooms.of(ssn, job, state.task, state.label).free.values(), default=0.0) < state.pods:
@@ -92,16 +108,21 @@ class CapabilityLine:
         return self._ssn.diagnoser.capabilities.by_queue().get(queue, [])
 
     def _hold(self, job: Job, state: ScaleUp) -> None:
+        self._holders[job] = state
+        self._count(job, state, 1.0)
+
+    def _count(self, job: Job, state: ScaleUp, sign: float) -> None:
+        priority = job.priority - state.has_started  # further pods go only before jobs of a lower priority
         for capability in self._capabilities(job.queue_name):
             for column, amount in state.amounts:
                 if capability.most[column] < inf:
                     held = self._held.setdefault((capability.queue, column), {})
-                    held[job.priority] = held.get(job.priority, 0.0) + amount
+                    held[priority] = held.get(priority, 0.0) + sign * amount
 
     def _standing(self, task: Task) -> float:
         """Return the lowest priority of the holds that count for a pod. None does if its job has had its turn."""
         job = task.job
-        if job is None or job.partially_bound or job.reserved is not None or nominated_node_name(task):
+        if job is None or job.partially_bound or nominated_node_name(task):
             return inf
         if (state := job.scale_up) is not None and not state.has_started:
             return inf if state.awaits or state.cause or job in self._called else float(job.priority)
@@ -109,10 +130,17 @@ class CapabilityLine:
 
     def _left(self, queue: str, priority: float, column: int) -> float:
         """Return what the holds leave of the capabilities over a queue, or infinity if none counts."""
-        left = inf
+        if priority == inf or not self._is_open:
+            return inf
+        placed, left = self._ssn.placed, inf
+        for job in islice(reversed(placed.values()), max(0, len(placed) - self._placed)):
+            if job in self._holders and job.is_pipelined():  # it is charged now
+                self._count(job, self._holders.pop(job), -1.0)
+        self._placed = len(placed)
         for capability in self._capabilities(queue):
+            lost = lost_in(self._ssn, capability.members).get(column, 0.0)
             by_priority = self._held.get((capability.queue, column), {})
-            if held := sum([amount for of, amount in by_priority.items() if of >= priority]):
+            if held := lost + sum([amount for of, amount in by_priority.items() if of >= priority]):
                 left = min(left, capability.left(self._ssn.queue_table.cells.charged, column) - held)
         return left
 

@@ -53,6 +53,7 @@ class Autoscaling(Plugin):
         self._arrivals.open(self, ssn, gangs, self._replacements.demands(ssn.steady))
 
     def close(self, ssn: Session) -> None:
+        self._scale_ups.line.close()
         self._replacements.update(ssn)
 
     @shared_by(_nothing)

@@ -29,23 +29,27 @@ def precedence(job: Job, state: ScaleUp) -> tuple[bool, int, float, float, str]:
 def rivals_of(state: ScaleUp, states: dict[Job, ScaleUp]) -> Iterator[tuple[Job, ScaleUp]]:
     """Yield the other jobs that ask for nodes which this one might use."""
     for other, theirs in states.items():
-        if theirs is not state and (theirs.is_open or theirs.keeps_asking) and _compete(state.task, theirs.task):
+        if theirs is not state and (theirs.is_open or theirs.keeps_asking) and compete(state.task, theirs.task):
             yield other, theirs
 
 
-def new_turns(states: dict[Job, ScaleUp], steady: float) -> list[Job]:
-    """Return the denied jobs whose kind of pod has not just been refused, followed by the refused jobs that keep
-    asking. The list is empty unless there are both."""
-    resting = [(job, state, state.task.form) for job, state in states.items() if state.task and not state.is_open]
-    refused = {job: form for job, state, form in resting if state.keeps_asking}
-    forms = set(refused.values())
-    denied = [job for job, state, form in resting if state.denial and not (form in forms or state.pause.lasts(steady))]
-    return [*denied, *refused] if denied and refused else []
+def new_turns(states: dict[Job, ScaleUp], at_maximum: list[Task], steady: float) -> list[Job]:
+    """Return the denied jobs that might get nodes, followed by the refused jobs that keep asking. The list is empty
+    unless there are both. The pods `at_maximum` have found their pools full."""
+    resting = [(job, state, state.task) for job, state in states.items() if state.task and not state.is_open]
+    refused = {job: task.form for job, state, task in resting if state.keeps_asking}
+    denied = {job: task for job, state, task in resting if state.is_denied and not state.pause.lasts(steady)}
+    hopeless = set(refused.values())
+    for form, task in {task.form: task for task in denied.values()}.items():
+        if any(compete(task, full) and rule_of(full.form).matches(form.spec.node_selector, "") for full in at_maximum):
+            hopeless.add(form)
+    hopeful = [job for job, task in denied.items() if task.form not in hopeless]
+    return [*hopeful, *refused] if hopeful and refused else []
 
 
 def may_inherit(state: ScaleUp, gangs: list[ScaleUp]) -> bool:
     """Return whether a job might use the nodes that were bought for one of these gangs."""
-    return any(gang is not state and _compete(state.task, gang.task) for gang in gangs)
+    return any(gang is not state and compete(state.task, gang.task) for gang in gangs)
 
 
 def could_use(task: Task | None, labels: dict[str, list[str]]) -> bool:
@@ -56,7 +60,8 @@ def could_use(task: Task | None, labels: dict[str, list[str]]) -> bool:
     )
 
 
-def _compete(one: Task | None, other: Task | None) -> bool:
+def compete(one: Task | None, other: Task | None) -> bool:
+    """Return whether two pods might use the same new nodes."""
     if one is None or other is None or main_resource(one) != main_resource(other):
         return False
     pools = [{p.key: list(p.values) for p in parts if p.operator == IN} for parts in rule_of(other.form).alternatives]

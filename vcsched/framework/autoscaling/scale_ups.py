@@ -21,6 +21,7 @@ from vcsched.framework.autoscaling.pauses import (
     refused_guarantees,
 )
 from vcsched.framework.autoscaling.rivals import (
+    compete,
     could_use,
     keeps_arrivals,
     may_inherit,
@@ -71,6 +72,7 @@ class ScaleUps:
         self.line = CapabilityLine(self._rooms)
         self._look_at = -inf
         self._nodes_at = -1
+        self._at_maximum: list[Task] = []  # one refused pod of each form whose pool is full
         self._has_stopped = False  # some job was refused or denied since the last look
         self._pools: dict[str, dict[str, list[str]]] = {}  # as last seen
 
@@ -100,7 +102,15 @@ class ScaleUps:
             return state.may_evict
         if state is not None and state.is_denied:
             return not any(other.queue is job.queue for other in self.awaiting)
+        if state is not None and state.is_capped and self.line.holds_back(job):
+            return True
         return bool(self._ssn.diagnoser.over_capabilities(job, needs_of(job)))
+
+    def could_grow_for(self, job: Job) -> bool:
+        """Return whether neither a job nor one that wants the same nodes has been refused."""
+        tasks = {task.form: task for task in job.pending.values()}.values()
+        is_full = any(compete(task, full) for task in tasks for full in self._at_maximum)
+        return not is_full and self._ssn.cache.autoscaler.may_buy_for(job)
 
     def _restore(self, job: Job) -> None:
         """Continue what a job's pods say of the previous leader, so that its nodes are held from the first session."""
@@ -145,7 +155,7 @@ class ScaleUps:
             state.has_pool = state.task is not None and state.task.form in with_pool
             if changed and any(could_use(state.task, labels) for labels in changed):
                 state.refused_domains.clear()
-                state.headroom = None
+                state.headroom = state.peaks = None
                 state.end_pause()
             if state.task is not None and (keeps_arrivals(job) or not state.asks):
                 self._observe(job, state, self._rooms.of(ssn, job, state.task, state.label))
@@ -160,6 +170,8 @@ class ScaleUps:
                 and job.queue.obj.spec.guarantee.resource
             ):
                 exhausted.update(refused_guarantees(ssn, job, state, self._rooms.of(ssn, job, state.task, "")))
+        full = [state.task for state in self._states.values() if state.headroom == 0 and state.task is not None]
+        self._at_maximum = list({task.form: task for task in full}.values())
         if self._has_stopped:
             self._pass_turns()
         if exhausted != autoscaler.exhausted:
@@ -173,7 +185,7 @@ class ScaleUps:
         """Have denied jobs judged before the refused pods that keep asking for other nodes. Those would otherwise fill
         a capability for ever."""
         self._has_stopped, touched = False, self._ssn.cluster_state.touched
-        for job in new_turns(self._states, self._ssn.steady):
+        for job in new_turns(self._states, self._at_maximum, self._ssn.steady):
             touched.pop(job.key, None)
             touched[job.key] = job
 

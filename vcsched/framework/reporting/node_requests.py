@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, NamedTuple
 import numpy as np
 
 from vcsched.columns.table import FloatArray
+from vcsched.framework.queues.borrowing import total_of
 from vcsched.framework.queues.capabilities import Capability
 from vcsched.model import readiness
 from vcsched.model.amounts.resources import human
@@ -19,11 +20,11 @@ from vcsched.model.waiting import messages
 from vcsched.model.waiting.notes import Why
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Container
 
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
-    from vcsched.model.task import Task
+    from vcsched.model.task import Request, Task
 
 
 class Cap:
@@ -43,6 +44,26 @@ class Cap:
         """Return, by resource, the capability that is neither in use nor asked for."""
         left: FloatArray = self.most - ssn.queue_table.charged[:, self.rows].sum(axis=1) - self.asked
         return left
+
+    def promised(self, ssn: Session, task: Task) -> FloatArray:
+        """Return, by resource, what a pod must leave to the reserved and the broken gangs that do not ask yet."""
+        amounts = np.zeros(len(self.most))
+        for column, amount in () if ssn.reserved_in is None else ssn.reserved_in(self.members, task).items():
+            amounts[column] += amount
+        for column, amount in lost_in(ssn, self.members).items():
+            amounts[column] += amount
+        return amounts
+
+
+def lost_in(ssn: Session, queues: Container[str]) -> dict[int, float]:
+    """Return by column what gangs of these queues have just lost, and will ask an autoscaler for."""
+    lost: list[Request] = []
+    for job in ssn.cluster_state.replacing:
+        if job.partially_bound and job.queue_name in queues and (job.scale_up is None or job.scale_up.has_started):
+            rank = next(reversed(job.tasks.values()), None)
+            if rank is not None and ssn.cache.autoscaler.adds_nodes_for(rank):
+                lost += [rank.request] * job.missing_pods()
+    return total_of(lost)
 
 
 class Denied(NamedTuple):
@@ -72,35 +93,19 @@ class NodeRequests:
                 self._release(key)
         for job in ssn.touched.values() if ssn.scale_ups is not None else ():
             if job.scale_up is not None and job.scale_up.granted and job.queue_name in self._caps:
-                self._grant(ssn, job, [task for task in job.scale_up.granted if task.uid in job.pending])
+                self.ask(ssn, job, [task for task in job.scale_up.granted if task.uid in job.pending])
 
-    def ask(self, ssn: Session, job: Job) -> Denied | None:
+    def ask(self, ssn: Session, job: Job, only: list[Task] | None = None) -> Denied | None:
         """Let a job's pending pods ask for nodes as far as capabilities allow, and return those that may not. The pods
         that a gang lacks for its minimum ask together or not at all."""
-        self._release(job.key)
-        return self._grant(ssn, job, job.pending.values())
-
-    def offer(self, ssn: Session, job: Job, tasks: list[Task]) -> bool:
-        """Let just these pods of a job ask, and return whether all of them may."""
-        self._release(job.key)
-        return self._grant(ssn, job, tasks) is None
-
-    def unasked(self, ssn: Session, queue: str) -> list[float]:
-        """Return by column what a queue's jobs could still ask for; nothing while `begin` has a change to take in."""
-        caps = self._caps.get(queue) if ssn.diagnoser.capabilities.by_queue() is self._capabilities else None
-        left: list[float] = np.min([cap.left(ssn) for cap in caps], axis=0).tolist() if caps else []
-        return left or [0.0] * ssn.space.width
-
-    def _grant(self, ssn: Session, job: Job, pending: Iterable[Task]) -> Denied | None:
         caps = self._caps.get(job.queue_name)
         if not caps:
             return None
-        tasks = [task for task in pending if not task.gated]
+        self._release(job.key)
+        tasks = [task for task in (job.pending.values() if only is None else only) if not task.gated]
         lefts = [cap.left(ssn) for cap in caps]
-        if tasks and ssn.scale_ups is not None and ssn.reserved_in is not None:
-            for cap, each in zip(caps, lefts, strict=True):
-                for column, amount in ssn.reserved_in(cap.members, tasks[0]).items():
-                    each[column] -= amount
+        if tasks and ssn.scale_ups is not None and not job.partially_bound:
+            lefts = [each - cap.promised(ssn, tasks[0]) for cap, each in zip(caps, lefts, strict=True)]
         left: list[float] = np.min(lefts, axis=0).tolist()
         asked, count, short = [0.0] * len(left), 0, -1
         for task in tasks:
@@ -129,6 +134,12 @@ class NodeRequests:
         """Return how much of a resource a job may ask for beside the other jobs."""
         caps = [cap for cap in self._caps.get(job.queue_name, []) if cap.most[column] < np.inf]
         return min([float((cap.left(ssn) + cap.granted.get(job.key, 0.0))[column]) for cap in caps], default=np.inf)
+
+    def unasked(self, ssn: Session, queue: str) -> list[float]:
+        """Return by column what a queue's jobs could still ask for; nothing while `begin` has a change to take in."""
+        caps = self._caps.get(queue) if ssn.diagnoser.capabilities.by_queue() is self._capabilities else None
+        left: list[float] = np.min([cap.left(ssn) for cap in caps], axis=0).tolist() if caps else []
+        return left or [0.0] * ssn.space.width
 
     def withdraw(self, job: Job) -> None:
         """Leave to other jobs what this one was allowed to ask for."""

@@ -45,13 +45,14 @@ def with_scale_up(found: Diagnosis, state: ScaleUp, now: float, steady: float) -
 
 
 def omit_absent_nodes(found: Diagnosis, cache: SchedulerCache, job: Job) -> None:
-    """Leave out that the present nodes cannot hold a job, if only a limit keeps it from asking for nodes."""
-    if any(cause.stage in (codes.LIMIT, codes.QUOTA) for cause in found.causes):
-        others = [
-            cause for cause in found.causes if cause.stage != codes.UNFIT and cause.message not in _OF_ABSENT_NODES
-        ]
-        if len(others) < len(found.causes) and cache.autoscaler.may_buy_for(job):
-            found.causes = others
+    """The present nodes are no obstacle to a job that only a limit keeps from asking for others. That none of them
+    suits it remains as a note, because it may be a mistake."""
+    unfit = next((cause for cause in found.causes if cause.stage == codes.UNFIT), None)
+    is_limited = any(cause.stage in (codes.LIMIT, codes.QUOTA) for cause in found.causes)
+    if unfit is not None and is_limited and cache.autoscaler.may_buy_for(job):
+        found.causes.remove(unfit)
+        if unfit.message is messages.NO_MATCH or unfit.message not in _OF_ABSENT_NODES:
+            found.notes.append(messages.NEEDS_OTHER_NODES(misfit=unfit.sentence.removesuffix(messages.NEVER)))
 
 
 def _add_failure(found: Diagnosis, state: ScaleUp, now: float, steady: float) -> None:

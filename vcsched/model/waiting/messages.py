@@ -64,6 +64,7 @@ AWAITS_OPERATOR: Final = Message(
 
 # ---------------------------------------------------------------- nodes, even when they are empty
 
+NEVER: Final = ": it can never start as it is"
 NO_NODE: Final = Message(codes.UNFIT, "there is no node")
 NOT_OFFERED: Final = Message(codes.UNFIT, "no node offers {resources}; add one that does")
 NO_MATCH: Final = Message(codes.UNFIT, "no node matches its {rule}")
@@ -76,16 +77,14 @@ NEEDS_CLOSED_NODES: Final = Message(
     "it needs nodes that are set aside or due for maintenance",
 )
 TOO_LARGE: Final = Message(
-    codes.UNFIT, "pod {pod} asks {resource} {needs}; the largest node{usable} has {most}: it can never start as it is"
+    codes.UNFIT, "pod {pod} asks {resource} {needs}; the largest node{usable} has {most}" + NEVER
 )
-TOO_LARGE_TOGETHER: Final = Message(
-    codes.UNFIT, "pod {pod} asks {needs}; no node{usable} has all of it: it can never start as it is"
-)
+TOO_LARGE_TOGETHER: Final = Message(codes.UNFIT, "pod {pod} asks {needs}; no node{usable} has all of it" + NEVER)
 TOO_LARGE_BESIDE_DAEMONS: Final = Message(
     codes.UNFIT,
     "pod {pod} asks {resource} {needs}; DaemonSet pods leave at most {most} on a node that it can use: ask for less",
 )
-LATER_PODS_UNFIT: Final = Message(codes.UNFIT, "{obstacle}: it can never start as it is")
+LATER_PODS_UNFIT: Final = Message(codes.UNFIT, "{obstacle}" + NEVER)
 _TOO_FEW: Final = "the nodes that it can use are too few even when empty{others}: {advice}"
 TOO_FEW_NODES: Final = Message(
     codes.UNFIT,
@@ -284,6 +283,7 @@ _NOT_GROWN: Final = "the node pool did not grow enough"
 NOT_GROWN: Final = Message("", _NOT_GROWN + ": {cause}", _NOT_GROWN)
 STILL_ASKS: Final = Message("", _NOT_GROWN + ": {cause}; it keeps asking", _NOT_GROWN + ", and it keeps asking")
 ASKS_LATER: Final = Message("", _NOT_GROWN + ": {cause}; it asks again by {time}", _NOT_GROWN)
+NEEDS_OTHER_NODES: Final = Message("", "it will then need new nodes, because at present {misfit}", "")
 SPARE_NODES: Final = Message("", "it evicts nobody yet, because spare nodes of another job may be on their way", "")
 SOME_ORDERED: Final = Message("", "some nodes were ordered for it, and the queues' shares grow when they are ready", "")
 TYPES_BARRED: Final = Message("", "a queue's capability limits it on {types}, so it asks for other GPU types", "")

@@ -48,14 +48,18 @@ def most_nodes(ssn: Session, table: ReservationTable, job: Job, rank: Rank) -> f
     rivals = _ahead_of(job, rank, [kept for kept in table.all.values() if not kept.rank.is_owed])
     if rivals:
         usable = _usable_nodes(ssn, job)
-        rivals = [kept for kept in rivals if any(usable[row] for row in kept.rows)]
+        rivals = [kept for kept in rivals if _is_rival(kept, job, usable)]
     alike = [kept for kept in rivals if kept.rank.is_gang == rank.is_gang]
     if not alike:
         return inf
     are_all_owners = ssn.exceeds_share is None or ssn.compat.fixed_reservations
     is_first = are_all_owners and not any(kept.queue is job.queue for kept in alike)
-    reserved = sum([len(kept.rows) for kept in (alike if rank.is_gang else rivals)])
+    reserved = sum([max(1, len(kept.rows)) for kept in (alike if rank.is_gang else rivals)])
     return (MOST if is_first else FEW) * len(ssn.nodes) - reserved
+
+
+def _is_rival(kept: ActiveReservation, job: Job, usable: BoolArray) -> bool:
+    return any(usable[row] for row in kept.rows) if kept.rows else kept.queue is job.queue
 
 
 def takes_many(ssn: Session, job: Job, plan: Plan) -> bool:

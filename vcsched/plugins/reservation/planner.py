@@ -138,15 +138,22 @@ class Planner:
         """Return whether a job reserves only its queue's capability. Its nodes may not exist yet, and an autoscaler
         would count reserved ones as room for other jobs."""
         ssn, own = self._ssn, self._table.all.get(job.key)
-        if job.partially_bound or not ssn.cache.autoscaler.may_buy_for(job):
+        if ssn.scale_ups is None or job.partially_bound or not ssn.scale_ups.could_grow_for(job):
             return False
         return (own is not None and not own.rows) or bool(ssn.diagnoser.over_capabilities(job, needs_of(job)))
 
     def _without_nodes(self, job: Job, tasks: list[Task]) -> Plan | None:
-        ends = capability_ends(self._ssn, job, self._with_those_ahead(job, total_request(tasks)), self._outlook(job))
+        """Return a plan that waits for the capabilities. A job that no present node suits may never get one, so it
+        drains its queue for `HORIZON_S` at most, unless it is starving."""
+        ssn = self._ssn
+        ends = capability_ends(ssn, job, self._with_those_ahead(job, total_request(tasks)), self._outlook(job))
         if ends is None:
             return None
-        return Plan(max(ends.values(), default=self._ssn.now), {}, tuple(ends), tuple(ends), waits_for_queue=True)
+        at, pools = max(ends.values(), default=ssn.now), ssn.usable.pools()
+        is_proven = all(pools.reach(task.form, ssn.usable.groups_of(job)).slots for task in tasks)
+        if not (is_proven or at <= ssn.now + HORIZON_S or self._ranking.is_starving(job)):
+            return None
+        return Plan(at, {}, tuple(ends), tuple(ends), waits_for_queue=True)
 
     def _timed(self, job: Job, tasks: list[Task], plan: Plan, taken: set[str], among: list[int] | None) -> Plan | None:
         """Return a plan that also waits for the queue's limits, or an earlier one on other GPU types."""

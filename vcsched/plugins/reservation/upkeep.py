@@ -367,7 +367,7 @@ def _version_of(queue: Queue) -> object:
 def _still_waits(ssn: Session, kept: ActiveReservation) -> bool:
     """Return whether the gang of a reservation still has pods in the same queue, is admitted, and has not started."""
     job = kept.job
-    if not kept.plan.parts and job.scale_up is not None and (job.scale_up.is_open or job.scale_up.cause):
+    if not kept.rows and job.scale_up is not None and (job.scale_up.is_open or job.scale_up.cause):
         return False  # it has had its turn to ask for nodes
     is_same = job.uid == kept.uid and job.queue is kept.queue
     has_pods = bool(job.pending) or readiness.holding(job.counts) + readiness.waiting(job.counts) > 0

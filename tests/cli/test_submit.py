@@ -174,6 +174,19 @@ def test_submit_says_whether_the_expected_start_is_a_guess(monkeypatch, is_guess
 
 
 @pytest.mark.parametrize(
+    ("seconds", "start"), [(300, "in about 5m, plus the time that the autoscaler"), (0, "unknown")]
+)
+def test_submit_says_that_the_expected_start_needs_new_nodes(monkeypatch, seconds, start):
+    why = {"stage": "queue limit", "sentence": "at its limit"}
+    row = {"placed": 0, "startsInSeconds": seconds, "needsAutoscaler": True, "why": why}
+    monkeypatch.setattr(checks, "ask", lambda *_: {"jobs": [row]})
+
+    said = checks.expected_start(dict.fromkeys(("namespace", "name", "daemon", "token"), "a"), {"starts": False})
+
+    assert said.startswith(f"expected start: {start}")
+
+
+@pytest.mark.parametrize(
     ("refusal", "flag", "is_kept"),
     [("violates PodSecurity", "", False), ("violates PodSecurity", "--force", True), ("exceeded quota: x", "", True)],
 )

@@ -91,7 +91,7 @@ def _cells(job: dict[str, Any], wide: bool) -> tuple[object, ...]:
     seconds, why = job["startsInSeconds"], job.get("trouble") or job["why"]
     nodes = job.get("nodes", [])[:3]
     more = job.get("nodeCount", 0) - len(nodes)
-    mark = "~" if job.get("startIsGuessed") else ""
+    mark = "~" if job.get("startIsGuessed") or job.get("needsAutoscaler") else ""
     start = "?" if seconds is None else f"in {mark}{age(seconds)}" if seconds or mark else "now"
     return (
         job["namespace"],

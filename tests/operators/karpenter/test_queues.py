@@ -97,3 +97,16 @@ def test_a_capability_also_counts_the_nodes_that_boot(start):
 
     cloud.expect_running("first", 2)
     cloud.expect_settled(bought=2)
+
+
+def test_a_gang_keeps_its_capability_until_its_lost_node_is_replaced(start):
+    cloud = start(*(k.pool(8, each, labels={k.GPU_TYPE: each}) for each in ("h100", "a100")))
+    cloud.apply(m.queue("limited", capability={k.GPU: "16"}))
+    cloud.run(k.job("train", 2, queue="limited", nodeSelector={k.GPU_TYPE: "h100"}))
+    cloud.apply(k.job("sweep", 4, is_gang=False, queue="limited", nodeSelector={k.GPU_TYPE: "a100"}))
+    cloud.expect_waiting("sweep")
+
+    cloud.lose(cloud.nodes("train")[0])
+
+    cloud.expect_running("train", 2)
+    cloud.expect_settled(bought=3)

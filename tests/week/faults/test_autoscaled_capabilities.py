@@ -238,3 +238,32 @@ def test_a_broken_gang_comes_before_a_low_pod(cluster_with, has_node):
     cluster.run(15 * MINUTE)
     cluster.cloud.terminate(gang.pods[0].node)
     assert cluster.starts(gang, PURCHASE_S), cluster.why(gang)
+
+
+def test_a_refused_pod_that_finds_a_node_leaves_the_capability_to_a_gang_whose_nodes_boot(cluster_with):
+    cluster = cluster_with(Pool("h100", 1), Pool("a100", 2, model="a100", boots_s=(5 * MINUTE,)), period_s=10)
+    cluster.set_capability("a", 16)
+    other = running(cluster, "other", "b", gpus=8, model="h100")
+    cluster.submit("refused", "a", gpus=8, model="h100")
+    cluster.run(MINUTE)
+    gang = cluster.submit("train", "a", size=2, gpus=8, model="a100")
+    cluster.run(2 * MINUTE)
+
+    cluster.cancel(other)
+
+    assert cluster.starts(gang, 5 * MINUTE), cluster.why(gang)
+
+
+@pytest.mark.parametrize("timeout_s", [0, 5], ids=["ranks wait", "ranks exit"])
+@pytest.mark.parametrize("loss", ["deleted", "dead"])
+def test_a_sweep_does_not_take_the_capability_of_a_gang_that_loses_a_node(cluster_with, loss, timeout_s):
+    cluster = cluster_with(Pool("h100", 8), Pool("a100", 8, model="a100"), period_s=10)
+    cluster.set_capability("a", 24)
+    gang = running(cluster, "train", size=3, gpus=8, model="h100", timeout_s=timeout_s, force_delete=True)
+    cluster.submit_array("sweep", "a", [HOUR] * 4, gpus=8, model="a100")
+    cluster.run(MINUTE)
+
+    (cluster.cloud.terminate if loss == "deleted" else cluster.nodes.fail)(gang.pods[0].node)
+
+    assert cluster.run(15 * MINUTE, lambda: gang.failures and gang.is_running), cluster.why(gang)
+    assert not any(name.startswith("a100") for name in cluster.cloud.machines)

@@ -22,7 +22,7 @@ def assert_starts_as_expected(cluster, job):
 
     assert f"starts in about {age(row.starts_in_seconds)}" in answer
     assert "assumes that the autoscaler adds" in answer
-    assert row.start_is_guessed
+    assert (row.needs_autoscaler, row.start_is_guessed) == (True, False)
     assert not cluster.starts(job, row.starts_in_seconds - MINUTE)
     assert cluster.starts(job, MINUTE + SLOW_S)
 

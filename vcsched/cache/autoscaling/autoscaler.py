@@ -139,10 +139,11 @@ class Autoscaler:
         state.gpu_types.configure()
         state.queue_log.invalidate()
         state.touched.update(state.pending_jobs())
+        of_pending = {job.created for job in state.pending_jobs().values()}
         for node in state.nodes_by_name.values() if is_on else ():
-            jobs = [task.job for task in node.tasks.values() if task.job is not None]
+            own = [task.job.created for task in node.tasks.values() if task.job is not None]
             is_new = self._cache.clock() < created(node) + self._cache.options.node_wait_s
-            waits_s = [created(node) - job.created for job in jobs or (state.pending_jobs().values() if is_new else ())]
+            waits_s = [created(node) - submitted for submitted in own or (of_pending if is_new else ())]
             if any(0 < each < self._cache.options.node_wait_s for each in waits_s):
                 self._expected_at[node.name] = frozenset([True, False])  # it came in a job's first attempt
             self.node_changed(node)

@@ -77,13 +77,15 @@ def expected_start(wanted: Obj, planned: Obj) -> str:
         while row is planned and time.monotonic() < give_up:
             time.sleep(0.3)
             for each in ask(wanted["daemon"], wanted["token"], "/jobs", query)["jobs"]:
-                if each["placed"] or each["startsInSeconds"] == 0:
+                if each["placed"] or (each["startsInSeconds"] == 0 and not each.get("needsAutoscaler")):
                     return "expected start: now"
                 if at(each, "why.stage") not in (None, "gang incomplete", "no pods", "suspended"):
                     row = each
     when = f"in about {age(row['startsInSeconds'])}" if row.get("startsInSeconds") else "unknown"
     if row.get("startsInSeconds") and row.get("startIsGuessed"):
         when += " (a guess from the run times of earlier jobs)"
+    if row.get("startsInSeconds") and row.get("needsAutoscaler"):
+        when += ", plus the time that the autoscaler takes to add nodes"
     return f"expected start: {when}" + (f"; {row['why']['sentence']}" if row["why"] else "")
 
 

@@ -402,10 +402,10 @@ class Estimate(Versioned):
 class ListedJob(Answer):
     """A job that is not over yet. `requests`: of all its pods, in the list's resource. `position`: its place
     among the pending jobs of its queue, from 1. `startsInSeconds` is null where it cannot be estimated.
-    `startIsGuessed`: it may depend on assumed or learned run times, or new nodes. `progress`: as in `explain`.
+    `startIsGuessed`: it may depend on assumed or learned run times. `progress`: as in `explain`.
     `requestsKnown` is false where `requests` is 0 only because there are no pods to read it from.
     `nodes`: the first 20 of `nodeCount`. `secondsLeft`: until the last running pod reaches its time limit, or the
-    limit of a waiting job; null without one."""
+    limit of a waiting job; null without one. `needsAutoscaler`: the start assumes new nodes."""
 
     pod_group: str
     namespace: str
@@ -429,6 +429,7 @@ class ListedJob(Answer):
     nodes: list[str] = []
     node_count: int = 0
     seconds_left: int | None = None
+    needs_autoscaler: bool = False
 
 
 class JobList(Versioned):

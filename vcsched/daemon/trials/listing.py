@@ -219,9 +219,10 @@ def _estimate(life: Life, rows: dict[Job, ListedJob], deadlines: Mapping[str, fl
         for job in started:
             row = rows[job]
             if future.has_guessed and job.key in certain and is_same_start(certain[job.key][0], passed):
-                row.starts_in_seconds, row.start_is_guessed = certain[job.key]
+                row.starts_in_seconds, row.needs_autoscaler = certain[job.key]
             elif has_learned or not future.has_guessed:
-                row.starts_in_seconds, row.start_is_guessed = passed, future.has_guessed or bool(life.got_nodes)
+                row.starts_in_seconds, row.start_is_guessed = passed, future.has_guessed
+                row.needs_autoscaler = bool(life.got_nodes)
         if future.has_guessed and not has_learned and not any(job.key in certain for job in waiting):
             return
 

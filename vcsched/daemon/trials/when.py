@@ -328,7 +328,8 @@ class Future:
             for task in life.start_bound_pods():
                 for each in [task, *self._stalled.pop(task.job_key, ())]:
                     self._plan_end(each)
-            if life.evicted.total() == evicted:
+            is_unsettled = life.cache.autoscaler.is_on and not self._ends and life.cache.cluster_state.untried
+            if life.evicted.total() == evicted and not is_unsettled:  # a capability may just have changed hands
                 return
 
     def _next_to_end(self) -> Iterator[Pod]:

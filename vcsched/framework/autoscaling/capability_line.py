@@ -18,6 +18,8 @@ from vcsched.model.waiting import messages
 from vcsched.model.waiting.blocked import RetryHint
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
     from vcsched.framework.autoscaling.room import Rooms
     from vcsched.framework.plugin import Plugin
     from vcsched.framework.queues.capabilities import Capability
@@ -40,8 +42,8 @@ class CapabilityLine:
 
     _ssn: Session
 
-    def __init__(self, rooms: Rooms) -> None:
-        self._rooms = rooms
+    def __init__(self, rooms: Rooms, could_grow_for: Callable[[Job], bool]) -> None:
+        self._rooms, self._could_grow_for = rooms, could_grow_for
         self._lines: dict[_Kind, dict[Job, ScaleUp]] = {}
         self._kinds: dict[Job, _Kind] = {}
         self._changes = -1
@@ -70,8 +72,7 @@ class CapabilityLine:
             self._changes = ssn.cluster_state.changes
             self._call_next()
         for job, state in awaiting.items():
-            if ssn.cache.autoscaler.adds_nodes_for_job(job):
-                self._hold(job, state)
+            self._hold(job, state)
         if self._held or ssn.cluster_state.replacing:
             ssn.allocatable.add(plugin, self._fits, why=self._why_not, hint=self._hint, alike=self._standing)
 
@@ -108,8 +109,9 @@ class CapabilityLine:
         return self._ssn.diagnoser.capabilities.by_queue().get(queue, [])
 
     def _hold(self, job: Job, state: ScaleUp) -> None:
-        self._holders[job] = state
-        self._count(job, state, 1.0)
+        if self._capabilities(job.queue_name) and (state.is_confirmed or self._could_grow_for(job)):
+            self._holders[job] = state
+            self._count(job, state, 1.0)
 
     def _count(self, job: Job, state: ScaleUp, sign: float) -> None:
         priority = job.priority - state.has_started  # further pods go only before jobs of a lower priority
@@ -120,13 +122,13 @@ class CapabilityLine:
                     held[priority] = held.get(priority, 0.0) + sign * amount
 
     def _standing(self, task: Task) -> float:
-        """Return the lowest priority of the holds that count for a pod. None does if its job has had its turn."""
+        """Return the lowest priority of the holds that count for a pod. None does if its job has its turn."""
         job = task.job
         if job is None or job.partially_bound or nominated_node_name(task):
             return inf
-        if (state := job.scale_up) is not None and not state.has_started:
-            return inf if state.awaits or state.cause or job in self._called else float(job.priority)
-        return float(job.priority)
+        state = job.scale_up
+        has_turn = state is not None and not state.has_started and (job in self._holders or job in self._called)
+        return inf if has_turn else float(job.priority)
 
     def _left(self, queue: str, priority: float, column: int) -> float:
         """Return what the holds leave of the capabilities over a queue, or infinity if none counts."""

@@ -69,7 +69,7 @@ class ScaleUps:
         self._states: dict[Job, ScaleUp] = {}
         self.awaiting: dict[Job, ScaleUp] = {}
         self._rooms = Rooms()
-        self.line = CapabilityLine(self._rooms)
+        self.line = CapabilityLine(self._rooms, self.could_grow_for)
         self._look_at = -inf
         self._nodes_at = -1
         self._at_maximum: list[Task] = []  # one refused pod of each form whose pool is full
@@ -108,8 +108,8 @@ class ScaleUps:
 
     def could_grow_for(self, job: Job) -> bool:
         """Return whether neither a job nor one that wants the same nodes has been refused."""
-        tasks = {task.form: task for task in job.pending.values()}.values()
-        is_full = any(compete(task, full) for task in tasks for full in self._at_maximum)
+        task = None if job.scale_up is None else job.scale_up.task
+        is_full = any(compete(task, full) for full in self._at_maximum)
         return not is_full and self._ssn.cache.autoscaler.may_buy_for(job)
 
     def _restore(self, job: Job) -> None:

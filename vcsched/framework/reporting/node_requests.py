@@ -97,7 +97,7 @@ class NodeRequests:
 
     def ask(self, ssn: Session, job: Job, only: list[Task] | None = None) -> Denied | None:
         """Let a job's pending pods ask for nodes as far as capabilities allow, and return those that may not. The pods
-        that a gang lacks for its minimum ask together or not at all."""
+        that a gang lacks for its minimum ask together or not at all. With `only`, no other pods ask."""
         caps = self._caps.get(job.queue_name)
         if not caps:
             return None

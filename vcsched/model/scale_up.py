@@ -82,9 +82,9 @@ class ScaleUp:
         return self.since < inf
 
     @property
-    def has_order(self) -> bool:
-        """Whether nodes have been ordered for its start, in its first attempt."""
-        return self.awaits and self.is_confirmed and not (self.has_started or self.cause)
+    def has_turn(self) -> bool:
+        """Whether capabilities have allowed its first attempt to start."""
+        return bool(self.granted) and not (self.has_started or self.cause)
 
     @property
     def is_denied(self) -> bool:

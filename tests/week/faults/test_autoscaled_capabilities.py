@@ -122,12 +122,13 @@ def test_a_gang_with_a_typo_stops_its_queue_only_once(cluster_with):
         assert cluster.run(10, lambda: sum(job.is_running for job in cluster.jobs.values()) == 4)
 
 
-def test_a_reservation_stops_purchases_in_its_queue_but_not_a_job_whose_node_is_ordered(cluster_with):
-    cluster = cluster_with(Pool("gpu", 8, boots_s=(30, 30, 6 * MINUTE)))
+@pytest.mark.parametrize("is_silent", [False, True], ids=["events", "no events"])
+def test_a_reservation_stops_purchases_in_its_queue_but_not_a_job_that_has_asked(cluster_with, is_silent):
+    cluster = cluster_with(Pool("gpu", 8, boots_s=(30, 30, 6 * MINUTE)), is_silent=is_silent, period_s=5)
     cluster.set_capability("a", 32)
     running(cluster, "first", size=2, gpus=8, estimate_s=HOUR)
     cluster.submit("train", "a", size=4, gpus=8)
-    cluster.run(8 * MINUTE)
+    cluster.run(10 * MINUTE - 10)
 
     assert cluster.starts(cluster.submit("early", "a", gpus=8), 8 * MINUTE)
     assert not cluster.starts(cluster.submit("late", "a", gpus=8), PURCHASE_S)

@@ -112,6 +112,11 @@ class ScaleUps:
         is_full = any(compete(task, full) for full in self._at_maximum)
         return not is_full and self._ssn.cache.autoscaler.may_buy_for(job)
 
+    def has_order(self, job: Job) -> bool:
+        """Return whether a job has asked in its turn, and nodes will probably come. Not every purchase has an event."""
+        state = job.scale_up
+        return state is not None and state.has_turn and (state.is_confirmed or self.could_grow_for(job))
+
     def _restore(self, job: Job) -> None:
         """Continue what a job's pods say of the previous leader, so that its nodes are held from the first session."""
         message, domain = last_reported(job)

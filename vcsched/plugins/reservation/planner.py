@@ -140,14 +140,17 @@ class Planner:
         ssn, own = self._ssn, self._table.all.get(job.key)
         if ssn.scale_ups is None or job.partially_bound or not ssn.scale_ups.could_grow_for(job):
             return False
-        return (own is not None and not own.rows) or bool(ssn.diagnoser.over_capabilities(job, needs_of(job)))
+        state = job.scale_up
+        if (own is not None and not own.rows) or (state is not None and (state.is_capped or state.is_denied)):
+            return True
+        return bool(ssn.diagnoser.over_capabilities(job, needs_of(job)))
 
     def _without_nodes(self, job: Job, tasks: list[Task]) -> Plan | None:
         """Return a plan that waits for the capabilities. A job that no present node suits may never get one, so it
         drains its queue for `HORIZON_S` at most, unless it is starving."""
         ssn = self._ssn
         ends = capability_ends(ssn, job, self._with_those_ahead(job, total_request(tasks)), self._outlook(job))
-        if ends is None:
+        if ends is None or not (ends or job.key in self._table.all):
             return None
         at, pools = max(ends.values(), default=ssn.now), ssn.usable.pools()
         is_proven = all(pools.reach(task.form, ssn.usable.groups_of(job)).slots for task in tasks)

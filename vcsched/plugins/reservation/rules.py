@@ -62,7 +62,7 @@ class Demand(NamedTuple):
 class Standing(NamedTuple):
     """What decides how reservations treat a pod, apart from its form: the lowest priority of reservations that it must
     respect, its declared run time, the key of its job if that has a reservation, whether it may be a guest, what it
-    needs of its queue's share, the row of its nominated node, and whether nodes have been ordered for it."""
+    needs of its queue's share, the row of its nominated node, and whether it has ordered new nodes."""
 
     priority: float
     length_s: float | None
@@ -70,7 +70,7 @@ class Standing(NamedTuple):
     may_be_guest: bool
     demand: Demand | None = None
     nominated: int = -1
-    has_order: bool = False  # its queue's limits allowed that beside the reservations of the time
+    has_order: bool = False
 
 
 class Rules:
@@ -113,7 +113,7 @@ class Rules:
         node = nominated_node(self._ssn, task)
         key = job.key if job.key in self._table.all else ""
         may_be_guest = not key and self._guests.may_be_guest(task)
-        has_order = job.scale_up is not None and job.scale_up.has_order
+        has_order = self._ssn.scale_ups is not None and self._ssn.scale_ups.has_order(job)
         return Standing(priority, length_s, key, may_be_guest, demand, -1 if node is None else node.row, has_order)
 
     def asker(self, standing: Standing, form: Form) -> ReservationQuery:
@@ -277,9 +277,9 @@ class Rules:
 
     def reserved_in(self, queues: Container[str], task: Task) -> dict[int, float]:
         """Return by column what a task must leave of these queues' limit to reserved jobs that ask for no nodes."""
-        if (standing := self.standing(task)).has_order:
-            return {}
-        before = self._table.before_in(self.asker(standing, task.form)._replace(is_guest=False), queues)
+        if task.job is not None and task.job.scale_up is not None and task.job.scale_up.has_turn:
+            return {}  # it was allowed to ask beside the reservations of the time
+        before = self._table.before_in(self.asker(self.standing(task), task.form)._replace(is_guest=False), queues)
         return missing_in(self._ssn, queues, [k for k in before if k.job.scale_up is None or not k.job.scale_up.asks])
 
     def _capabilities_to_check(self, queue: Queue) -> list[Capability]:

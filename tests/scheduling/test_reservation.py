@@ -234,6 +234,18 @@ def test_the_reservation_stands_before_the_first_allocation(event):
     assert world.placed("small") == 0
 
 
+def test_no_reservation_is_reported_once_the_plugin_is_removed():
+    world = busy()
+    world.gang("large", pods=2, cpu=4)
+    world.play(12)
+    assert reserved(world)
+
+    world.scheduler.configure(parse(CONF % ""))
+    world.play()
+
+    assert "reserved" not in world.scheduler.diagnoser.diagnose(world.job("large")).sentence
+
+
 def test_a_gang_that_fits_after_a_restart_delays_no_other_job():
     world = busy()
     world.gang("large", cpu=1, phase="Inqueue")

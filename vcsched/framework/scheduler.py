@@ -120,7 +120,7 @@ class Scheduler:
         if self.cache.options.gate_removals:
             plugins.append((Opening(QueueGates.name, len(configuration.tiers), _always), self._queue_gates))
         for job in self.cache.cluster_state.placeable.values():
-            job.deferral = None
+            job.deferral = job.reserved = None
         names = {opening.plugin for opening, _ in plugins}
         for name in self.cache.plugin_state.keys() - names:
             del self.cache.plugin_state[name]

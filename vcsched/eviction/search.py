@@ -300,8 +300,10 @@ class VictimSearch:
             return False
         if not len(self.free_rows(ask)):
             return False
-        if rules.limit_victims(ask) is not None or self._is_limited_by_node(task):
+        if self._is_limited_by_node(task):
             return True
+        if (victims := rules.limit_victims(ask)) is not None:
+            return victims != ()
         return rules.holds_free_resources and not ssn.search.full.is_kept_from(ask)
 
     def _finds_all_reserved(self, ask: Ask, rows: IntArray) -> bool:

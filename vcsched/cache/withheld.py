@@ -31,10 +31,12 @@ _NO_JOB: Final = -2
 
 class HoldTable:
     """The holds in columns, with one entry for each hold and node. `of_job` has those with nodes by job key.
-    `first_in` has by queue name the first hold that all jobs respect, and `admitted` is the first one without nodes."""
+    `first_in` has by queue name the first hold that all jobs respect, and `admitted` is the first one without nodes.
+    `of_capability` has by job key those that concern only a capability, which are in none of the others."""
 
     def __init__(self, holds: list[Hold], width: int) -> None:
-        self.holds = holds
+        self.of_capability = {hold.job.key: hold for hold in holds if hold.job is not None and hold.is_of_capability}
+        self.holds = holds = [hold for hold in holds if not hold.is_of_capability]
         self.of: IntArray = np.repeat(np.arange(len(holds)), np.array([len(hold.rows) for hold in holds], np.int64))
         self.rows: IntArray = np.array([row for hold in holds for row in hold.rows], np.int64)
         parts = [hold.amounts for hold in holds if hold.amounts is not None]

@@ -141,7 +141,7 @@ class Session(SessionAliases):
         self.diagnoser = diagnoser
         self.limited.over_capabilities = diagnoser.over_capabilities
         self.review = review
-        self.reserved_in: Callable[[Container[str], Task], dict[int, float]] | None = None  # of these queues' limit
+        self.reserved_in: Callable[[Container[str], Task], tuple[dict[int, float], str]] | None = None
         self.scale_ups: ScaleUps | None = None  # set on a cluster with an autoscaler
         self.keeps_minimum: Callable[[Job], bool] | None = None  # a plugin's exception to `pass_over`
         self.open_trials = 0  # while there is one, the queues' limits are judged apart from the nodes

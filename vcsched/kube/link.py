@@ -17,7 +17,8 @@ from typing import Any, TypeVar
 
 import msgspec
 
-from vcsched.kube.objects import scheduling
+from vcsched.kube.objects import Taint, scheduling
+from vcsched.kube.objects.base import Quantities
 
 M = TypeVar("M")
 
@@ -89,12 +90,22 @@ class Measured(msgspec.Struct, gc=False):
     loads: dict[str, Any]
 
 
+class NodePool(msgspec.Struct, gc=False, array_like=True):
+    """A NodePool, or without a name all node groups of the Cluster Autoscaler. `version` changes with its spec or their
+    maximum sizes. `labels` has the values that its nodes can get; an empty list means that they lack the label."""
+
+    name: str = ""
+    version: str = ""
+    labels: dict[str, list[str]] = {}
+    limits: Quantities = {}
+    taints: tuple[Taint, ...] = ()
+
+
 class Autoscalers(msgspec.Struct, gc=False, tag=True, array_like=True):
-    """The node autoscalers that are detected. `labels` has the values that they are known to give to nodes. `pools` has
-    the same for each pool, under a key that changes with its limits."""
+    """The node autoscalers that are detected. `labels` has the values that they are known to give to nodes."""
 
     names: tuple[str, ...] = ()
-    pools: dict[str, dict[str, list[str]]] = {}
+    pools: tuple[NodePool, ...] = ()
     labels: dict[str, list[str]] = {}
 
 

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from vcsched.kube.link import Autoscalers
+from vcsched.kube.link import Autoscalers, NodePool
 from vcsched.kube.watch.autoscalers import AutoscalerWatches
 
 
@@ -41,7 +41,7 @@ def test_a_heartbeat_of_the_status_is_no_news_but_a_new_maximum_is(size):
     for second, most in enumerate([4, 4, 8]):
         watched.show(1, data={"status": f"time: {second}\n{size.format(most)}"})
 
-    assert watched.sent == [Autoscalers(("cluster-autoscaler",), {most: {}}) for most in "48"]
+    assert watched.sent == [Autoscalers(("cluster-autoscaler",), (NodePool(version=most),)) for most in "48"]
 
 
 @pytest.mark.parametrize(("target", "purchases"), [("nodeclaim/a", 1), ("nodeclaim/a, node/b", 0), ("node/b", 0)])

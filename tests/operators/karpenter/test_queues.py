@@ -87,6 +87,18 @@ def test_a_capability_stops_a_purchase(start):
     cloud.expect_settled(bought=2)
 
 
+def test_a_gang_at_its_capability_is_told_of_the_pools_limit(start):
+    cloud = start(k.pool(2), k.pool(4, "cpu", size="cpu"))
+    cloud.apply(m.queue("limited", capability={k.GPU: "24"}))
+    cloud.run(k.job("first", 1, queue="limited"))
+    cloud.apply(k.job("second", 3, queue="limited"))
+
+    cloud.wait(lambda: "NodePool gpu allow at most 2 of its 3 pods" in cloud.explain("second"))
+
+    cloud.change_pool(k.pool(3))
+    cloud.wait(lambda: "NodePool gpu allow" not in cloud.explain("second"))
+
+
 def test_a_capability_also_counts_the_nodes_that_boot(start):
     cloud = start(k.pool(8))
     cloud.machines.boot_s = itertools.repeat(30)

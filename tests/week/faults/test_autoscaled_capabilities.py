@@ -112,10 +112,11 @@ def test_a_vcjob_without_pods_is_not_starved_either(cluster_with):
     assert has_pods(cluster, "train", 3, 35 * MINUTE)
 
 
-def test_a_gang_with_a_typo_stops_its_queue_only_once(cluster_with):
+def test_a_gang_with_a_typo_stops_its_queue_at_most_once(cluster_with):
     cluster = beside_a_sweep(cluster_with)
     typo = cluster.submit("typo", "a", size=3, gpus=8, model="a10o")
-    assert cluster.run(35 * MINUTE, lambda: "did not grow" in cluster.why(typo))
+    if cluster.autoscaler.NAME != "karpenter":  # only a refusal shows the mistake
+        assert cluster.run(35 * MINUTE, lambda: "did not grow" in cluster.why(typo))
 
     for _ in range(6):
         cluster.run(7 * MINUTE)
@@ -133,6 +134,24 @@ def test_a_reservation_stops_purchases_in_its_queue_but_not_a_job_that_has_asked
     assert cluster.starts(cluster.submit("early", "a", gpus=8), 8 * MINUTE)
     assert not cluster.starts(cluster.submit("late", "a", gpus=8), PURCHASE_S)
     assert len(cluster.cloud.bought) == 3
+
+
+@pytest.mark.parametrize(("size", "gpus"), [(1, 8), (3, 4)], ids=["pod", "gang"])
+def test_a_reserved_capability_is_explained_while_it_lasts(cluster_with, size, gpus):
+    cluster = cluster_with(Pool("gpu", 8))
+    cluster.set_capability("a", 32)
+    running(cluster, "first", size=2, gpus=8, estimate_s=HOUR)
+    gang = cluster.submit("train", "a", size=7, gpus=4)
+    cluster.run(12 * MINUTE)
+    late = cluster.submit("late", "a", size=size, gpus=gpus)
+    cluster.run(MINUTE)
+
+    kept = cluster.explain(gang).reservation
+    assert (kept.nodes, kept.in_seconds) == ([], pytest.approx(47 * MINUTE, abs=MINUTE))
+    assert cluster.why(late).count("held for a/train, which has a reservation and is expected to start at") == 1
+    assert "held for a/train" in cluster.pod_reason(late)
+    cluster.cancel(gang)
+    assert cluster.starts(late, PURCHASE_S)
 
 
 def test_jobs_ask_in_their_order_when_the_capability_has_room_again(cluster_with):
@@ -214,8 +233,8 @@ def test_a_flaw_is_named_at_the_capability(cluster_with, options, word):
     job = cluster.submit("flawed", "a", gpus=8, **options)
     cluster.run(MINUTE)
     assert word in cluster.why(job)
-    is_unknowable = word == "h10o" and cluster.autoscaler.NAME != "karpenter"  # it does not show its pools' labels
-    assert ("assumes that the autoscaler" if is_unknowable else "no estimate") in cluster.when(job)
+    without_pools = "assumes that the autoscaler" if word == "h10o" else "no estimate"
+    assert ("suit no NodePool" if cluster.autoscaler.NAME == "karpenter" else without_pools) in cluster.when(job)
 
 
 def test_an_urgent_deployment_gets_all_replicas(cluster_with):

@@ -79,7 +79,9 @@ def test_no_nodes_are_assumed_beyond_a_known_maximum(cluster_with):
     cluster.run(2 * MINUTE)
 
     for job in big, *later:
-        assert cluster.when(job).endswith(f"no estimate, since it depends on the autoscaler; {cluster.why(job)}")
+        known = "will not start unless something changes: the limits of NodePool gpu allow at most 2 of its 3 pods"
+        unknown = f"no estimate, since it depends on the autoscaler; {cluster.why(job)}"
+        assert cluster.when(job).endswith(known if cluster.autoscaler.NAME == "karpenter" else unknown)
 
 
 def test_a_job_behind_the_replacement_of_a_leaving_node_gets_no_estimate(cluster_with):

@@ -206,7 +206,8 @@ def test_a_gang_above_the_maximum_is_told_apart_from_one_with_a_typo(cluster_wit
     cluster.run(10 * MINUTE)
 
     assert cluster.why(big).startswith("its node pool has too few nodes for 5 pods, and has had nodes for at most 4;")
-    assert (cluster.explain(big).warnings, cluster.explain(typo).why.stage) == ([], "does not fit")
+    limit = ["the limits of NodePool gpu allow at most 4 of its 5 pods"] * (cluster.autoscaler.NAME == "karpenter")
+    assert (cluster.explain(big).warnings, cluster.explain(typo).why.stage) == (limit, "does not fit")
     assert "gpu.product=h10o" in cluster.explain(typo).warnings[0]
 
 

@@ -54,6 +54,10 @@ class Autoscaler(ABC):
         self._cloud.mark(self._cloud.machines[name], self.SPOT_TAINT)
         self._clock.after(SPOT_NOTICE_S, self._cloud.terminate, name)
 
+    def set_maximum(self, pool, nodes):
+        pool.maximum = nodes
+        self._scan_after(1)
+
     def is_protected(self, pod):
         return self.PROTECTION in pod["metadata"].get("annotations", {}).items()
 

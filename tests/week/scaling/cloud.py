@@ -9,7 +9,7 @@ from tests.week.scaling.packing import controller_of
 NOT_READY = "node.kubernetes.io/not-ready"
 
 
-@dataclass(frozen=True)
+@dataclass(eq=False)
 class Pool:
     """A node group or NodePool. Its machines take the values of `boots_s` and `racks` in turn."""
 
@@ -23,6 +23,7 @@ class Pool:
     boots_s: tuple[int, ...] = (90,)  # from the purchase until a node is ready and has its GPUs
     racks: tuple[str, ...] = ("rack-0",)  # not known before that
     group: str = ""  # for the plugin nodegroup
+    limited: str = ""  # the resource in which a NodePool states its maximum; by default GPUs, or else CPUs
 
     @property
     def labels(self):

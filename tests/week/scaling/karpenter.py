@@ -31,14 +31,15 @@ class Karpenter(Autoscaler):
                     "taints": pool.template("")["spec"]["taints"],
                 },
             }
-            limited = GPU if pool.model else "cpu"
-            spec = {"template": template, "limits": {limited: _resources(pool, pool.maximum)[limited]}}
+            spec = {"template": template, "limits": _limits(pool)}
             status = {"conditions": [{"type": "Ready", "status": "True"}]}
             self._api.create(api_object(_VERSION, "NodePool", {"name": pool.name}, spec=spec, status=status))
 
     def _publish(self):
         for pool in self._cloud.pools:
             obj, count = self._api.get(_VERSION, "NodePool", pool.name), len(self._cloud.machines_of(pool))
+            if obj["spec"]["limits"] != _limits(pool):
+                self._api.patch(obj, {"spec": {"limits": _limits(pool)}})
             if obj["status"].get("nodes") != count:
                 self._api.patch(obj, {"status": {"nodes": count, "resources": _resources(pool, count)}})
 
@@ -83,6 +84,11 @@ class Karpenter(Autoscaler):
             if value != node.labels[key]:
                 return f"incompatible requirements, key {key}, {key} In [{value}] not in {key} In [{node.labels[key]}]"
         return "incompatible requirements"
+
+
+def _limits(pool):
+    name = pool.limited or (GPU if pool.model else "cpu")
+    return {name: pool.maximum if name == "nodes" else _resources(pool, pool.maximum)[name]}
 
 
 def _resources(pool, nodes):

@@ -6,31 +6,46 @@ from typing import TYPE_CHECKING
 
 from vcsched.cache.autoscaling.autoscaler import removal_warning
 from vcsched.framework.autoscaling.arrivals import LOSES_NODE
+from vcsched.framework.autoscaling.node_pools import pool_obstacle
 from vcsched.model.status import EVICTABLE
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
-    from vcsched.daemon.questions.schema import Reason
+    from vcsched.framework.scheduler import Scheduler
     from vcsched.model.job import Job
 
 MOST_VALUES = 10
 
 
-def scaling_warnings(cache: SchedulerCache, job: Job) -> list[str]:
-    """Return which of a job's nodes are leaving, and the label for which it may have been refused."""
+def scaling_warnings(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> list[str]:
+    """Return which of a job's nodes are leaving, and what keeps it from new ones."""
     names = {task.node_name for task in job.tasks.values() if task.status in EVICTABLE and not task.is_placeholder}
     found = [removal_warning(name) for name in sorted(names.intersection(cache.autoscaler.leaving))]
     state = job.scale_up
-    if state is not None and state.cause and not state.has_pool and (doubt := unknown_label(cache, job)):
+    was_refused = state is not None and state.cause and not state.has_pool
+    if (was_refused or beyond_pools(cache, scheduler, job)) and (doubt := pool_warning(cache, scheduler, job)):
         found.append(doubt)
     return found
 
 
-def awaits_autoscaler(job: Job, why: Reason | None) -> bool:
+def beyond_pools(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> str:
+    """Return why a job that has not started could not get enough nodes from any NodePool, or ""."""
+    if not (cache.autoscaler.is_on and job.pending) or job.has_started():
+        return ""
+    return pool_obstacle(cache, scheduler.diagnoser.supply.usable, job)
+
+
+def pool_warning(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> str:
+    """Return what may keep the autoscaler from adding a job's nodes, or ""."""
+    return "; ".join(filter(None, [beyond_pools(cache, scheduler, job), _unknown_label(cache, job)]))
+
+
+def awaits_autoscaler(scheduler: Scheduler, job: Job) -> bool:
     """Return whether a job's start turns on nodes that are coming or going now, which no simulation foresees."""
     if (state := job.scale_up) is None:
         return False
-    return state.awaits or state.awaits_spare or state.expects_some or (why is not None and LOSES_NODE in why.sentence)
+    purposes = [cause.facts.get("purpose") for cause in scheduler.diagnoser.diagnose(job, is_brief=True).causes]
+    return state.awaits or state.awaits_spare or state.expects_some or LOSES_NODE in purposes
 
 
 def is_short_of_nodes(cache: SchedulerCache, job: Job) -> bool:
@@ -41,7 +56,7 @@ def is_short_of_nodes(cache: SchedulerCache, job: Job) -> bool:
     return any(state.cause or state.awaits or state.is_denied for state in states)
 
 
-def unknown_label(cache: SchedulerCache, job: Job) -> str:
+def _unknown_label(cache: SchedulerCache, job: Job) -> str:
     """Return that a job depends on an autoscaler for a label that no node or pool is known to have, or ""."""
     tasks = job.pending.values() if cache.autoscaler.is_on else ()
     for key, value in sorted({pair for task in tasks for pair in task.pod.spec.node_selector.items()}):

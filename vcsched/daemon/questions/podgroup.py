@@ -17,6 +17,7 @@ from vcsched.daemon.questions.states import progress_of, state_of, trouble_of
 from vcsched.daemon.questions.waiting import job_age, obstacle, reason
 from vcsched.model import readiness
 from vcsched.model.amounts.gpu_types import split_name
+from vcsched.model.job import Reserved
 from vcsched.model.job_names import called, kind_and_name
 from vcsched.model.status import EVICTABLE, NAMES, STATUSES
 from vcsched.model.waiting import messages
@@ -58,12 +59,14 @@ def podgroup(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any
         gang=_gang(cache, job),
         why=reason(why),
         nodes=_nodes(scheduler, job),
-        reservation=_reservation(job, cache.clock()),
+        reservation=_reservation(cache, job),
         queue_usage=usage(cache, scheduler, job.queue, args.get("hidden", ()), job.namespace)
         if job.queue is not None
         else None,
         batch_job=_batch_job(job),
-        warnings=device_warnings(cache.cluster_state, job) + _mixed_types(cache, job) + scaling_warnings(cache, job),
+        warnings=device_warnings(cache.cluster_state, job)
+        + _mixed_types(cache, job)
+        + scaling_warnings(cache, scheduler, job),
         domain=domain_of(scheduler, job),
         devices=_devices(job) if cache.cluster_state.devices.is_in_use else [],
     )
@@ -124,8 +127,10 @@ def examined(scheduler: Scheduler, task: Task, fit: FitRecord) -> Examined:
     return Examined(fit.n, [Against(reason, count) for reason, count in fit.decisive.items()], remarks)
 
 
-def _reservation(job: Job, now: float) -> Reservation | None:
+def _reservation(cache: SchedulerCache, job: Job) -> Reservation | None:
     """The nodes that are kept for the job, and in how many seconds they should be free."""
-    if job.reserved is None:
+    hold = cache.withheld.table().of_capability.get(job.key)
+    reserved = job.reserved if hold is None else Reserved((), hold.until)
+    if reserved is None:
         return None
-    return Reservation(list(job.reserved.nodes), max(0, round(job.reserved.at - now)), job.reserved_by_guess)
+    return Reservation(list(reserved.nodes), max(0, round(reserved.at - cache.clock())), job.reserved_by_guess)

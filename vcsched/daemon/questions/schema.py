@@ -81,7 +81,8 @@ class Ahead(Answer):
 
 
 class Reservation(Answer, omit_defaults=True):
-    """Nodes that are kept for the job, and in how many seconds they should be free, which may be a guess."""
+    """Nodes that are kept for the job, and in how many seconds they should be free, which may be a guess. Without
+    nodes, only its part of a capability is kept, and an autoscaler is then asked for nodes."""
 
     nodes: list[str]
     in_seconds: int

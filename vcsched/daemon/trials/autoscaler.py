@@ -1,6 +1,6 @@
 """The node autoscaler of a trial. It adds at once the nodes that jobs ask for, and removes none.
 
-The maximum of a pool is known only from the real autoscaler's refusals. Any other pool is assumed to have room.
+It keeps the limits of NodePools. Any other maximum is known only from the real autoscaler's refusals.
 """
 
 from __future__ import annotations
@@ -14,12 +14,14 @@ import numpy as np
 from msgspec.structs import replace
 
 from vcsched.cache.autoscaling.autoscaler import is_leaving, main_resource
-from vcsched.daemon.trials.new_nodes import copies_of, kind_for
+from vcsched.daemon.trials.new_nodes import copies_of, kind_for, size_of, unused_limits
 from vcsched.framework.autoscaling.manifests import terms_of
-from vcsched.framework.autoscaling.rivals import could_use
+from vcsched.framework.autoscaling.node_pools import pools_for, rows_of, times_within
+from vcsched.framework.autoscaling.rivals import keeps_arrivals
 from vcsched.framework.autoscaling.room import Rooms
 from vcsched.framework.autoscaling.shortfall import Shortfall
-from vcsched.kube.keys import HOSTNAME, KARPENTER_POOL, PODS
+from vcsched.kube.keys import HOSTNAME, PODS
+from vcsched.kube.link import NodePool
 from vcsched.kube.objects import Node, NodeStatus, ObjectMeta
 from vcsched.model import readiness
 from vcsched.model.amounts.resources import quantities
@@ -35,6 +37,7 @@ if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.kube.objects import Object
     from vcsched.kube.objects.base import Quantities
+    from vcsched.model import node as model
     from vcsched.model.form import Form
     from vcsched.model.job import Job
     from vcsched.model.rules.selectors import Requirement
@@ -56,12 +59,33 @@ class _Order(NamedTuple):
         stated = [each for each in self.conditions if each.operator in (IN, EXISTS)]
         return {each.key: value for each in stated for value in each.values or [_ANY] if self.allows(each.key, value)}
 
+    def labels_in(self, pool: NodePool) -> dict[str, str] | None:
+        """Return the labels of a new node of a pool, or None if the pool has no such nodes."""
+        labels = self.labels()
+        for key, values in pool.labels.items():
+            if allowed := [value for value in values if self.allows(key, value)]:
+                labels[key] = allowed[0]
+            elif values and labels.get(key) != _ANY:
+                return None
+        return labels
+
     def allows(self, key: str, value: str | None) -> bool:
         return all(each.accepts(value) for each in self.conditions if each.key == key)
 
 
+class _Offer(NamedTuple):
+    """The nodes that a pool can add for an order: copies of `like`, or else a node of its own size for each pod."""
+
+    pool: NodePool
+    labels: dict[str, str]
+    like: model.Node | None
+    holds: int
+    size: dict[str, float]
+    unused: dict[str, float]  # of the pool's limits, before this session's purchases
+
+
 class SimulatedAutoscaler:
-    """The last action of a trial's sessions. `objects` are those to create, and `served` the jobs that got nodes."""
+    """The last action of a trial's sessions. `objects` are those to create."""
 
     name = "autoscaler"
 
@@ -69,10 +93,13 @@ class SimulatedAutoscaler:
         self._cluster_state = cache.cluster_state
         nodes = [node for node in cache.cluster_state.nodes_by_name.values() if cache.autoscaler.may_remove(node)]
         self._bought = [node for node in nodes if not (outage_of(node) or is_leaving(node))]
-        self._rows: dict[_Order, IntArray] = {}  # until the session ends
+        self._pools = cache.autoscaler.found.pools or (NodePool(),)  # an idea may change them
+        self._offers: dict[_Order, list[_Offer]] = {}  # until the session ends
+        self._added: dict[tuple[str, str], float] = {}  # in this session, by pool and resource
         self.objects: list[Object] = []
-        self.served: set[Job] = set()
-        self._has_refused = False
+        self.has_bought = self._has_news = False
+        self._refused = {state for _, state, _ in self._pending() if state.cause}  # by the real autoscaler
+        self._at_limits: dict[ScaleUp, _Order] = {}
         self._rooms = Rooms()
         self._turns: Counter[Hashable] = Counter()  # by attempt
         self._headroom: dict[tuple[Form, str], float] = {}  # how much of a resource a full pool can still add
@@ -83,14 +110,18 @@ class SimulatedAutoscaler:
 
     def is_busy(self) -> bool:
         """Return whether another session must follow at the same moment."""
-        return bool(self.objects) or self._has_refused or any(self._asks(job, s) for job, s, _ in self._pending())
+        return bool(self.objects) or self._has_news or any(self._asks(job, s) for job, s, _ in self._pending())
 
     def execute(self, ssn: Session) -> None:
-        self.objects, self._has_refused, self._rows = [], False, {}
+        self.objects, self._has_news, self._offers, self._added = [], False, {}, {}
         orders: dict[_Order, list[Task]] = {}
-        for job, state, _ in list(self._pending()):
+        for job, state, task in sorted(self._pending(), key=lambda each: not keeps_arrivals(each[0])):
             if self._asks(job, state):
                 self._answer(ssn, job, state, orders)
+            elif state in self._at_limits and self._has_room(ssn, self._at_limits[state], task):
+                del self._at_limits[state]
+                state.end_pause()
+                self._tell(ssn, job)
         for order, tasks in orders.items():
             self._buy(ssn, order, tasks)
 
@@ -114,61 +145,86 @@ class SimulatedAutoscaler:
             own = next(iter(terms_of(ssn, task)), [])
             return _Order(task.form, (*own, *shortfall.conditions(task, state.domain or _ANY)), state.label)
 
-        if self._asks(job, state) and (state.is_confirmed or self._grants(ssn, state, order_of(main), main, lacking)):
+        if self._asks(job, state) and self._grants(ssn, state, order_of(main), main, lacking):
             for task in lacking + [task for task in shortfall.needed if task.request is not main.request]:
                 orders.setdefault(order_of(task), []).append(task)
-                self.served.add(job)
         else:
-            self._has_refused = True
             state.fail("no nodes are expected", ssn.steady, was_refused=True)
             state.peaks = {}
-            ssn.reconsider(job)
-            ssn.committed()
+            if not self._has_room(ssn, order_of(main), main):
+                self._at_limits[state] = order_of(main)
+            self._tell(ssn, job)
+
+    def _tell(self, ssn: Session, job: Job) -> None:
+        self._has_news = True
+        ssn.reconsider(job)
+        ssn.committed()
 
     def _grants(self, ssn: Session, state: ScaleUp, order: _Order, task: Task, lacking: list[Task]) -> bool:
-        """Return whether nodes can be expected that have not been ordered yet, and count them against a full pool."""
+        """Return whether nodes can be expected, and count those that have not been ordered yet against a full pool."""
+        if lacking and not self._has_room(ssn, order, task):
+            return False
+        if state.is_confirmed or any(offer.pool not in self._pools for offer in self._offers_for(ssn, order, task)):
+            return True
         resource, labels = main_resource(task), order.labels()
         amount = len(lacking) * task.request.get(resource)
         pools = [pool for pool in self._headroom if pool[1] == resource and rule_of(pool[0]).matches(labels, "")]
-        if not self._has_pool(ssn, order, task) or any(self._headroom[pool] < amount for pool in pools):
+        if not self._is_plausible(ssn, order, task) or any(self._headroom[pool] < amount for pool in pools):
             return False
         for pool in pools:
             self._headroom[pool] -= amount
-        return bool(pools) or not state.cause
+        return bool(pools) or state not in self._refused
 
-    def _has_pool(self, ssn: Session, order: _Order, task: Task) -> bool:
-        """Return whether a pod's resource scales, and nothing that is known of the pools speaks against the pod."""
-        pools, models = ssn.cache.autoscaler.found.pools.values(), self._models(ssn, order, task)
-        if not ssn.cache.autoscaler.adds_nodes_for(task) or (pools and not any(could_use(task, p) for p in pools)):
-            return False
-        return not len(models) or kind_for(self._cluster_state, task, models)[0] is not None
+    def _is_plausible(self, ssn: Session, order: _Order, task: Task) -> bool:
+        """Return whether a pod's resource scales, and the bought nodes do not speak against the pod."""
+        has_model = any(offer.like is not None for offer in self._offers_for(ssn, order, task))
+        return ssn.cache.autoscaler.adds_nodes_for(task) and (has_model or not len(self._models(ssn, order, task)))
+
+    def _has_room(self, ssn: Session, order: _Order, task: Task) -> bool:
+        return any(map(self._most_nodes, self._offers_for(ssn, order, task)))
+
+    def _most_nodes(self, offer: _Offer) -> float:
+        left = {name: amount - self._added.get((offer.pool.name, name), 0.0) for name, amount in offer.unused.items()}
+        return times_within(left, offer.size)
+
+    def _offers_for(self, ssn: Session, order: _Order, task: Task) -> list[_Offer]:
+        """Return the offers of the pools, those with known nodes first."""
+        if order not in self._offers:
+            offers, models = [], self._models(ssn, order, task)
+            for pool in pools_for(ssn.cache, task):
+                if (labels := order.labels_in(pool)) is not None:
+                    own = np.intersect1d(models, rows_of(self._cluster_state, pool)) if pool.name else models
+                    like, holds = kind_for(self._cluster_state, task, own)
+                    size = task.request.by_name if like is None else size_of(like)
+                    offers.append(_Offer(pool, labels, like, holds or 1, size, unused_limits(ssn.cache, pool, task)))
+            self._offers[order] = sorted(offers, key=lambda offer: offer.like is None)
+        return self._offers[order]
 
     def _models(self, ssn: Session, order: _Order, task: Task) -> IntArray:
         """Return the rows of the real, bought nodes that have an order's labels and its main resource."""
-        if order not in self._rows:
-            keys = {each.key for each in order.conditions} - {order.label}
-            offered = ssn.node_table.cells.alloc[ssn.space.index[main_resource(task)]]
-            nodes = [node for node in self._bought if all(order.allows(key, node.labels.get(key)) for key in keys)]
-            self._rows[order] = np.array([node.row for node in nodes if offered[node.row]], np.int64)
-        return self._rows[order]
+        keys = {each.key for each in order.conditions} - {order.label}
+        offered = ssn.node_table.cells.alloc[ssn.space.index[main_resource(task)]]
+        nodes = [node for node in self._bought if all(order.allows(key, node.labels.get(key)) for key in keys)]
+        return np.array([node.row for node in nodes if offered[node.row]], np.int64)
 
     def _buy(self, ssn: Session, order: _Order, tasks: list[Task]) -> None:
-        """Add copies of a bought node that suits these pods, or else a node of its own size for each."""
-        autoscaler, task, labels = ssn.cache.autoscaler, tasks[0], order.labels()
-        like, holds = kind_for(self._cluster_state, task, self._models(ssn, order, task))
-        prefix = f"new-{len(ssn.nodes) + len(self.objects)}"
-        if like is None:
-            objects = [_node_for(task, f"{prefix}-{number}") for number in range(len(tasks))]
-            if pools := autoscaler.found.labels.get(KARPENTER_POOL):
-                labels.setdefault(KARPENTER_POOL, pools[0])  # or they would count as a fixed pool
-        else:
-            is_alone = ssn.is_one_per_node is not None and ssn.is_one_per_node(task)
-            objects = copies_of(like, len(tasks) if is_alone else ceil(len(tasks) / holds), prefix)
-            labels = {key: value for key, value in labels.items() if key == order.label}
-        now = datetime.fromtimestamp(ssn.now, UTC)
-        for obj in objects:
-            meta = replace(obj.metadata, labels=obj.metadata.labels | labels, creation_timestamp=now)
-            self.objects.append(replace(obj, metadata=meta) if isinstance(obj, Node) else obj)
+        """Add nodes for as many of these pods as the limits allow."""
+        task, pods, now = tasks[0], len(tasks), datetime.fromtimestamp(ssn.now, UTC)
+        is_alone = ssn.is_one_per_node is not None and ssn.is_one_per_node(task)
+        for offer in self._offers_for(ssn, order, task):
+            holds, prefix = 1 if is_alone else offer.holds, f"new-{len(ssn.nodes) + len(self.objects)}"
+            count = int(min(ceil(pods / holds), self._most_nodes(offer)))
+            pods, self.has_bought = max(0, pods - count * holds), self.has_bought or count > 0
+            for name, amount in offer.size.items():
+                self._added[offer.pool.name, name] = self._added.get((offer.pool.name, name), 0.0) + count * amount
+            if offer.like is None:
+                objects, labels = [_node_for(task, f"{prefix}-{number}") for number in range(count)], offer.labels
+            else:
+                objects = copies_of(offer.like, count, prefix)
+                labels = {key: value for key, value in offer.labels.items() if key == order.label}
+            for obj in objects:
+                meta = replace(obj.metadata, labels=obj.metadata.labels | labels, creation_timestamp=now)
+                self.objects.append(replace(obj, metadata=meta) if isinstance(obj, Node) else obj)
 
 
 def _attempt(job: Job, state: ScaleUp) -> Hashable:

@@ -46,7 +46,6 @@ class Life:
         self.scheduler = scheduler
         self.evicted: Counter[str] = Counter()  # pods by job
         self.victims: list[Task] = []
-        self.got_nodes: set[Job] = set()  # from the simulated autoscaler
         self._autoscaler: SimulatedAutoscaler | None = None
         self._binds: list[Bind] = []  # of the pods that have not started
         self._first: Job | None = None
@@ -71,12 +70,14 @@ class Life:
         """From now on, add the nodes that jobs ask for, if the cluster has an autoscaler."""
         if self.cache.autoscaler.is_on:
             self._autoscaler = SimulatedAutoscaler(self.cache)
-            self.got_nodes = self._autoscaler.served
             self.scheduler.actions.append(self._autoscaler)
 
     def expects_nodes(self) -> bool:
         """Return whether the simulated autoscaler has work to do."""
         return self._autoscaler is not None and self._autoscaler.is_busy()
+
+    def has_bought_nodes(self) -> bool:
+        return self._autoscaler is not None and self._autoscaler.has_bought
 
     def happen(self, news: Iterable[Inbound]) -> None:
         """Take in events."""

@@ -93,7 +93,7 @@ def listing(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]
         open_rows = {
             job: row
             for job, row in rows.items()
-            if job in pending and job.tasks and (job.attached or job.awaited) and not awaits_autoscaler(job, row.why)
+            if job in pending and job.tasks and (job.attached or job.awaited) and not awaits_autoscaler(scheduler, job)
         }
         _estimate(life, open_rows, args.get("deadlines", {}), until if is_waiting else 0.0)
     flaws = unreadable(cache, namespace) if is_waiting and not queue and rule is None else []
@@ -222,7 +222,7 @@ def _estimate(life: Life, rows: dict[Job, ListedJob], deadlines: Mapping[str, fl
                 row.starts_in_seconds, row.needs_autoscaler = certain[job.key]
             elif has_learned or not future.has_guessed:
                 row.starts_in_seconds, row.start_is_guessed = passed, future.has_guessed
-                row.needs_autoscaler = bool(life.got_nodes)
+                row.needs_autoscaler = life.has_bought_nodes()
         if future.has_guessed and not has_learned and not any(job.key in certain for job in waiting):
             return
 
@@ -235,7 +235,7 @@ def _certain_starts(
     if not future.has_stated_ends():
         return {}
     return {
-        job.key: (passed, bool(life.got_nodes))
+        job.key: (passed, life.has_bought_nodes())
         for passed, started in _starts(future, waiting, cpu_s)
         for job in started
     }

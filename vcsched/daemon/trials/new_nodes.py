@@ -7,14 +7,18 @@ from typing import TYPE_CHECKING
 import numpy as np
 from msgspec.structs import replace
 
-from vcsched.kube.keys import HOSTNAME, MAINTENANCE
+from vcsched.framework.autoscaling.node_pools import limits_of, rows_of
+from vcsched.kube.keys import HOSTNAME, MAINTENANCE, NODES
+from vcsched.model.amounts.resources import amounts
 from vcsched.model.podflags import is_daemon
 from vcsched.model.rules.node_affinity import rule_of
 from vcsched.model.rules.taints import untolerated
 
 if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
     from vcsched.cache.cluster_state import ClusterState
     from vcsched.columns.table import IntArray
+    from vcsched.kube.link import NodePool
     from vcsched.kube.objects import Object
     from vcsched.model.node import Node
     from vcsched.model.task import Task
@@ -34,6 +38,25 @@ def kind_for(cluster_state: ClusterState, task: Task, rows: IntArray) -> tuple[N
         if not untolerated(node.obj.spec.taints, spec.tolerations) and rule_of(task.form).matches(node.labels, ""):
             return node, int(holds[row])
     return None, 0
+
+
+def size_of(node: Node) -> dict[str, float]:
+    """Return what a node takes of its pool's limits."""
+    return amounts(node.obj.status.capacity) | {NODES: 1.0}
+
+
+def unused_limits(cache: SchedulerCache, pool: NodePool, task: Task) -> dict[str, float]:
+    """Return what a pool can add for a pod. Empty nodes that do not suit the pod would be removed, and a trial buys the
+    booting ones again."""
+    state, unused = cache.cluster_state, limits_of(pool)
+    for row in rows_of(state, pool).tolist() if unused else ():
+        node = state.node_at[row]
+        if node is None or node.name in cache.autoscaler.leaving:
+            continue
+        if not all(is_daemon(each.pod) for each in node.tasks.values()) or kind_for(state, task, np.array([row]))[0]:
+            size = size_of(node)
+            unused = {name: amount - size.get(name, 0.0) for name, amount in unused.items()}
+    return unused
 
 
 def copies_of(node: Node, count: int, infix: str = "more") -> list[Object]:

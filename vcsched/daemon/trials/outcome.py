@@ -19,8 +19,9 @@ from vcsched.daemon.trials.branch import Branch, TookTooLongError, UnusableError
 from vcsched.daemon.trials.domain_ideas import DomainIdeas
 from vcsched.daemon.trials.ideas import any_number, fewer_pods, ideas, ideas_of_capacity, needed_by
 from vcsched.daemon.trials.life import Life
+from vcsched.daemon.trials.pool_ideas import higher_maximum
 from vcsched.framework.topology.topology import asks_for_topology
-from vcsched.kube.link import Deleted
+from vcsched.kube.link import Autoscalers, Deleted
 from vcsched.kube.objects import Pod
 from vcsched.model.status import RELEASING
 from vcsched.model.waiting.codes import LATER_STAGE, NEW_NODES, VOLUMES, WAITS
@@ -121,8 +122,8 @@ def _of_capacity(life: Life, job: Job) -> Iterable[Iterable[Idea]]:
             pods = [task for task in part.tasks if task in needed]
             if part.constraint is not None and part.constraint.is_hard and pods:
                 of_domains = DomainIdeas(state, job, part, pods)
-                return of_domains.more_nodes(), of_domains.others_gone(life.hidden)
-    return ideas_of_capacity(state, job, life.hidden)
+                return of_domains.more_nodes(), higher_maximum(life.cache, job), of_domains.others_gone(life.hidden)
+    return *ideas_of_capacity(state, job, life.hidden), higher_maximum(life.cache, job)
 
 
 class _Tries:
@@ -146,7 +147,7 @@ class _Tries:
             if (seen := self.seen(idea.news)) is None:
                 return
             if seen["starts"]:
-                self.found.append(self._with_fewest_nodes(idea, seen, too_few))
+                self.found.append(self._with_fewest_nodes(idea, seen, too_few if too_few < idea.nodes else 0))
                 return
             too_few = idea.nodes
 
@@ -167,7 +168,7 @@ class _Tries:
     def _remark(self, idea: Idea, seen: dict[str, Any]) -> str:
         """Return what a working idea needs of the autoscaler, or ""."""
         cache = self._life.cache
-        if idea.nodes:
+        if idea.nodes and not any(isinstance(message, Autoscalers) for message in idea.news):
             job = cache.cluster_state.jobs[self._key]
             return " (the node pool must allow that)" if cache.autoscaler.adds_nodes_for_job(job) else ""
         is_on_new_nodes = any(name not in cache.cluster_state.nodes_by_name for name, _ in seen["nodes"])

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 from msgspec import structs
 from msgspec.structs import replace
 
-from vcsched.daemon.questions.autoscaling import unknown_label
+from vcsched.daemon.questions.autoscaling import pool_warning
 from vcsched.daemon.questions.names import shown
 from vcsched.daemon.questions.schema import Compared, Planned, Prediction, Reason
 from vcsched.daemon.questions.waiting import is_under_way, reason
@@ -89,7 +89,7 @@ def _of_manifest(life: Life, args: Mapping[str, Any]) -> list[Planned]:
     def told(key: str, found: Prediction) -> Planned:
         job = cluster_state.jobs[key]
         name = names[key] or called(job)
-        note = caveats.get(name, "") if found.starts and job.pending else unknown_label(life.cache, job)
+        note = caveats.get(name, "") if found.starts and job.pending else pool_warning(life.cache, life.scheduler, job)
         lasting = "" if found.starts else job.denial or obstacle  # only a session checks the access
         if job.awaited is not None and job.awaited.message is not dependencies.WAITS:
             lasting = lasting or job.awaited.sentence

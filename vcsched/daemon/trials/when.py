@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace
 
-from vcsched.daemon.questions.autoscaling import awaits_autoscaler, is_short_of_nodes
+from vcsched.daemon.questions.autoscaling import awaits_autoscaler, beyond_pools, is_short_of_nodes, pool_warning
 from vcsched.daemon.questions.domains import domain_of
 from vcsched.daemon.questions.names import owned_by
 from vcsched.daemon.questions.podless import podless_job
@@ -36,7 +36,7 @@ from vcsched.model import readiness
 from vcsched.model.job_names import called
 from vcsched.model.lengths import never_ends
 from vcsched.model.status import ALLOCATED, BINDING, BOUND, PENDING, RELEASING, RUNNING, TERMINATED
-from vcsched.model.waiting import dependencies
+from vcsched.model.waiting import codes, dependencies
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -103,7 +103,9 @@ def _estimate(cache: SchedulerCache, scheduler: Scheduler, job: Job, args: Mappi
         why = Reason("no pods", f"{awaited}it has no pods yet, so its requests are unknown")
         return Estimate(called(job), started=False, why=why)
     present = Estimate(called(job), started=False, why=reason(scheduler.diagnoser.diagnose(job)))
-    if awaits_autoscaler(job, present.why):
+    if beyond_pools(cache, scheduler, job):
+        return replace(present, why=Reason(codes.UNFIT, pool_warning(cache, scheduler, job)))
+    if awaits_autoscaler(scheduler, job):
         return replace(present, needs_autoscaler=True)
     if incomplete(cache, job) is not None:  # a simulation creates no pods
         return present
@@ -202,7 +204,7 @@ def _course(life: Life, key: str, future: Future, horizon_s: float) -> dict[str,
             grown = [each for each, ready in before.items() if readiness.ready(each.counts) > ready]
             ahead = sum(each.has_started() and each not in future.expired for each in grown)
             found = {"seconds": round(passed), "ahead": ahead, "domain": domain_of(life.scheduler, job)}
-            if life.got_nodes:  # their domains are unknown
+            if life.has_bought_nodes():  # their domains are unknown
                 found |= {"needs_autoscaler": True, "domain": ""}
             return _UNKNOWN | future.basis() | found | {"timer": future.is_at_timer, "too_early": future.has_merged}
         if why is not None or passed > horizon_s:

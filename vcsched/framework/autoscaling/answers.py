@@ -8,12 +8,12 @@ from typing import TYPE_CHECKING, Final
 
 from vcsched.cache.autoscaling.autoscaler import main_resource
 from vcsched.framework.autoscaling.rivals import could_use
-from vcsched.kube.keys import KARPENTER_POOL
 from vcsched.model.waiting import codes
 
 if TYPE_CHECKING:
     from vcsched.framework.autoscaling.shortfall import Shortfall
     from vcsched.framework.session import Session
+    from vcsched.kube.link import NodePool
     from vcsched.model.job import Job
     from vcsched.model.scale_up import ScaleUp
     from vcsched.model.task import Task
@@ -55,9 +55,9 @@ class Answers:
             self.refusal = ""  # only pods above its minimum get no node
 
 
-def _relevant(text: str, task: Task, pools: dict[str, dict[str, list[str]]]) -> str:
+def _relevant(text: str, task: Task, pools: tuple[NodePool, ...]) -> str:
     """Return a refusal without the NodePools that a pod could not use. Karpenter names each one that is full."""
-    others = {name for each in pools.values() if not could_use(task, each) for name in each.get(KARPENTER_POOL, ())}
+    others = {pool.name for pool in pools if not could_use(task, pool.labels)}
     return "; ".join([cause for cause in text.split("; ") if others.isdisjoint(_POOL.findall(cause))]) or text
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from vcsched.cache.autoscaling.autoscaler import main_resource
 from vcsched.model.rules.node_affinity import rule_of
@@ -14,6 +14,8 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
     from vcsched.model.scale_up import ScaleUp
     from vcsched.model.task import Task
+
+_ABSENT: Final[tuple[str | None]] = (None,)
 
 
 def keeps_arrivals(job: Job) -> bool:
@@ -55,7 +57,7 @@ def may_inherit(state: ScaleUp, gangs: list[ScaleUp]) -> bool:
 def could_use(task: Task | None, labels: dict[str, list[str]]) -> bool:
     """Return whether a pod's node selector and affinity do not contradict the labels of a pool."""
     return task is None or any(
-        all(any(map(part.accepts, labels[part.key])) for part in parts if part.key in labels)
+        all(any(map(part.accepts, labels[part.key] or _ABSENT)) for part in parts if part.key in labels)
         for parts in rule_of(task.form).alternatives
     )
 

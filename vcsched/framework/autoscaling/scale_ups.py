@@ -46,6 +46,7 @@ from vcsched.model.waiting.words import wait_text
 if TYPE_CHECKING:
     from vcsched.cache.autoscaling.request_pods import NodeRequest
     from vcsched.framework.session import Session
+    from vcsched.kube.link import NodePool
     from vcsched.model.job import Job
     from vcsched.model.task import Task
     from vcsched.model.waiting.diagnosis import Diagnosis
@@ -71,10 +72,10 @@ class ScaleUps:
         self._rooms = Rooms()
         self.line = CapabilityLine(self._rooms, self.could_grow_for)
         self._look_at = -inf
-        self._nodes_at = -1
+        self._version: object = None  # of the nodes and pools at the last look
         self._at_maximum: list[Task] = []  # one refused pod of each form whose pool is full
         self._has_stopped = False  # some job was refused or denied since the last look
-        self._pools: dict[str, dict[str, list[str]]] = {}  # as last seen
+        self._pools: tuple[NodePool, ...] = ()  # as last seen
 
     def begin(self, ssn: Session) -> None:
         """Start a session, and have the jobs judged in it that are due."""
@@ -84,8 +85,8 @@ class ScaleUps:
                 self._restore(job)
         for job in ssn.cluster_state.departed.values():
             self._drop(job)
-        before, self._nodes_at = self._nodes_at, ssn.cluster_state.node_log.position
-        if ssn.steady >= self._look_at or before != self._nodes_at:
+        before, self._version = self._version, (ssn.cluster_state.node_log.position, ssn.cache.autoscaler.found)
+        if ssn.steady >= self._look_at or before != self._version:
             self._look_at = ssn.steady + LOOK_S
             self._look()
 
@@ -151,7 +152,7 @@ class ScaleUps:
     def _look(self) -> None:
         ssn, autoscaler = self._ssn, self._ssn.cache.autoscaler
         autoscaler.expire_answers()
-        changed = [labels for key, labels in autoscaler.found.pools.items() if self._pools and key not in self._pools]
+        changed = [pool.labels for pool in autoscaler.found.pools if self._pools and pool not in self._pools]
         self._pools = autoscaler.found.pools or self._pools
         sparing = [state for state in self._states.values() if leaves_spare_nodes(ssn, state)]
         with_pool = {state.task.form for state in self._states.values() if state.has_pool and state.task is not None}

@@ -49,7 +49,7 @@ def held_on_nodes(supply: Supply, demand: JobDemand, domain: DomainNeed | None) 
 
 def held_in_sums(cache: SchedulerCache, job: Job, refusal: Why) -> Why:
     """Return a refusal with its holder, if admission or a capability refused a job that the bound pods leave enough."""
-    if refusal.holder and (known := cache.withheld.table().of_job.get(refusal.holder)) is not None:
+    if refusal.holder and (known := _hold_of(cache, refusal.holder)) is not None:
         return messages.QUEUE_HELD(queue=job.queue_name, **_facts(known, job.namespace, cache.clock()))
     if refusal.message not in (messages.OVER_CAPABILITY, messages.CLUSTER_HELD):
         return refusal
@@ -58,6 +58,18 @@ def held_in_sums(cache: SchedulerCache, job: Job, refusal: Why) -> Why:
     is_known = hold is not None and hold.job is not job
     facts = _facts(hold, job.namespace, cache.clock()) if hold and is_known else held_for_admitted().facts
     return messages.QUEUE_HELD(queue=refusal.facts["queue"], **facts) if is_of_queue else messages.CLUSTER_HELD(**facts)
+
+
+def with_holder(cache: SchedulerCache, job: Job, denial: Why) -> Why:
+    """Return why a job may ask for no nodes, with the gang whose reservation is the cause while that lasts."""
+    if not denial.holder or (hold := _hold_of(cache, denial.holder)) is None:
+        return denial
+    return messages.NO_NODES_BESIDE(queue=denial.facts["queue"], **_facts(hold, job.namespace, cache.clock()))
+
+
+def _hold_of(cache: SchedulerCache, key: str) -> Hold | None:
+    table = cache.withheld.table()
+    return table.of_job.get(key) or table.of_capability.get(key)
 
 
 def _facts(hold: Hold, namespace: str, now: float) -> dict[str, object]:

@@ -48,7 +48,7 @@ class Cap:
     def promised(self, ssn: Session, task: Task) -> FloatArray:
         """Return, by resource, what a pod must leave to the reserved and the broken gangs that do not ask yet."""
         amounts = np.zeros(len(self.most))
-        for column, amount in () if ssn.reserved_in is None else ssn.reserved_in(self.members, task).items():
+        for column, amount in () if ssn.reserved_in is None else ssn.reserved_in(self.members, task)[0].items():
             amounts[column] += amount
         for column, amount in lost_in(ssn, self.members).items():
             amounts[column] += amount
@@ -128,6 +128,9 @@ class NodeRequests:
         full.denied[job.key] = None
         name = ssn.space.names[short]
         why = messages.NO_NEW_NODES(queue=full.name, resource=name, limit=human(name, float(full.most[short])))
+        if ssn.scale_ups is not None and ssn.reserved_in is not None and not job.partially_bound:
+            reserved, gang = ssn.reserved_in(full.members, tasks[0])
+            why.holder = gang if reserved.get(short) else ""
         return Denied({task.uid for task in tasks[count:]}, why)
 
     def left(self, ssn: Session, job: Job, column: int) -> float:

@@ -65,7 +65,7 @@ class Diagnoser:
         """Return why a job waits. With `is_brief`, costly notes that only the full sentence has are left out."""
         found, cache = self.on_present_nodes(job, is_brief=is_brief), self._cache
         if job.scale_up is not None:
-            found = with_scale_up(found, job.scale_up, cache.clock(), cache.steady())
+            found = with_scale_up(found, cache, job, job.scale_up)
         if cache.autoscaler.is_on:
             omit_absent_nodes(found, cache, job)
         return found

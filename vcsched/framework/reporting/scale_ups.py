@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from typing import TYPE_CHECKING, Final
 
+from vcsched.framework.reporting.holders import with_holder
 from vcsched.kube.keys import POD_SCHEDULED
 from vcsched.model.waiting import codes, messages
 from vcsched.model.waiting.diagnosis import Diagnosis
@@ -24,10 +25,11 @@ _OF_ABSENT_NODES: Final = (
 _ORDERED: Final = re.compile(messages.NODES_ORDERED.brief.format(where=r"(?: with \S+=([\w.-]+))?"))
 
 
-def with_scale_up(found: Diagnosis, state: ScaleUp, now: float, steady: float) -> Diagnosis:
+def with_scale_up(found: Diagnosis, cache: SchedulerCache, job: Job, state: ScaleUp) -> Diagnosis:
     """Return the diagnosis of a job, given that for the present nodes."""
+    now, steady = cache.clock(), cache.steady()
     if state.denial is not None and found.causes and not state.pause.lasts(steady):
-        found.causes.append(state.denial)
+        found.causes.append(with_holder(cache, job, state.denial))
     if found.code not in NODES_MAY_HELP or not (state.awaits or state.cause):
         return found
     if state.awaits:

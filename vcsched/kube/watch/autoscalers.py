@@ -19,9 +19,15 @@ from typing import Any
 import msgspec
 
 from vcsched.kube.http.client import Client
-from vcsched.kube.keys import CLUSTER_AUTOSCALER, KARPENTER, KARPENTER_POOL, REASON_FAILED_SCHEDULING
-from vcsched.kube.link import Autoscalers, Deleted, Inbound, ScaleUpAnswer, Synced, Upsert
-from vcsched.kube.objects import KINDS, ConfigMap, NodeSelectorRequirement, Object, ObjectMeta, key_of
+from vcsched.kube.keys import (
+    CLUSTER_AUTOSCALER,
+    GPU_PRODUCT,
+    KARPENTER,
+    KARPENTER_POOL,
+    REASON_FAILED_SCHEDULING,
+)
+from vcsched.kube.link import Autoscalers, Deleted, Inbound, NodePool, ScaleUpAnswer, Synced, Upsert
+from vcsched.kube.objects import KINDS, ConfigMap, NodeSelectorRequirement, Object, ObjectMeta, Taint, key_of
 from vcsched.kube.objects.base import Meta, Quantities, Wire, part
 from vcsched.kube.objects.kinds import Resource
 from vcsched.kube.settings import Pace
@@ -39,6 +45,7 @@ _MOST_CAUSES, _LONGEST_CAUSE = 3, 200
 
 class _NodeSpec(Wire, frozen=True, kw_only=True):
     requirements: tuple[NodeSelectorRequirement, ...] = ()
+    taints: tuple[Taint, ...] = ()
 
 
 class _NodeTemplate(Wire, frozen=True, kw_only=True):
@@ -148,23 +155,27 @@ def _is_mismatch(cause: str) -> bool:
 
 def _summary(objects: list[Object]) -> Autoscalers:
     names: set[str] = set()
-    pools: dict[str, dict[str, list[str]]] = {}
+    pools: list[NodePool] = []
     for obj in objects:
         if isinstance(obj, ConfigMap):
             names.add(CLUSTER_AUTOSCALER)
             if sizes := _MAX_SIZE.findall(obj.data.get("status", "")):  # it has none while it starts
-                pools[" ".join(sorted(sizes))] = {}
+                pools.append(NodePool(version=" ".join(sorted(sizes))))
         elif isinstance(obj, _NodePool) and obj.spec.replicas is None:
             names.add(KARPENTER)
-            pools[f"{obj.metadata.name} {obj.spec}"] = _labels_of(obj)
+            taints = obj.spec.template.spec.taints
+            pools.append(NodePool(obj.metadata.name, str(obj.spec), _labels_of(obj), obj.spec.limits, taints))
     labels: dict[str, list[str]] = {}
-    for each in pools.values():
-        labels |= {key: sorted({*values, *labels.get(key, ())}) for key, values in each.items()}
-    return Autoscalers(tuple(sorted(names)), pools, labels)
+    for each in pools:
+        labels |= {key: sorted({*values, *labels.get(key, ())}) for key, values in each.labels.items() if values}
+    return Autoscalers(tuple(sorted(names)), tuple(pools), labels)
 
 
 def _labels_of(pool: _NodePool) -> dict[str, list[str]]:
+    """Karpenter buys no node for a GPU type unless the pool mentions that label."""
     template = pool.spec.template
     fixed = template.metadata.labels | {KARPENTER_POOL: pool.metadata.name}
     listed = {each.key: list(each.values) for each in template.spec.requirements if each.operator == "In"}
+    if all(each.key != GPU_PRODUCT for each in template.spec.requirements):
+        listed[GPU_PRODUCT] = []
     return listed | {key: [value] for key, value in fixed.items()}

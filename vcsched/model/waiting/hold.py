@@ -15,7 +15,7 @@ class Hold(NamedTuple):
     `purpose` follows the job's name in a sentence, and `until` is the expected end as a unix time. `amounts`
     (float64[rows, C]) are withheld on the nodes in `rows`; a hold without nodes counts against admission. Jobs above
     `priority` ignore the hold, and so do those that are known to end by `due`. Against a hold that `is_firm`, only
-    the priorities of its own queue count.
+    the priorities of its own queue count. One that `is_of_capability` withholds nothing but a part of that.
     """
 
     job: Job | None
@@ -26,3 +26,4 @@ class Hold(NamedTuple):
     priority: float = inf
     due: float = -inf
     is_firm: bool = False
+    is_of_capability: bool = False

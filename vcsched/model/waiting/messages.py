@@ -160,9 +160,8 @@ OVER_WITH_SHARED: Final = Message(
     _AT_LIMIT + " and uses {used}; {shared} more are held for devices that it shares with other queues",
     _AT_LIMIT + ", a part of which is held for devices that it shares with other queues",
 )
-NO_NEW_NODES: Final = Message(
-    codes.LIMIT, "it asks an autoscaler for no node, because " + _AT_LIMIT + ", which the pods before it would fill"
-)
+_ASKS_NO_NODE: Final = "it asks an autoscaler for no node, because "
+NO_NEW_NODES: Final = Message(codes.LIMIT, _ASKS_NO_NODE + _AT_LIMIT + ", which the pods before it would fill")
 HELD_FOR_PURCHASES: Final = Message(
     codes.LIMIT, "the rest of what queue {queue} may use is held for jobs before it, which wait for new nodes"
 )
@@ -217,6 +216,7 @@ DOMAIN_HELD: Final = Message(
 CLUSTER_HELD: Final = Message(codes.HELD, _HELD + "{until}", _HELD)
 _QUEUE_HELD: Final = "the rest of what queue {queue} may use is held for {holder}, {purpose}"
 QUEUE_HELD: Final = Message(codes.HELD, _QUEUE_HELD + "{until}", _QUEUE_HELD, asks_no_nodes=True)
+NO_NODES_BESIDE: Final = Message(codes.LIMIT, _ASKS_NO_NODE + _QUEUE_HELD + "{until}", _ASKS_NO_NODE + _QUEUE_HELD)
 
 # ---------------------------------------------------------------- on the way to its nodes
 

@@ -113,8 +113,8 @@ class ActiveReservation:
         """Return the reservation as an entry of the list of holds."""
         amounts = np.maximum(-np.array(self.spare), 0.0)
         purpose = IN_TURN if self.rank.has_turn else PURPOSE
-        at = self.plan.at
-        return Hold(self.job, purpose, at, tuple(self.rows), amounts, float(self.priority), at, self.rank.is_firm)
+        at, rows = self.plan.at, tuple(self.rows)
+        return Hold(self.job, purpose, at, rows, amounts, float(self.priority), at, self.rank.is_firm, not rows)
 
     @property
     def priority(self) -> int:

@@ -9,6 +9,7 @@ from math import inf
 from operator import attrgetter
 from typing import TYPE_CHECKING
 
+from vcsched.framework.autoscaling.node_pools import pool_obstacle
 from vcsched.framework.faults import FAULTS
 from vcsched.framework.queues.type_filter import choices, unlimited_types
 from vcsched.framework.reporting.needs import needs_of
@@ -150,7 +151,7 @@ class Planner:
         drains its queue for `HORIZON_S` at most, unless it is starving."""
         ssn = self._ssn
         ends = capability_ends(ssn, job, self._with_those_ahead(job, total_request(tasks)), self._outlook(job))
-        if ends is None or not (ends or job.key in self._table.all):
+        if ends is None or not (ends or job.key in self._table.all) or pool_obstacle(ssn.cache, ssn.usable, job):
             return None
         at, pools = max(ends.values(), default=ssn.now), ssn.usable.pools()
         is_proven = all(pools.reach(task.form, ssn.usable.groups_of(job)).slots for task in tasks)

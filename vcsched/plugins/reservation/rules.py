@@ -275,12 +275,14 @@ class Rules:
         standing = self.standing(task)
         return standing.has_order or self._share_covers(queue, task, self.asker(standing, task.form))
 
-    def reserved_in(self, queues: Container[str], task: Task) -> dict[int, float]:
-        """Return by column what a task must leave of these queues' limit to reserved jobs that ask for no nodes."""
+    def reserved_in(self, queues: Container[str], task: Task) -> tuple[dict[int, float], str]:
+        """Return by column what a task must leave of these queues' limit to reserved jobs that ask for no nodes, and
+        the key of the first such job."""
         if task.job is not None and task.job.scale_up is not None and task.job.scale_up.has_turn:
-            return {}  # it was allowed to ask beside the reservations of the time
+            return {}, ""  # it was allowed to ask beside the reservations of the time
         before = self._table.before_in(self.asker(self.standing(task), task.form)._replace(is_guest=False), queues)
-        return missing_in(self._ssn, queues, [k for k in before if k.job.scale_up is None or not k.job.scale_up.asks])
+        before = [kept for kept in before if kept.job.scale_up is None or not kept.job.scale_up.asks]
+        return missing_in(self._ssn, queues, before), before[0].job.key if before else ""
 
     def _capabilities_to_check(self, queue: Queue) -> list[Capability]:
         capabilities = self._ssn.diagnoser.capabilities.by_queue().get(queue.name, [])

@@ -238,8 +238,8 @@ class ReservationTable:
     # ------------------------------------------------------------------ nodes
 
     def holds(self) -> list[Hold]:
-        """Return the reservations of nodes, for the list of holds."""
-        return [kept.hold() for kept in self.all.values() if kept.rows]
+        """Return the reservations, for the list of holds."""
+        return [kept.hold() for kept in self.all.values()]
 
     def has_sensitive(self) -> bool:
         """Return whether the pods of some reservation may conflict with any other pod."""

@@ -194,7 +194,7 @@ class Upkeep:
         job.reserved = Reserved(tuple(plan.parts), plan.at) if plan.parts else None
         job.reserved_by_guess = not self._planner.has_known_end(plan)
         kept = ActiveReservation(ssn, job, needed_by(job), plan, partial(self._planner.known_ends, job), number, rank)
-        kept.lends = self._guests.are_allowed and bool(plan.parts) and not kept.was_free
+        kept.lends = self._guests.are_allowed and bool(kept.rows) and not kept.was_free
         self._table.add(kept)
         if not self._ranking.is_shared():
             self._last_unshared = max(self._last_unshared, number)

@@ -1,0 +1,103 @@
+"""What the limits, labels and taints of node pools mean for answers and reservations."""
+
+import pytest
+
+from tests.week.clock import HOUR, MINUTE
+from tests.week.faults import test_autoscaled_queues
+from tests.week.faults.test_autoscaled_estimates import SHORT, assert_starts_as_expected
+from tests.week.faults.test_autoscalers import PURCHASE_S, running
+from tests.week.objects import GPU
+from tests.week.scaling.cloud import Pool
+from vcsched.kube.keys import AFTER
+
+pytestmark = pytest.mark.slow
+
+cluster_with, conf = test_autoscaled_queues.cluster_with, test_autoscaled_queues.conf
+KARPENTER = pytest.mark.parametrize("cluster_with", ["karpenter"], indirect=True)
+IF_ADDED = " (if the autoscaler then adds nodes)"
+
+
+def cpu_pool():
+    return Pool("cpu", 8, model="")
+
+
+@KARPENTER
+@pytest.mark.parametrize(("limited", "enough"), [(GPU, 48), ("cpu", 192), ("nodes", 6)])
+def test_a_limit_counts_before_any_job_was_refused(cluster_with, limited, enough):
+    cluster = cluster_with(Pool("gpu", 4, limited=limited), cpu_pool())
+    cluster.set_capability("a", 24)
+    running(cluster, "other", "b", size=2, gpus=8, work_s=HOUR, estimate_s=HOUR)
+    running(cluster, "first", gpus=8, **SHORT)
+    gang = cluster.submit("train", "a", size=3, gpus=8)
+    cluster.run(MINUTE)
+
+    assert cluster.helps(gang)[-1].endswith(f", and raise the limits of NodePool gpu to {limited} {enough}{IF_ADDED}")
+    assert_starts_as_expected(cluster, gang)
+
+
+@KARPENTER
+@pytest.mark.parametrize(
+    ("options", "obstacle"),
+    [
+        ({"size": 4}, "the limits of NodePool gpu allow at most 3 of its 4 pods"),
+        ({"size": 4, "model": "h10o"}, "suit no NodePool"),
+        ({"size": 4, "tolerates": False}, "suit no NodePool"),
+    ],
+    ids=["too large", "typo", "taint"],
+)
+def test_a_gang_that_no_pool_could_hold_is_told_so_and_reserves_nothing(cluster_with, options, obstacle):
+    cluster = cluster_with(Pool("gpu", 3), cpu_pool())
+    cluster.set_capability("a", 32)
+    running(cluster, "first", gpus=8, estimate_s=HOUR)
+    gang = cluster.submit("train", "a", gpus=8, **options)
+    cluster.run(20 * MINUTE)
+
+    assert obstacle in cluster.when(gang)
+    assert obstacle in cluster.explain(gang).warnings[0]
+    assert cluster.listed(gang).starts_in_seconds is None
+    assert cluster.starts(cluster.submit("small", "a", gpus=8), PURCHASE_S)
+
+
+@KARPENTER
+def test_several_pools_and_owned_nodes_hold_a_gang_together(cluster_with):
+    cluster = cluster_with(Pool("spot", 1), Pool("reserved", 2))
+    running(cluster, "first", gpus=8, **SHORT)
+    cluster.nodes.add("owned", "h100", zone="a")
+    gang = cluster.submit("train", "a", size=4, gpus=8, annotations={AFTER: "first"})
+
+    assert_starts_as_expected(cluster, gang)
+
+
+@KARPENTER
+@pytest.mark.parametrize("after", ["prepare", "slow", "try"], ids=["with it", "while it runs", "after it"])
+def test_a_gang_needs_the_whole_limit_and_a_small_pod_a_part(cluster_with, after):
+    cluster = cluster_with(Pool("gpu", 2), cpu_pool())
+    running(cluster, "prepare", **SHORT)
+    running(cluster, "slow", work_s=30 * MINUTE, estimate_s=30 * MINUTE)
+    cluster.submit("try", "a", gpus=4, annotations={AFTER: "prepare"}, **SHORT)
+
+    assert_starts_as_expected(cluster, cluster.submit("train", "a", size=2, gpus=8, annotations={AFTER: after}))
+
+
+@pytest.mark.parametrize("one_zone", [False, True], ids=["any zone", "one zone"])
+@pytest.mark.parametrize(("limited", "amount"), [(GPU, f" to {GPU} 24, rounded up to whole nodes"), ("cpu", "")])
+def test_a_gang_above_the_maximum_of_an_empty_pool_is_advised_to_raise_it(cluster_with, limited, amount, one_zone):
+    cluster = cluster_with(pool := Pool("gpu", 2, limited=limited), idle_s=MINUTE)
+    gang = cluster.submit("train", "a", size=3, gpus=8, one_zone=one_zone)
+    assert cluster.run(HOUR, lambda: cluster.cloud.bought and not cluster.cloud.machines)
+    cluster.run(10)
+
+    is_named = cluster.autoscaler.NAME == "karpenter"
+    what = f"the limits of NodePool gpu{amount}" if is_named else "the maximum size of its node group"
+    assert cluster.helps(gang) == [f"raise {what}{IF_ADDED}"]
+    cluster.autoscaler.set_maximum(pool, 3)
+    assert cluster.starts(gang, PURCHASE_S)
+
+
+def test_no_higher_maximum_is_advised_for_a_typo(cluster_with):
+    cluster = cluster_with(Pool("gpu", 1))
+    running(cluster, "first", "b", gpus=8)
+    typo = cluster.submit("typo", "a", gpus=8, model="h10o")
+    cluster.run(2 * MINUTE)
+
+    assert not any("raise" in line for line in cluster.helps(typo))

@@ -101,3 +101,56 @@ def test_no_higher_maximum_is_advised_for_a_typo(cluster_with):
     cluster.run(2 * MINUTE)
 
     assert not any("raise" in line for line in cluster.helps(typo))
+
+
+def hide_gpus(cluster, pool):
+    cluster.autoscaler.edit(pool, template={"metadata": {"labels": None}, "spec": {"taints": []}})
+
+
+@KARPENTER
+def test_a_gang_that_needs_a_pool_which_shows_no_gpus_is_not_starved(cluster_with):
+    cluster = cluster_with(Pool("reserved", 3), Pool("general", 8, zones=("b",), limited="cpu"), period_s=HOUR)
+    hide_gpus(cluster, "general")
+    cluster.set_capability("a", 32)
+    small = {"zone": "a", "gpus": 8, "work_s": 6 * HOUR, "estimate_s": 6 * HOUR}
+    running(cluster, "first", **small)
+    gang = cluster.submit("train", "a", size=4, gpus=8)
+    cluster.run(MINUTE)
+    assert "no estimate" in cluster.when(gang)
+    assert "at most 3 of its 4 pods, unless NodePool general can add GPUs" in cluster.when(gang)
+
+    for number in range(6):
+        cluster.run(5 * HOUR)
+        cluster.submit(f"small-{number}", "a", **small)
+
+    assert gang.starts
+
+
+@KARPENTER
+def test_a_limit_of_zero_shows_that_a_pool_has_no_gpus(cluster_with):
+    cluster = cluster_with(Pool("gpu", 8, limited="cpu"), cpu_pool())
+    hide_gpus(cluster, "gpu")
+    cluster.autoscaler.edit("cpu", limits={GPU: 0})
+    running(cluster, "first", **SHORT)
+
+    assert_starts_as_expected(cluster, cluster.submit("train", "a", size=3, gpus=8, annotations={AFTER: "first"}))
+
+
+@KARPENTER
+def test_a_smaller_instance_type_uses_the_rest_of_a_limit(cluster_with):
+    cluster = cluster_with(pool := Pool("cpu", 1, model="", cpu=64))
+    running(cluster, "long", cpu=50, estimate_s=5 * HOUR)
+    running(cluster, "first", **SHORT)
+    pool.cpu = 25
+    cluster.autoscaler.set_maximum(pool, 4)
+
+    assert_starts_as_expected(cluster, cluster.submit("next", "a", cpu=20, annotations={AFTER: "first"}))
+
+
+def test_a_refused_pod_does_not_hide_the_start_of_a_gang_at_the_capability(cluster_with):
+    cluster = cluster_with(Pool("gpu", 8))
+    cluster.set_capability("a", 24)
+    running(cluster, "first", gpus=8, **SHORT)
+    cluster.submit("typo", "a", gpus=4, model="h10o")
+
+    assert_starts_as_expected(cluster, cluster.submit("train", "a", size=3, gpus=8))

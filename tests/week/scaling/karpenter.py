@@ -21,6 +21,9 @@ class Karpenter(Autoscaler):
         super().interrupt(name)
         self._drain(self._cloud.machines[name])
 
+    def edit(self, name, **spec):
+        self._api.patch(self._api.get(_VERSION, "NodePool", name), {"spec": spec})
+
     def _install(self):
         self._api.create(definition(_VERSION, "NodePool", "Cluster"))
         for pool in self._cloud.pools:
@@ -38,7 +41,7 @@ class Karpenter(Autoscaler):
     def _publish(self):
         for pool in self._cloud.pools:
             obj, count = self._api.get(_VERSION, "NodePool", pool.name), len(self._cloud.machines_of(pool))
-            if obj["spec"]["limits"] != _limits(pool):
+            if not obj["spec"]["limits"].items() >= _limits(pool).items():
                 self._api.patch(obj, {"spec": {"limits": _limits(pool)}})
             if obj["status"].get("nodes") != count:
                 self._api.patch(obj, {"status": {"nodes": count, "resources": _resources(pool, count)}})

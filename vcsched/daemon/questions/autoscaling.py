@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.cache.autoscaling.autoscaler import removal_warning
 from vcsched.framework.autoscaling.arrivals import LOSES_NODE
-from vcsched.framework.autoscaling.node_pools import pool_obstacle
+from vcsched.framework.autoscaling.node_pools import Obstacle, pool_obstacle
 from vcsched.model.status import EVICTABLE
 
 if TYPE_CHECKING:
@@ -28,16 +28,17 @@ def scaling_warnings(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> l
     return found
 
 
-def beyond_pools(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> str:
-    """Return why a job that has not started could not get enough nodes from any NodePool, or ""."""
+def beyond_pools(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> Obstacle | None:
+    """Return why a job that has not started could not get enough nodes from any NodePool, or None."""
     if not (cache.autoscaler.is_on and job.pending) or job.has_started():
-        return ""
+        return None
     return pool_obstacle(cache, scheduler.diagnoser.supply.usable, job)
 
 
 def pool_warning(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> str:
     """Return what may keep the autoscaler from adding a job's nodes, or ""."""
-    return "; ".join(filter(None, [beyond_pools(cache, scheduler, job), _unknown_label(cache, job)]))
+    obstacle = beyond_pools(cache, scheduler, job)
+    return "; ".join(filter(None, [obstacle.sentence if obstacle else "", _unknown_label(cache, job)]))
 
 
 def awaits_autoscaler(scheduler: Scheduler, job: Job) -> bool:

@@ -20,10 +20,11 @@ from vcsched.framework.autoscaling.node_pools import pools_for, rows_of, times_w
 from vcsched.framework.autoscaling.rivals import keeps_arrivals
 from vcsched.framework.autoscaling.room import Rooms
 from vcsched.framework.autoscaling.shortfall import Shortfall
-from vcsched.kube.keys import HOSTNAME, PODS
+from vcsched.kube.keys import HOSTNAME, INSTANCE_TYPE, NODES, PODS
 from vcsched.kube.link import NodePool
 from vcsched.kube.objects import Node, NodeStatus, ObjectMeta
 from vcsched.model import readiness
+from vcsched.model.amounts.gpu_types import is_gpu
 from vcsched.model.amounts.resources import quantities
 from vcsched.model.outages import outage_of
 from vcsched.model.rules.node_affinity import rule_of
@@ -142,8 +143,9 @@ class SimulatedAutoscaler:
         lacking = [task for task in shortfall.needed if task.request is main.request][fitting:]
 
         def order_of(task: Task) -> _Order:
-            own = next(iter(terms_of(ssn, task)), [])
-            return _Order(task.form, (*own, *shortfall.conditions(task, state.domain or _ANY)), state.label)
+            further = shortfall.conditions(task, state.domain or _ANY)
+            choices = [_Order(task.form, (*own, *further), state.label) for own in terms_of(ssn, task) or [[]]]
+            return next((order for order in choices if self._has_room(ssn, order, task)), choices[0])
 
         if self._asks(job, state) and self._grants(ssn, state, order_of(main), main, lacking):
             for task in lacking + [task for task in shortfall.needed if task.request is not main.request]:
@@ -195,8 +197,11 @@ class SimulatedAutoscaler:
                 if (labels := order.labels_in(pool)) is not None:
                     own = np.intersect1d(models, rows_of(self._cluster_state, pool)) if pool.name else models
                     like, holds = kind_for(self._cluster_state, task, own)
-                    size = task.request.by_name if like is None else size_of(like)
-                    offers.append(_Offer(pool, labels, like, holds or 1, size, unused_limits(ssn.cache, pool, task)))
+                    unused = unused_limits(ssn.cache, pool, task)
+                    if like is not None:
+                        offers.append(_Offer(pool, labels, like, holds, size_of(like), unused))
+                    if like is None or _may_fit_smaller_nodes(pool, task):
+                        offers.append(_Offer(pool, labels, None, 1, {**task.request.by_name, NODES: 1.0}, unused))
             self._offers[order] = sorted(offers, key=lambda offer: offer.like is None)
         return self._offers[order]
 
@@ -225,6 +230,12 @@ class SimulatedAutoscaler:
             for obj in objects:
                 meta = replace(obj.metadata, labels=obj.metadata.labels | labels, creation_timestamp=now)
                 self.objects.append(replace(obj, metadata=meta) if isinstance(obj, Node) else obj)
+
+
+def _may_fit_smaller_nodes(pool: NodePool, task: Task) -> bool:
+    """Return whether other instance types might use the rest of a limit. A pod's CPUs say little of a GPU node's."""
+    resource = main_resource(task)
+    return len(pool.labels.get(INSTANCE_TYPE, ())) != 1 and (resource in pool.limits or not is_gpu(resource))
 
 
 def _attempt(job: Job, state: ScaleUp) -> Hashable:

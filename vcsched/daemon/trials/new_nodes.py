@@ -27,16 +27,16 @@ if TYPE_CHECKING:
 def kind_for(cluster_state: ClusterState, task: Task, rows: IntArray) -> tuple[Node | None, int]:
     """Of these nodes, one of the smallest kind that the pod may run on, and how many such pods it takes when empty."""
     table, spec = cluster_state.nodes, task.pod.spec
-    holds = np.full(table.n, float(1 << 20))
+    holds = np.full(len(rows), float(1 << 20))
     for column, amount in task.request.items:
         if amount > 0:
-            np.minimum(holds, table.alloc[column, : table.n] // amount, out=holds)
-    for row in rows[np.argsort(holds[rows], kind="stable")].tolist():
-        node = cluster_state.node_at[row]
-        if holds[row] < 1 or node is None or node.obj.spec.unschedulable:
+            np.minimum(holds, table.alloc[column, rows] // amount, out=holds)
+    for place in np.argsort(holds, kind="stable").tolist():
+        node = cluster_state.node_at[rows[place]]
+        if holds[place] < 1 or node is None or node.obj.spec.unschedulable:
             continue
         if not untolerated(node.obj.spec.taints, spec.tolerations) and rule_of(task.form).matches(node.labels, ""):
-            return node, int(holds[row])
+            return node, int(holds[place])
     return None, 0
 
 

@@ -103,9 +103,11 @@ def _estimate(cache: SchedulerCache, scheduler: Scheduler, job: Job, args: Mappi
         why = Reason("no pods", f"{awaited}it has no pods yet, so its requests are unknown")
         return Estimate(called(job), started=False, why=why)
     present = Estimate(called(job), started=False, why=reason(scheduler.diagnoser.diagnose(job)))
-    if beyond_pools(cache, scheduler, job):
-        return replace(present, why=Reason(codes.UNFIT, pool_warning(cache, scheduler, job)))
-    if awaits_autoscaler(scheduler, job):
+    obstacle, awaits = beyond_pools(cache, scheduler, job), awaits_autoscaler(scheduler, job)
+    if obstacle is not None and (obstacle.is_certain or not awaits):
+        why = Reason(codes.UNFIT, pool_warning(cache, scheduler, job))
+        return replace(present, why=why, needs_autoscaler=not obstacle.is_certain)
+    if awaits:
         return replace(present, needs_autoscaler=True)
     if incomplete(cache, job) is not None:  # a simulation creates no pods
         return present

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from contextlib import suppress
 from math import inf
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
@@ -17,6 +17,7 @@ from vcsched.kube.link import NodePool
 from vcsched.model.amounts.gpu_types import is_gpu
 from vcsched.model.amounts.resources import amounts
 from vcsched.model.rules.taints import untolerated
+from vcsched.model.waiting.words import counted
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -29,17 +30,25 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 
-def pools_for(cache: SchedulerCache, task: Task) -> list[NodePool]:
-    """Return the pools that might add a node for a pod. Their instance types are unknown, so if some pools show that
-    they have the pod's GPUs, the others are taken to have none."""
+class Obstacle(NamedTuple):
+    """Why a job cannot get its nodes. It is not certain if a pool that shows no GPUs might have some."""
+
+    sentence: str
+    is_certain: bool
+
+
+def pools_for(cache: SchedulerCache, task: Task, *, guesses: bool = True) -> list[NodePool]:
+    """Return the pools that might add a node for a pod. Their instance types are unknown. If some pools show that they
+    have the pod's GPUs, it `guesses` that the others have none."""
     pools = [pool for pool in cache.autoscaler.found.pools or (NodePool(),) if could_use(task, pool.labels)]
-    if is_gpu(resource := main_resource(task)):
-        pools = [pool for pool in pools if _has_gpus(cache.cluster_state, pool, resource)] or pools
+    if guesses and is_gpu(resource := main_resource(task)):
+        pools = [pool for pool in pools if _shows_gpus(cache.cluster_state, pool, resource)] or pools
     return [pool for pool in pools if not untolerated(pool.taints, task.form.spec.tolerations)]
 
 
-def _has_gpus(state: ClusterState, pool: NodePool, resource: str) -> bool:
-    if pool.labels.get(GPU_PRODUCT) != [] or resource in (*pool.limits, *[taint.key for taint in pool.taints]):
+def _shows_gpus(state: ClusterState, pool: NodePool, resource: str) -> bool:
+    is_tainted = any(taint.key == resource for taint in pool.taints)
+    if is_tainted or pool.labels.get(GPU_PRODUCT) != [] or limits_of(pool).get(resource):
         return True
     return bool(state.nodes.alloc[state.space.index[resource], rows_of(state, pool)].any())
 
@@ -61,19 +70,26 @@ def times_within(limits: Mapping[str, float], size: Mapping[str, float]) -> floa
     return max(0.0, min([limit // size[name] for name, limit in limits.items() if size.get(name)], default=inf))
 
 
-def pool_obstacle(cache: SchedulerCache, usable: Usable, job: Job) -> str:
-    """Return why the pools and the other nodes could not hold a job even if they were empty, or ""."""
+def pool_obstacle(cache: SchedulerCache, usable: Usable, job: Job) -> Obstacle | None:
+    """Return why the pools and the other nodes could not hold a job even if they were empty, or None."""
     state, needed = cache.cluster_state, needed_tasks(job)
     counts = Counter([task.form for task in needed])
     for task in filter(cache.autoscaler.adds_nodes_for, {task.form: task for task in needed}.values()):
         slots = usable.pools().slots(task.form, usable.groups_of(job), state.nodes.alloc[:, : state.nodes.n])
-        pools, most = pools_for(cache, task), float(slots.sum())
-        for pool in pools:
+        growth: dict[str, float] = {}
+        for pool in pools_for(cache, task, guesses=False):
             present = float(slots[rows_of(state, pool)].sum())
-            most += max(0.0, times_within(limits_of(pool), task.request.by_name) - present)
-        if most < counts[task.form]:
-            if not pools:
-                return "its node selector, affinity and tolerations suit no NodePool"
-            names = " and ".join([pool.name for pool in pools])
-            return f"the limits of NodePool {names} allow at most {most:.0f} of its {counts[task.form]} pods"
-    return ""
+            growth[pool.name] = max(0.0, times_within(limits_of(pool), task.request.by_name) - present)
+        likely = [pool.name for pool in pools_for(cache, task)]
+        if (most := float(slots.sum()) + sum([growth[name] for name in likely])) < counts[task.form]:
+            others = [name for name, pods in growth.items() if pods and name not in likely]
+            return Obstacle(_sentence(likely, others, most, counts[task.form]), not others)
+    return None
+
+
+def _sentence(likely: list[str], others: list[str], most: float, pods: int) -> str:
+    doubt = f", unless NodePool {' or '.join(others)} can add GPUs" if others else ""
+    if not likely:
+        return f"its node selector, affinity and tolerations suit no NodePool{doubt}"
+    names = " and ".join(likely)
+    return f"the limits of NodePool {names} allow at most {most:.0f} of its {counted(pods, 'pod')}{doubt}"

@@ -86,7 +86,8 @@ class ScaleUps:
         for job in ssn.cluster_state.departed.values():
             self._drop(job)
         before, self._version = self._version, (ssn.cluster_state.node_log.position, ssn.cache.autoscaler.found)
-        if ssn.steady >= self._look_at or before != self._version:
+        is_due = ssn.steady >= self._look_at or (self._has_stopped and not ssn.cache.options.is_live)
+        if is_due or before != self._version:
             self._look_at = ssn.steady + LOOK_S
             self._look()
 

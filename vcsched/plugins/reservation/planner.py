@@ -151,7 +151,10 @@ class Planner:
         drains its queue for `HORIZON_S` at most, unless it is starving."""
         ssn = self._ssn
         ends = capability_ends(ssn, job, self._with_those_ahead(job, total_request(tasks)), self._outlook(job))
-        if ends is None or not (ends or job.key in self._table.all) or pool_obstacle(ssn.cache, ssn.usable, job):
+        if ends is None or not (ends or job.key in self._table.all):
+            return None
+        obstacle = pool_obstacle(ssn.cache, ssn.usable, job)
+        if obstacle is not None and (obstacle.is_certain or not self._ranking.is_starving(job)):
             return None
         at, pools = max(ends.values(), default=ssn.now), ssn.usable.pools()
         is_proven = all(pools.reach(task.form, ssn.usable.groups_of(job)).slots for task in tasks)

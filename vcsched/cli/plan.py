@@ -132,3 +132,5 @@ def _difference(answer: dict[str, Any], wide: bool) -> Iterator[str]:
         yield f"and {len(queues) - most:,} more queues"
     if not queues and placed[0] == placed[1] and evicted[0] == evicted[1]:
         yield "Nothing would be different."
+    if answer.get("needsAutoscaler"):
+        yield "This assumes that the autoscaler adds the nodes that jobs ask for."

@@ -66,6 +66,7 @@ class ScaleUp:
         self.failures = 0
         self.pause = NO_PAUSE
         self.was_refused = False
+        self.has_new_chance = False  # its pool has changed or got room since
         self.expects_some = False  # it was refused a part of its nodes, and the others have not come yet
         self.was_scattered = False  # its first attempt has left enough free nodes, but in several domains
         self.has_new_nodes = False  # some have come all the same, and it would fit if the others were empty
@@ -114,6 +115,7 @@ class ScaleUp:
         kept_s = steady - min(self._kept_since.values(), default=steady)
         self.longest_kept_s = max(self.longest_kept_s, kept_s)
         self.uncharged_s = steady - self.since + _SCALE_DOWN_S if self.is_confirmed else 0.0
+        self.has_new_chance = False
         self.failures, self.first_deadline = self.failures + 1, min(self.first_deadline, self.deadline)
         self.cause, self.was_refused, self.pause = cause, was_refused, BACK_OFF.after(self.pause, cause, steady)
         if self.pause.until >= steady + BACK_OFF.most_s:

@@ -120,6 +120,9 @@ class Cluster:
         job.tasks = [job]
         return self._scheduler.plan(manifests.indexed_job(job))
 
+    def compare(self, **args):
+        return self._scheduler.compare(args)
+
     def pod_reason(self, job):
         """Return the reason in `kubectl describe pod`, without Volcano's text before it."""
         return job.pending[0].condition("PodScheduled").get("message", "").partition(" — ")[2]

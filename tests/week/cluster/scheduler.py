@@ -122,6 +122,10 @@ class Replica:
         """Return the answer to `kubectl vcsched plan -f` for one job."""
         return in_a_fork(plan, self._cache, self._scheduler, {"manifest": msgspec.json.encode(manifest).decode()})[0]
 
+    def compare(self, args):
+        """Return the answer to `plan --conf` or `plan --queue`."""
+        return in_a_fork(plan, self._cache, self._scheduler, args)
+
     def _watch(self, reflector):
         self._watches.append(self._loop.spawn(reflector.run()))
 

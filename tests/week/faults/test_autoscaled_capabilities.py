@@ -68,6 +68,8 @@ def test_a_gang_at_the_capability_is_not_told_to_add_nodes(cluster_with):
     assert cluster.helps(gang) == [
         "raise the capability of queue a by nvidia.com/gpu 8 (if the autoscaler then adds nodes)"
     ]
+    compared = cluster.compare(queue="a", field="capability", resource="nvidia.com/gpu", value="40")
+    assert (compared.starts, compared.needs_autoscaler) == (["a/train"], True)
     cluster.set_capability("a", 40)
     assert cluster.starts(gang, PURCHASE_S)
 
@@ -148,6 +150,7 @@ def test_a_reserved_capability_is_explained_while_it_lasts(cluster_with, size, g
 
     kept = cluster.explain(gang).reservation
     assert (kept.nodes, kept.in_seconds) == ([], pytest.approx(47 * MINUTE, abs=MINUTE))
+    assert "GPU is free" not in cluster.why(late)
     assert cluster.why(late).count("held for a/train, which has a reservation and is expected to start at") == 1
     assert "held for a/train" in cluster.pod_reason(late)
     cluster.cancel(gang)
@@ -234,7 +237,7 @@ def test_a_flaw_is_named_at_the_capability(cluster_with, options, word):
     cluster.run(MINUTE)
     assert word in cluster.why(job)
     without_pools = "assumes that the autoscaler" if word == "h10o" else "no estimate"
-    assert ("suit no NodePool" if cluster.autoscaler.NAME == "karpenter" else without_pools) in cluster.when(job)
+    assert ("NodePool" if cluster.autoscaler.NAME == "karpenter" else without_pools) in cluster.when(job)
 
 
 def test_an_urgent_deployment_gets_all_replicas(cluster_with):

@@ -41,12 +41,13 @@ def test_a_limit_counts_before_any_job_was_refused(cluster_with, limited, enough
     [
         ({"size": 4}, "the limits of NodePool gpu allow at most 3 of its 4 pods"),
         ({"size": 4, "model": "h10o"}, "suit no NodePool"),
-        ({"size": 4, "tolerates": False}, "suit no NodePool"),
+        ({"size": 4, "tolerates": False}, f"does not tolerate the taint {GPU} of NodePool gpu"),
     ],
     ids=["too large", "typo", "taint"],
 )
-def test_a_gang_that_no_pool_could_hold_is_told_so_and_reserves_nothing(cluster_with, options, obstacle):
-    cluster = cluster_with(Pool("gpu", 3), cpu_pool())
+@pytest.mark.parametrize("limited", [GPU, "cpu"])
+def test_a_gang_that_no_pool_could_hold_is_told_so_and_reserves_nothing(cluster_with, options, obstacle, limited):
+    cluster = cluster_with(Pool("gpu", 3, limited=limited), cpu_pool())
     cluster.set_capability("a", 32)
     running(cluster, "first", gpus=8, estimate_s=HOUR)
     gang = cluster.submit("train", "a", gpus=8, **options)
@@ -154,3 +155,77 @@ def test_a_refused_pod_does_not_hide_the_start_of_a_gang_at_the_capability(clust
     cluster.submit("typo", "a", gpus=4, model="h10o")
 
     assert_starts_as_expected(cluster, cluster.submit("train", "a", size=3, gpus=8))
+
+
+@KARPENTER
+@pytest.mark.parametrize("others", [2, 3], ids=["room for one node", "full"])
+def test_a_capability_is_not_held_before_the_pool_has_room(cluster_with, others):
+    cluster = cluster_with(Pool("h100", 4), Pool("a100", 4, model="a100"))
+    cluster.set_capability("a", 32)
+    running(cluster, "other", "b", size=others, gpus=8, model="h100", work_s=3 * HOUR, estimate_s=3 * HOUR)
+    running(cluster, "first", gpus=8, model="h100", work_s=HOUR, estimate_s=HOUR)
+    gang = cluster.submit("train", "a", size=4, gpus=8, model="h100")
+    cluster.run(15 * MINUTE)
+
+    short = cluster.submit("short", "a", gpus=8, model="a100", work_s=2 * HOUR, estimate_s=2 * HOUR)
+
+    assert cluster.starts(short, PURCHASE_S), cluster.why(short)
+    assert cluster.starts(gang, 3 * HOUR), cluster.why(gang)
+
+
+@KARPENTER
+def test_a_gang_without_gpus_is_advised_to_raise_the_cpu_pool(cluster_with):
+    cluster = cluster_with(Pool("a100", 0, model="a100", limited="cpu"), Pool("cpu", 2, model=""))
+    cluster.autoscaler.edit("a100", template={"spec": {"taints": []}})
+    running(cluster, "first", cpu=20)
+    gang = cluster.submit("train", "a", size=2, cpu=20)
+    cluster.run(10 * MINUTE)
+
+    assert cluster.helps(gang)[-1] == f"raise the limits of NodePool cpu to cpu 96{IF_ADDED}"
+
+
+@KARPENTER
+def test_a_pod_above_a_pools_only_instance_type_is_told_so(cluster_with):
+    cluster = cluster_with(Pool("gpu", 8))
+    only = {"key": "node.kubernetes.io/instance-type", "operator": "In", "values": ["large"]}
+    cluster.autoscaler.edit("gpu", template={"spec": {"requirements": [only]}})
+    cluster.set_capability("a", 24)
+    running(cluster, "first", gpus=8, estimate_s=HOUR)
+    gang = cluster.submit("train", "a", size=2, gpus=12)
+    cluster.run(20 * MINUTE)
+
+    assert "NodePool gpu can add no node that holds one of its pods" in cluster.when(gang)
+    assert cluster.starts(cluster.submit("small", "a", gpus=8), PURCHASE_S)
+
+
+@pytest.mark.parametrize("conf", ["shipped", "sharing"], indirect=True)
+@pytest.mark.parametrize("change", ["others end", "maximum raised"])
+def test_a_gang_that_was_refused_once_gets_the_capability_when_its_pool_has_room(cluster_with, change):
+    cluster = cluster_with(pool := Pool("h100", 4), Pool("a100", 8, model="a100"), period_s=30)
+    cluster.set_capability("a", 32)
+    other = running(cluster, "other", "b", size=2, gpus=8, model="h100")
+    gang = cluster.submit("train", "a", size=4, gpus=8, model="h100")
+    cluster.run(40 * MINUTE)
+    cluster.submit_array("sweep", "a", [7 * MINUTE + 211 * number % 401 for number in range(40)], gpus=8, model="a100")
+    cluster.run(10 * MINUTE)
+
+    if change == "others end":
+        cluster.cancel(other)
+    else:
+        cluster.autoscaler.set_maximum(pool, 6)
+
+    assert cluster.starts(gang, 30 * MINUTE), cluster.why(gang)
+
+
+def test_a_gang_whose_nodes_were_sold_out_gets_the_capability_after_a_day(cluster_with):
+    cluster = cluster_with(Pool("h100", 4, zones=("b",)), Pool("a100", 4, model="a100"), period_s=HOUR)
+    cluster.set_capability("a", 16)
+    cluster.cloud.sold_out.add("b")
+    gang = cluster.submit("train", "a", size=2, gpus=8, model="h100")
+    cluster.run(MINUTE)
+    cluster.submit_array("sweep", "a", [2 * HOUR] + [4 * HOUR] * 20, gpus=8, model="a100")
+    cluster.run(HOUR)
+
+    cluster.cloud.sold_out.clear()
+
+    assert cluster.starts(gang, 30 * HOUR), cluster.why(gang)

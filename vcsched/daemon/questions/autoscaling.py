@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.cache.autoscaling.autoscaler import removal_warning
 from vcsched.framework.autoscaling.arrivals import LOSES_NODE
-from vcsched.framework.autoscaling.node_pools import Obstacle, pool_obstacle
+from vcsched.framework.autoscaling.node_pools import Obstacle, ceilings_of, obstacle_of
 from vcsched.model.status import EVICTABLE
 
 if TYPE_CHECKING:
@@ -32,7 +32,7 @@ def beyond_pools(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> Obsta
     """Return why a job that has not started could not get enough nodes from any NodePool, or None."""
     if not (cache.autoscaler.is_on and job.pending) or job.has_started():
         return None
-    return pool_obstacle(cache, scheduler.diagnoser.supply.usable, job)
+    return obstacle_of(ceilings_of(cache, scheduler.diagnoser.supply.usable, job))
 
 
 def pool_warning(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> str:

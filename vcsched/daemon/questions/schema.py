@@ -352,7 +352,8 @@ class Planned(Prediction, tag_field="formatVersion", tag=ANSWER, kw_only=True):
 
 class Compared(Versioned):
     """`plan` with other rules or shares: pairs of what the next sessions do as things are, and then. `queues`: what
-    those hold that would hold something else. `starts` and `waits`: jobs that would, and else would not."""
+    those hold that would hold something else. `starts` and `waits`: jobs that would, and else would not.
+    `needsAutoscaler`: this assumes new nodes."""
 
     sessions: int
     placed: tuple[int, int]
@@ -360,6 +361,7 @@ class Compared(Versioned):
     queues: dict[str, tuple[dict[str, str], dict[str, str]]]
     starts: list[str]
     waits: list[str]
+    needs_autoscaler: bool = False
 
 
 class Ground(Answer):

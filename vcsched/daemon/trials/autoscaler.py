@@ -14,13 +14,13 @@ import numpy as np
 from msgspec.structs import replace
 
 from vcsched.cache.autoscaling.autoscaler import is_leaving, main_resource
-from vcsched.daemon.trials.new_nodes import copies_of, kind_for, size_of, unused_limits
+from vcsched.daemon.trials.new_nodes import copies_of, kind_for, unused_limits
 from vcsched.framework.autoscaling.manifests import terms_of
-from vcsched.framework.autoscaling.node_pools import pools_for, rows_of, times_within
+from vcsched.framework.autoscaling.node_pools import has_one_size, pools_for, rows_of, size_of, times_within
 from vcsched.framework.autoscaling.rivals import keeps_arrivals
 from vcsched.framework.autoscaling.room import Rooms
 from vcsched.framework.autoscaling.shortfall import Shortfall
-from vcsched.kube.keys import HOSTNAME, INSTANCE_TYPE, NODES, PODS
+from vcsched.kube.keys import HOSTNAME, NODES, PODS
 from vcsched.kube.link import NodePool
 from vcsched.kube.objects import Node, NodeStatus, ObjectMeta
 from vcsched.model import readiness
@@ -235,7 +235,7 @@ class SimulatedAutoscaler:
 def _may_fit_smaller_nodes(pool: NodePool, task: Task) -> bool:
     """Return whether other instance types might use the rest of a limit. A pod's CPUs say little of a GPU node's."""
     resource = main_resource(task)
-    return len(pool.labels.get(INSTANCE_TYPE, ())) != 1 and (resource in pool.limits or not is_gpu(resource))
+    return not has_one_size(pool) and (resource in pool.limits or not is_gpu(resource))
 
 
 def _attempt(job: Job, state: ScaleUp) -> Hashable:

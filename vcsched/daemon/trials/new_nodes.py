@@ -7,9 +7,8 @@ from typing import TYPE_CHECKING
 import numpy as np
 from msgspec.structs import replace
 
-from vcsched.framework.autoscaling.node_pools import limits_of, rows_of
-from vcsched.kube.keys import HOSTNAME, MAINTENANCE, NODES
-from vcsched.model.amounts.resources import amounts
+from vcsched.framework.autoscaling.node_pools import limits_of, rows_of, size_of
+from vcsched.kube.keys import HOSTNAME, MAINTENANCE
 from vcsched.model.podflags import is_daemon
 from vcsched.model.rules.node_affinity import rule_of
 from vcsched.model.rules.taints import untolerated
@@ -38,11 +37,6 @@ def kind_for(cluster_state: ClusterState, task: Task, rows: IntArray) -> tuple[N
         if not untolerated(node.obj.spec.taints, spec.tolerations) and rule_of(task.form).matches(node.labels, ""):
             return node, int(holds[place])
     return None, 0
-
-
-def size_of(node: Node) -> dict[str, float]:
-    """Return what a node takes of its pool's limits."""
-    return amounts(node.obj.status.capacity) | {NODES: 1.0}
 
 
 def unused_limits(cache: SchedulerCache, pool: NodePool, task: Task) -> dict[str, float]:

@@ -221,6 +221,7 @@ def _compared(life: Life, change: Callable[[Life], None]) -> Compared:
         },
         starts=sorted(shown(key, life.hidden) for key in set(then["started"]) - set(today["started"])),
         waits=sorted(shown(key, life.hidden) for key in set(today["started"]) - set(then["started"])),
+        needs_autoscaler=today["has_bought"] or then["has_bought"],
     )
 
 
@@ -236,6 +237,7 @@ def _course(life: Life, change: Callable[[Life], None]) -> dict[str, Any]:
         if not readiness.holding(job.counts) and not is_under_way(job)
     ]
     change(life)
+    life.simulate_autoscaler()
     bound = life.cache.binder.sent
     for _ in range(SESSIONS):
         life.session()
@@ -249,6 +251,7 @@ def _course(life: Life, change: Callable[[Life], None]) -> dict[str, Any]:
         "evicted": Counter(life.evicted).total(),
         "queues": _held(cluster_state),
         "started": started,
+        "has_bought": life.has_bought_nodes(),
     }
 
 

@@ -10,8 +10,8 @@ from msgspec.structs import replace
 
 from vcsched.cache.autoscaling.autoscaler import main_resource
 from vcsched.daemon.trials.ideas import MOST_NODES, Idea
-from vcsched.daemon.trials.new_nodes import kind_for, size_of, unused_limits
-from vcsched.framework.autoscaling.node_pools import limits_of, pools_for, rows_of, times_within
+from vcsched.daemon.trials.new_nodes import kind_for, unused_limits
+from vcsched.framework.autoscaling.node_pools import limits_of, pools_for, rows_of, size_of, times_within
 from vcsched.kube.keys import NODES
 from vcsched.model.amounts.resources import quantities
 

@@ -12,26 +12,26 @@ import numpy as np
 from vcsched.cache.autoscaling.autoscaler import main_resource
 from vcsched.framework.autoscaling.rivals import could_use
 from vcsched.framework.reporting.needs import needed_tasks
-from vcsched.kube.keys import GPU_PRODUCT, KARPENTER_POOL, NODES
+from vcsched.kube.keys import GPU_PRODUCT, INSTANCE_TYPE, KARPENTER_POOL, NODES, NVIDIA_GPU
 from vcsched.kube.link import NodePool
 from vcsched.model.amounts.gpu_types import is_gpu
 from vcsched.model.amounts.resources import amounts
 from vcsched.model.rules.taints import untolerated
-from vcsched.model.waiting.words import counted
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
     from vcsched.cache.cache import SchedulerCache
     from vcsched.cache.cluster_state import ClusterState
-    from vcsched.columns.table import IntArray
+    from vcsched.columns.table import FloatArray, IntArray
     from vcsched.framework.queues.usable import Usable
     from vcsched.model.job import Job
+    from vcsched.model.node import Node
     from vcsched.model.task import Task
 
 
 class Obstacle(NamedTuple):
-    """Why a job cannot get its nodes. It is not certain if a pool that shows no GPUs might have some."""
+    """Why a job cannot get its nodes. It is not certain if unknown instance types might suffice."""
 
     sentence: str
     is_certain: bool
@@ -43,6 +43,9 @@ def pools_for(cache: SchedulerCache, task: Task, *, guesses: bool = True) -> lis
     pools = [pool for pool in cache.autoscaler.found.pools or (NodePool(),) if could_use(task, pool.labels)]
     if guesses and is_gpu(resource := main_resource(task)):
         pools = [pool for pool in pools if _shows_gpus(cache.cluster_state, pool, resource)] or pools
+    else:  # nodes without GPUs are cheaper
+        gpus = {NVIDIA_GPU, *filter(is_gpu, cache.cluster_state.space.names)}
+        pools.sort(key=lambda pool: any(_shows_gpus(cache.cluster_state, pool, name) for name in gpus))
     return [pool for pool in pools if not untolerated(pool.taints, task.form.spec.tolerations)]
 
 
@@ -50,7 +53,8 @@ def _shows_gpus(state: ClusterState, pool: NodePool, resource: str) -> bool:
     is_tainted = any(taint.key == resource for taint in pool.taints)
     if is_tainted or pool.labels.get(GPU_PRODUCT) != [] or limits_of(pool).get(resource):
         return True
-    return bool(state.nodes.alloc[state.space.index[resource], rows_of(state, pool)].any())
+    column = state.space.index.get(resource)
+    return column is not None and bool(state.nodes.alloc[column, rows_of(state, pool)].any())
 
 
 def rows_of(state: ClusterState, pool: NodePool) -> IntArray:
@@ -70,26 +74,73 @@ def times_within(limits: Mapping[str, float], size: Mapping[str, float]) -> floa
     return max(0.0, min([limit // size[name] for name, limit in limits.items() if size.get(name)], default=inf))
 
 
-def pool_obstacle(cache: SchedulerCache, usable: Usable, job: Job) -> Obstacle | None:
-    """Return why the pools and the other nodes could not hold a job even if they were empty, or None."""
-    state, needed = cache.cluster_state, needed_tasks(job)
-    counts = Counter([task.form for task in needed])
-    for task in filter(cache.autoscaler.adds_nodes_for, {task.form: task for task in needed}.values()):
-        slots = usable.pools().slots(task.form, usable.groups_of(job), state.nodes.alloc[:, : state.nodes.n])
-        growth: dict[str, float] = {}
-        for pool in pools_for(cache, task, guesses=False):
-            present = float(slots[rows_of(state, pool)].sum())
-            growth[pool.name] = max(0.0, times_within(limits_of(pool), task.request.by_name) - present)
-        likely = [pool.name for pool in pools_for(cache, task)]
-        if (most := float(slots.sum()) + sum([growth[name] for name in likely])) < counts[task.form]:
-            others = [name for name, pods in growth.items() if pods and name not in likely]
-            return Obstacle(_sentence(likely, others, most, counts[task.form]), not others)
-    return None
+def size_of(node: Node) -> dict[str, float]:
+    """Return what a node takes of its pool's limits."""
+    return amounts(node.obj.status.capacity) | {NODES: 1.0}
 
 
-def _sentence(likely: list[str], others: list[str], most: float, pods: int) -> str:
-    doubt = f", unless NodePool {' or '.join(others)} can add GPUs" if others else ""
-    if not likely:
-        return f"its node selector, affinity and tolerations suit no NodePool{doubt}"
-    names = " and ".join(likely)
-    return f"the limits of NodePool {names} allow at most {most:.0f} of its {counted(pods, 'pod')}{doubt}"
+def has_one_size(pool: NodePool) -> bool:
+    return len(pool.labels.get(INSTANCE_TYPE, ())) == 1
+
+
+class Ceiling:
+    """How many of a job's `pods` like `task` the nodes could hold if they were empty and the pools at their limits.
+    `slots` are those of the present nodes, and `likely` assumes that new nodes are like them."""
+
+    def __init__(self, cache: SchedulerCache, usable: Usable, job: Job, task: Task, pods: int) -> None:
+        self._cache, self.task, self.pods, table = cache, task, pods, cache.cluster_state.nodes
+        self.slots: FloatArray = usable.pools().slots(task.form, usable.groups_of(job), table.alloc[:, : table.n])
+        self._pools = pools_for(cache, task)
+        self.likely: float = self._with(self._pools, keeps_sizes=True)
+
+    def _with(self, pools: list[NodePool], *, keeps_sizes: bool) -> float:
+        state, most = self._cache.cluster_state, float(self.slots.sum())
+        offered = state.nodes.alloc[state.space.index[main_resource(self.task)]]
+        for pool in pools:
+            rows, limits, request = rows_of(state, pool), limits_of(pool), self.task.request.by_name
+            pods, largest = times_within(limits, request), rows[np.argsort(offered[rows])[-1:]].tolist()
+            if keeps_sizes and largest and offered[largest[0]] and (node := state.node_at[largest[0]]) is not None:
+                if holds := times_within(size_of(node), request):
+                    pods = holds * times_within(limits, size_of(node))
+                elif has_one_size(pool):
+                    pods = 0.0
+            most += max(0.0, pods - float(self.slots[rows].sum()))
+        return most
+
+    def obstacle(self) -> Obstacle:
+        """Return why `likely` is too few."""
+        others = [pool for pool in pools_for(self._cache, self.task, guesses=False) if pool not in self._pools]
+        if self._with(self._pools, keeps_sizes=False) >= self.pods:
+            doubt = ", with nodes of the present size"
+        elif self._with(self._pools + others, keeps_sizes=False) >= self.pods:
+            doubt = f", unless {_named(others, 'or')} can add GPUs"
+        else:
+            doubt = ""
+        return Obstacle(self._cause() + doubt, not doubt)
+
+    def _cause(self) -> str:
+        if self._pools and self.likely:
+            return f"the limits of {_named(self._pools, 'and')} allow at most {self.likely:.0f} of its {self.pods} pods"
+        if self._pools:
+            return f"{_named(self._pools, 'and')} can add no node that holds one of its pods"
+        for pool in self._cache.autoscaler.found.pools:
+            taint = untolerated(pool.taints, self.task.form.spec.tolerations)
+            if taint is not None and could_use(self.task, pool.labels):
+                return f"it does not tolerate the taint {taint.key} of NodePool {pool.name}"
+        return "its node selector and affinity suit no NodePool"
+
+
+def _named(pools: list[NodePool], conjunction: str) -> str:
+    return f" {conjunction} ".join([f"NodePool {pool.name}" for pool in pools])
+
+
+def ceilings_of(cache: SchedulerCache, usable: Usable, job: Job) -> list[Ceiling]:
+    """Return one for each kind of pod that a job needs, unless it runs in a fixed pool."""
+    needed = needed_tasks(job)
+    counts, kinds = Counter([task.form for task in needed]), {task.form: task for task in needed}
+    scaling = [task for task in kinds.values() if cache.autoscaler.adds_nodes_for(task)]
+    return [Ceiling(cache, usable, job, task, counts[task.form]) for task in scaling]
+
+
+def obstacle_of(ceilings: list[Ceiling]) -> Obstacle | None:
+    return next((each.obstacle() for each in ceilings if each.likely < each.pods), None)

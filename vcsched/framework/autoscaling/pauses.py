@@ -31,12 +31,23 @@ def follow_pause(ssn: Session, job: Job, state: ScaleUp, room: Room) -> None:
         size = sum([each for each, _ in state.peaks.values()])
         state.headroom = size - sum(room.capacity.values()) if size else None
         if domain is not None:
-            state.domain, state.peaks = domain, None
+            state.domain, state.peaks, state.has_new_chance = domain, None, True
             state.end_pause()
     if state.label and sum(room.free.values()) >= state.pods:
         state.was_scattered = state.failures == 1
     elif state.was_scattered and len(room.free) <= 1 and not ssn.cache.autoscaler.leaving:
         state.end_pause()  # if the domains share one maximum, a single one can grow now
+
+
+def forget_outdated_failure(ssn: Session, job: Job, state: ScaleUp) -> None:
+    """Treat a job as new if only a capability keeps it from another attempt that may succeed. A failed job does not
+    compete for the capability, so a busy queue would never let it ask again."""
+    is_outdated = state.has_new_chance or (state.has_pool and ssn.now > state.asked_at + DAY_S)
+    if is_outdated and (state.is_capped or state.is_denied):
+        state.cause, state.peaks, state.headroom = "", None, None
+        state.end_pause()
+        ssn.reconsider(job)
+        ssn.committed()
 
 
 def _freed_domain(peaks: dict[str, tuple[float, float]], room: Room, pods: int) -> str | None:

@@ -16,6 +16,7 @@ from vcsched.framework.autoscaling.answers import SETTLE_S, Answers
 from vcsched.framework.autoscaling.capability_line import CapabilityLine
 from vcsched.framework.autoscaling.pauses import (
     follow_pause,
+    forget_outdated_failure,
     keeps_reserved_nodes,
     leaves_spare_nodes,
     refused_guarantees,
@@ -162,12 +163,14 @@ class ScaleUps:
             state.has_pool = state.task is not None and state.task.form in with_pool
             if changed and any(could_use(state.task, labels) for labels in changed):
                 state.refused_domains.clear()
-                state.headroom = state.peaks = None
+                state.headroom, state.peaks, state.has_new_chance = None, None, True
                 state.end_pause()
             if state.task is not None and (keeps_arrivals(job) or not state.asks):
                 self._observe(job, state, self._rooms.of(ssn, job, state.task, state.label))
             if state.cause and (sparing or state.awaits_spare):
                 self._note_spare(job, state, sparing)
+            if state.cause and not state.awaits_spare:
+                forget_outdated_failure(ssn, job, state)
             if state.due <= ssn.steady or (job.reserved is not None and state.asks != self._asks(job, state)):
                 ssn.cluster_state.touched[job.key] = job
             if (

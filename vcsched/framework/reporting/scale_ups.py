@@ -29,7 +29,10 @@ def with_scale_up(found: Diagnosis, cache: SchedulerCache, job: Job, state: Scal
     """Return the diagnosis of a job, given that for the present nodes."""
     now, steady = cache.clock(), cache.steady()
     if state.denial is not None and found.causes and not state.pause.lasts(steady):
-        found.causes.append(with_holder(cache, job, state.denial))
+        denial = with_holder(cache, job, state.denial)
+        if denial is not state.denial and found.code == codes.NO_ROOM and cache.autoscaler.may_buy_for(job):
+            return Diagnosis([denial])  # free nodes would not start it
+        found.causes.append(denial)
     if found.code not in NODES_MAY_HELP or not (state.awaits or state.cause):
         return found
     if state.awaits:

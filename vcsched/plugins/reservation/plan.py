@@ -72,8 +72,8 @@ class Plan(NamedTuple):
 
     at: float
     parts: dict[str, NodePlan]
-    awaited_in_queue: tuple[Task, ...] = ()  # pods that must end for the queue's limits to allow the gang
-    ending_in_queue: tuple[Task, ...] = ()  # these, and others under those limits that are expected to end in time
+    awaited_in_queue: tuple[Task, ...] = ()  # pods that must end for the limits of its queue or pools to allow it
+    ending_in_queue: tuple[Task, ...] = ()  # those under the queue's limits that are expected to end in time
     waits_for_queue: bool = False  # the nodes could be free sooner
 
     def awaited(self) -> list[Task]:

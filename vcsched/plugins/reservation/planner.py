@@ -9,8 +9,9 @@ from math import inf
 from operator import attrgetter
 from typing import TYPE_CHECKING
 
-from vcsched.framework.autoscaling.node_pools import pool_obstacle
+from vcsched.framework.autoscaling.node_pools import ceilings_of, obstacle_of
 from vcsched.framework.faults import FAULTS
+from vcsched.framework.queues.borrowing import reclaims
 from vcsched.framework.queues.type_filter import choices, unlimited_types
 from vcsched.framework.reporting.needs import needs_of
 from vcsched.model import readiness
@@ -22,7 +23,13 @@ from vcsched.plugins.reservation.domains import plan_in_domains
 from vcsched.plugins.reservation.kept import ActiveReservation, precedence
 from vcsched.plugins.reservation.outlook import Outlook
 from vcsched.plugins.reservation.plan import Plan, make_plan, needed_by
-from vcsched.plugins.reservation.queue_time import capability_ends, queue_would_allow, total_request, with_queue_time
+from vcsched.plugins.reservation.queue_time import (
+    capability_ends,
+    ceiling_ends,
+    queue_would_allow,
+    total_request,
+    with_queue_time,
+)
 from vcsched.plugins.reservation.rank import HORIZON_S, Rank, Ranking, must_be_displaced, outranks, wanted_by
 
 if TYPE_CHECKING:
@@ -153,14 +160,24 @@ class Planner:
         ends = capability_ends(ssn, job, self._with_those_ahead(job, total_request(tasks)), self._outlook(job))
         if ends is None or not (ends or job.key in self._table.all):
             return None
-        obstacle = pool_obstacle(ssn.cache, ssn.usable, job)
-        if obstacle is not None and (obstacle.is_certain or not self._ranking.is_starving(job)):
+        if (in_pools := self._ends_in_pools(job)) is None:
             return None
-        at, pools = max(ends.values(), default=ssn.now), ssn.usable.pools()
+        awaited, pools = ends | in_pools, ssn.usable.pools()
+        at = max(awaited.values(), default=ssn.now)
         is_proven = all(pools.reach(task.form, ssn.usable.groups_of(job)).slots for task in tasks)
         if not (is_proven or at <= ssn.now + HORIZON_S or self._ranking.is_starving(job)):
             return None
-        return Plan(at, {}, tuple(ends), tuple(ends), waits_for_queue=True)
+        return Plan(at, {}, tuple(awaited), tuple(ends), waits_for_queue=True)
+
+    def _ends_in_pools(self, job: Job) -> dict[Task, float] | None:
+        """Return the pods that must end for the NodePools' limits to allow a job, or None if they never do. A starving
+        job asks unless that is certain, and one that may reclaim need not wait for them."""
+        ssn, ceilings = self._ssn, ceilings_of(self._ssn.cache, self._ssn.usable, job)
+        if (obstacle := obstacle_of(ceilings)) is not None:
+            return {} if self._ranking.is_starving(job) and not obstacle.is_certain else None
+        if self._ranking.is_starving(job) or (reclaims(ssn) and self.rank_of(job).is_owed):
+            return {}
+        return ceiling_ends(ssn, ceilings, self._outlook(job))
 
     def _timed(self, job: Job, tasks: list[Task], plan: Plan, taken: set[str], among: list[int] | None) -> Plan | None:
         """Return a plan that also waits for the queue's limits, or an earlier one on other GPU types."""

@@ -6,6 +6,7 @@ from contextlib import closing
 from operator import itemgetter
 from typing import TYPE_CHECKING
 
+from vcsched.cache.autoscaling.autoscaler import main_resource
 from vcsched.model.lengths import never_ends
 from vcsched.model.status import ALLOCATED, BINDING, BOUND, PIPELINED, RUNNING
 from vcsched.model.task import Request
@@ -14,6 +15,7 @@ from vcsched.placement.trial import Trial
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
+    from vcsched.framework.autoscaling.node_pools import Ceiling
     from vcsched.framework.rule_points import Limit
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
@@ -114,6 +116,25 @@ def capability_ends(ssn: Session, job: Job, wanted: dict[int, float], outlook: O
                 if amount > 0 and short.get(column, 0.0) > 0:
                     awaited[task], short[column] = end, short[column] - amount
         if max(short.values()) > 0:
+            return None
+    return awaited
+
+
+def ceiling_ends(ssn: Session, ceilings: list[Ceiling], outlook: Outlook) -> dict[Task, float] | None:
+    """Return the same for the limits of node pools, counted in each pod's main resource."""
+    awaited: dict[Task, float] = {}
+    outlook.refresh()
+    for ceiling in ceilings:
+        name, rows = main_resource(ceiling.task), ceiling.slots.nonzero()[0]
+        free = float(ssn.node_table.idle[ssn.space.index[name], rows].sum())
+        without_new_node = max(0.0, ceiling.pods - ceiling.likely + float(ceiling.slots.sum()))
+        short = without_new_node * ceiling.task.request.get(name) - free
+        nodes = [ssn.cluster.node_at[row] for row in rows.tolist()] if short > 0 else []
+        ends = [each for node in nodes if node is not None for each in outlook.ends_on(node).in_order]
+        for end, task in sorted(ends, key=itemgetter(0)):
+            if short > 0 and (amount := task.request.get(name)):
+                awaited[task], short = end, short - amount
+        if short > 0:
             return None
     return awaited
 

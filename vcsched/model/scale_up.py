@@ -66,7 +66,7 @@ class ScaleUp:
         self.failures = 0
         self.pause = NO_PAUSE
         self.was_refused = False
-        self.has_new_chance = False  # its pool has changed or got room since
+        self.has_new_chance = False  # since then, its pool has changed, or other queues have left it enough
         self.expects_some = False  # it was refused a part of its nodes, and the others have not come yet
         self.was_scattered = False  # its first attempt has left enough free nodes, but in several domains
         self.has_new_nodes = False  # some have come all the same, and it would fit if the others were empty

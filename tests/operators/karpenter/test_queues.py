@@ -99,6 +99,20 @@ def test_a_gang_at_its_capability_is_told_of_the_pools_limit(start):
     cloud.wait(lambda: "NodePool gpu allow" not in cloud.explain("second"))
 
 
+def test_a_refused_gang_starts_if_its_limit_is_raised_while_the_capability_is_in_use(start):
+    h100, a100 = ({k.GPU_TYPE: name} for name in ("h100", "a100"))
+    cloud = start(k.pool(0, "h100", labels=h100), k.pool(4, "a100", labels=a100))
+    cloud.apply(m.queue("limited", capability={k.GPU: "16"}), k.job("train", 2, queue="limited", nodeSelector=h100))
+    cloud.wait(lambda: "did not grow" in cloud.explain("train"))
+    cloud.run(k.job("first", 2, queue="limited", nodeSelector=a100))
+    cloud.change_pool(k.pool(2, "h100", labels=h100))
+    cloud.wait(lambda: "did not grow" not in cloud.explain("train"))
+
+    cloud.command(f"cancel first -n {cloud.namespace}")
+
+    cloud.wait(lambda: cloud.running("train") == 2)
+
+
 def test_a_capability_also_counts_the_nodes_that_boot(start):
     cloud = start(k.pool(8))
     cloud.machines.boot_s = itertools.repeat(30)

@@ -229,3 +229,62 @@ def test_a_gang_whose_nodes_were_sold_out_gets_the_capability_after_a_day(cluste
     cluster.cloud.sold_out.clear()
 
     assert cluster.starts(gang, 30 * HOUR), cluster.why(gang)
+
+
+@pytest.mark.parametrize("maximum", [3, 4])
+def test_a_refused_gang_starts_although_its_own_queues_sweep_takes_over_the_pool(cluster_with, maximum):
+    cluster = cluster_with(Pool("gpu", maximum), period_s=30)
+    cluster.set_capability("a", 24)
+    others = [running(cluster, f"other-{number}", "b", gpus=8) for number in range(maximum)]
+    gang = cluster.submit("train", "a", size=3, gpus=8)
+    cluster.run(MINUTE)
+    cluster.submit_array("sweep", "a", [17 * MINUTE + 211 * number % 401 for number in range(40)], gpus=8)
+    for other in others:
+        cluster.run(MINUTE)
+        cluster.cancel(other)
+
+    assert cluster.starts(gang, HOUR), cluster.why(gang)
+
+
+def test_a_gang_that_was_refused_because_of_a_leaving_node_gets_another_turn(cluster_with):
+    cluster = cluster_with(Pool("h100", 3), Pool("a100", 8, model="a100"), period_s=30)
+    cluster.set_capability("a", 24)
+    other = running(cluster, "other", "b", gpus=8, model="h100")
+    cluster.cloud.mark(cluster.cloud.machines["h100-0"], cluster.autoscaler.REMOVAL_TAINT)
+    cluster.cancel(other)
+    gang = cluster.submit("train", "a", size=3, gpus=8, model="h100")
+    assert cluster.run(5 * MINUTE, lambda: "did not grow" in cluster.why(gang))
+    cluster.submit_array("sweep", "a", [7 * MINUTE + 211 * number % 401 for number in range(40)], gpus=8, model="a100")
+
+    cluster.cloud.terminate("h100-0")
+
+    assert cluster.starts(gang, 40 * MINUTE), cluster.why(gang)
+
+
+def test_a_recent_refusal_is_no_answer_to_the_attempt_after_a_raise(cluster_with):
+    cluster = cluster_with(pool := Pool("h100", 2), Pool("a100", 8, model="a100", boots_s=(30,)), period_s=5)
+    cluster.set_capability("a", 16)
+    running(cluster, "other", "b", size=2, gpus=8, model="h100")
+    gang = cluster.submit("train", "a", size=2, gpus=8, model="h100")
+    assert cluster.run(2 * MINUTE, lambda: "did not grow" in cluster.why(gang))
+    small = running(cluster, "small", gpus=8, model="a100")
+    cluster.autoscaler.set_maximum(pool, 4)
+    cluster.run(20)
+
+    cluster.cancel(small)
+
+    assert cluster.starts(gang, PURCHASE_S), cluster.why(gang)
+
+
+@KARPENTER
+def test_the_node_size_of_a_pool_still_counts_when_it_is_empty(cluster_with):
+    cluster = cluster_with(Pool("h100", 2, limited="cpu"), Pool("a100", 2, model="a100"))
+    cluster.set_capability("a", 24)
+    cluster.cancel(running(cluster, "earlier", gpus=8, model="h100"))
+    running(cluster, "first", gpus=8, model="a100", estimate_s=HOUR)
+    gang = cluster.submit("train", "a", size=3, gpus=8, model="h100")
+    cluster.run(20 * MINUTE)
+
+    assert list(cluster.cloud.machines) == ["a100-0"]
+    assert "allow at most 2 of its 3 pods" in cluster.when(gang)
+    assert cluster.starts(cluster.submit("small", "a", gpus=8, model="a100"), PURCHASE_S)

@@ -75,6 +75,7 @@ class Autoscaler:
         self.leaving: dict[str, Node] = {}
         self.answers: dict[tuple[str, str], ScaleUpAnswer] = {}  # the latest, by the namespace and uid of the pod
         self.expected: frozenset[bool] = frozenset()  # whether the nodes that jobs await have GPUs
+        self.last_removed: dict[str, Node] = {}  # by NodePool, which does not tell the size of its nodes
         self.request_pods = RequestPods(cache)
         self._expected_at: dict[str, frozenset[bool]] = {}  # by node name: `expected` when it appeared
         self._bought: dict[str, Node] = {}
@@ -173,6 +174,8 @@ class Autoscaler:
         return has_gpus in self._expected_at.setdefault(node.name, self.expected)
 
     def node_gone(self, node: Node) -> None:
+        if node.name in self._bought and keys.KARPENTER_POOL in node.labels:
+            self.last_removed[node.labels[keys.KARPENTER_POOL]] = node
         for by_name in self.leaving, self._bought, self._expected_at, self._booting:
             by_name.pop(node.name, None)
 

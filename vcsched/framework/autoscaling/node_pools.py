@@ -95,23 +95,32 @@ class Ceiling:
 
     def _with(self, pools: list[NodePool], *, keeps_sizes: bool) -> float:
         state, most = self._cache.cluster_state, float(self.slots.sum())
-        offered = state.nodes.alloc[state.space.index[main_resource(self.task)]]
         for pool in pools:
             rows, limits, request = rows_of(state, pool), limits_of(pool), self.task.request.by_name
-            pods, largest = times_within(limits, request), rows[np.argsort(offered[rows])[-1:]].tolist()
-            if keeps_sizes and largest and offered[largest[0]] and (node := state.node_at[largest[0]]) is not None:
-                if holds := times_within(size_of(node), request):
-                    pods = holds * times_within(limits, size_of(node))
+            pods, size = times_within(limits, request), self._known_size(pool, rows) if keeps_sizes else {}
+            if size.get(main_resource(self.task)):  # a booting node has no GPUs yet
+                if holds := times_within(size, request):
+                    pods = holds * times_within(limits, size)
                 elif has_one_size(pool):
                     pods = 0.0
             most += max(0.0, pods - float(self.slots[rows].sum()))
         return most
 
+    def _known_size(self, pool: NodePool, rows: IntArray) -> dict[str, float]:
+        """Return the size of a pool's largest node, or of its last one, unless it now lists other instance types."""
+        state = self._cache.cluster_state
+        offered = state.nodes.alloc[state.space.index[main_resource(self.task)], rows]
+        node = self._cache.autoscaler.last_removed.get(pool.name)
+        if offered.any():
+            node = state.node_at[int(rows[offered.argmax()])]
+        own = "" if node is None else node.labels.get(INSTANCE_TYPE, "")
+        return {} if node is None or (own and own not in pool.labels.get(INSTANCE_TYPE, [own])) else size_of(node)
+
     def obstacle(self) -> Obstacle:
         """Return why `likely` is too few."""
         others = [pool for pool in pools_for(self._cache, self.task, guesses=False) if pool not in self._pools]
         if self._with(self._pools, keeps_sizes=False) >= self.pods:
-            doubt = ", with nodes of the present size"
+            doubt = ", with nodes of the size seen so far"
         elif self._with(self._pools + others, keeps_sizes=False) >= self.pods:
             doubt = f", unless {_named(others, 'or')} can add GPUs"
         else:

@@ -8,6 +8,8 @@ import numpy as np
 
 from vcsched.cache.autoscaling.autoscaler import created, is_leaving
 from vcsched.model.podflags import is_daemon
+from vcsched.model.rules.node_affinity import rule_of
+from vcsched.search.slots import slots_in
 
 if TYPE_CHECKING:
     from collections.abc import Hashable
@@ -42,6 +44,12 @@ def slots_of(ssn: Session, job: Job, task: Task, amounts: FloatArray) -> FloatAr
     slots = ssn.usable.pools().slots(task.form, ssn.usable.groups_of(job), amounts, state.health.runs_into(task))
     slots[state.attribute(is_leaving).select(slice(state.nodes.n)).where(bool)] = 0.0
     return slots
+
+
+def leaving_slots(ssn: Session, task: Task) -> float:
+    """Return how many such pods the leaving nodes would hold. They may count against a maximum until they are gone."""
+    nodes = [node for node in ssn.cache.autoscaler.leaving.values() if rule_of(task.form).matches(node.labels, "")]
+    return float(slots_in(ssn.node_table.alloc[:, [node.row for node in nodes]], task.form.request.items).sum())
 
 
 def _count(ssn: Session, job: Job, task: Task, label: str) -> Room:

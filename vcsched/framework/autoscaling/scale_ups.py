@@ -30,7 +30,7 @@ from vcsched.framework.autoscaling.rivals import (
     precedence,
     rivals_of,
 )
-from vcsched.framework.autoscaling.room import Room, Rooms
+from vcsched.framework.autoscaling.room import Room, Rooms, leaving_slots
 from vcsched.framework.autoscaling.shortfall import Shortfall, requests_to_keep
 from vcsched.framework.queues.borrowing import total_of
 from vcsched.framework.reporting.needs import needs_of
@@ -340,7 +340,7 @@ class ScaleUps:
     def _begin(self, job: Job, state: ScaleUp) -> None:
         ssn = self._ssn
         if not state.asks:  # an autoscaler does not repeat what it has told a previous leader
-            state.answered_at = floor(ssn.now) - (1.0 if state.cause else BACK_OFF.first_s)
+            state.answered_at = floor(ssn.now) - (1.0 if state.cause or state.failures else BACK_OFF.first_s)
         state.begin(ssn.steady, float(floor(ssn.now)), ssn.cache.options.node_wait_s, readiness.holding(job.counts))
 
     def _confirm(self, job: Job, state: ScaleUp) -> None:
@@ -370,6 +370,7 @@ class ScaleUps:
             if not _leave_domain(state, shortfall):
                 state.peaks = {} if answers.is_for_main else None
                 self._fail(job, state, f'the autoscaler says "{answers.refusal}"', room, was_refused=True)
+                state.has_new_chance = answers.refused <= leaving_slots(ssn, shortfall.task)
         if state.awaits:
             self._limit_silence(job, state, shortfall.task, room)
 

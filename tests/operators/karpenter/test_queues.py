@@ -108,7 +108,7 @@ def test_a_refused_gang_starts_if_its_limit_is_raised_while_the_capability_is_in
     cloud.change_pool(k.pool(2, "h100", labels=h100))
     cloud.wait(lambda: "did not grow" not in cloud.explain("train"))
 
-    cloud.command(f"cancel first -n {cloud.namespace}")
+    cloud.finish("first")
 
     cloud.wait(lambda: cloud.running("train") == 2)
 

@@ -261,13 +261,18 @@ def test_a_gang_that_was_refused_because_of_a_leaving_node_gets_another_turn(clu
     assert cluster.starts(gang, 40 * MINUTE), cluster.why(gang)
 
 
-def test_a_recent_refusal_is_no_answer_to_the_attempt_after_a_raise(cluster_with):
+@pytest.mark.parametrize("restarts", [False, True])
+def test_a_recent_refusal_is_no_answer_to_the_attempt_after_a_raise(cluster_with, restarts):
     cluster = cluster_with(pool := Pool("h100", 2), Pool("a100", 8, model="a100", boots_s=(30,)), period_s=5)
     cluster.set_capability("a", 16)
     running(cluster, "other", "b", size=2, gpus=8, model="h100")
     gang = cluster.submit("train", "a", size=2, gpus=8, model="h100")
     assert cluster.run(2 * MINUTE, lambda: "did not grow" in cluster.why(gang))
     small = running(cluster, "small", gpus=8, model="a100")
+    cluster.run(MINUTE)
+    if restarts:
+        cluster.restart_scheduler()
+    cluster.run(10)
     cluster.autoscaler.set_maximum(pool, 4)
     cluster.run(20)
 

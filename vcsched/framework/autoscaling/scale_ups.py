@@ -268,6 +268,8 @@ class ScaleUps:
         state.denial = denied.why if denied and all(task.uid in denied.pods for task in shortfall.needed) else None
         if state.is_unhelped and state.is_open and state.is_confirmed:
             self._fail(job, state, "the new nodes do not suit it", room)
+        if state.is_capped or state.is_denied:  # its pool may have room by the time it asks
+            state.answered_at = floor(ssn.now) - 1.0
         if not helps or state.is_denied:
             state.rest()
             return []
@@ -340,7 +342,7 @@ class ScaleUps:
     def _begin(self, job: Job, state: ScaleUp) -> None:
         ssn = self._ssn
         if not state.asks:  # an autoscaler does not repeat what it has told a previous leader
-            state.answered_at = floor(ssn.now) - (1.0 if state.cause or state.failures else BACK_OFF.first_s)
+            state.answered_at = max(state.answered_at, floor(ssn.now) - (1.0 if state.cause else BACK_OFF.first_s))
         state.begin(ssn.steady, float(floor(ssn.now)), ssn.cache.options.node_wait_s, readiness.holding(job.counts))
 
     def _confirm(self, job: Job, state: ScaleUp) -> None:

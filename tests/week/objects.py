@@ -29,6 +29,7 @@ class Job:
     one_zone: bool = False
     zone: str = ""  # selects nodes by zone
     zones: tuple[str, ...] = ()  # the same with a node affinity
+    models: tuple[str, ...] = ()  # each in its own term of a node affinity
     priority: str = "normal"
     work_s: float = 30 * DAY  # from the last checkpoint to the end
     estimate_s: int = 0

@@ -93,9 +93,9 @@ def pod_template(job):
         "tolerations": [{"key": GPU, "operator": "Exists"}] if job.gpus and job.tolerates else [],
         "containers": [{"name": "main", "image": "work", "resources": resources}],
     }
-    if job.zones:
-        term = {"matchExpressions": [{"key": ZONE, "operator": "In", "values": list(job.zones)}]}
-        spec["affinity"] = {"nodeAffinity": {REQUIRED: {"nodeSelectorTerms": [term]}}}
+    if choices := [(ZONE, list(job.zones))] if job.zones else [(MODEL, [model]) for model in job.models]:
+        terms = [{"matchExpressions": [{"key": key, "operator": "In", "values": values}]} for key, values in choices]
+        spec["affinity"] = {"nodeAffinity": {REQUIRED: {"nodeSelectorTerms": terms}}}
     if job.tolerates_all:
         spec["tolerations"] = [{"operator": "Exists"}]
     return {"metadata": {"annotations": _non_empty(annotations) | job.annotations}, "spec": spec}

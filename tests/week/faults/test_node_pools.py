@@ -293,3 +293,11 @@ def test_the_node_size_of_a_pool_still_counts_when_it_is_empty(cluster_with):
     assert list(cluster.cloud.machines) == ["a100-0"]
     assert "allow at most 2 of its 3 pods" in cluster.when(gang)
     assert cluster.starts(cluster.submit("small", "a", gpus=8, model="a100"), PURCHASE_S)
+
+
+def test_any_term_of_an_affinity_can_have_the_pool(cluster_with):
+    cluster = cluster_with(Pool("gpu", 4), cpu_pool())
+    running(cluster, "first", **SHORT)
+    gang = cluster.submit("train", "a", size=2, gpus=8, models=("b200", "h100"), annotations={AFTER: "first"})
+
+    assert_starts_as_expected(cluster, gang)

@@ -200,7 +200,6 @@ OFFLINE_JOB_EVICTING = "volcano.sh/offline-job-evicting"
 
 KARPENTER, CLUSTER_AUTOSCALER = "karpenter", "cluster-autoscaler"  # as the sources of events
 KARPENTER_POOL = "karpenter.sh/nodepool"
-NODES = "nodes"  # a resource in the limits of a NodePool
 HOSTNAME = "kubernetes.io/hostname"
 POD_SECURITY_LEVEL = "pod-security.kubernetes.io/enforce"  # a label of a Namespace
 NAMESPACE_NAME = "kubernetes.io/metadata.name"  # a label of every Namespace

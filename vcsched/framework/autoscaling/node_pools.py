@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections import Counter
 from contextlib import suppress
 from math import inf
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np
 
 from vcsched.cache.autoscaling.autoscaler import main_resource
 from vcsched.framework.autoscaling.rivals import could_use
 from vcsched.framework.reporting.needs import needed_tasks
-from vcsched.kube.keys import GPU_PRODUCT, INSTANCE_TYPE, KARPENTER_POOL, NODES, NVIDIA_GPU
+from vcsched.kube.keys import GPU_PRODUCT, INSTANCE_TYPE, KARPENTER_POOL, NVIDIA_GPU
 from vcsched.kube.link import NodePool
 from vcsched.model.amounts.gpu_types import is_gpu
 from vcsched.model.amounts.resources import amounts
@@ -28,6 +28,8 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
     from vcsched.model.node import Node
     from vcsched.model.task import Task
+
+NODES: Final = "nodes"  # a resource in the limits of a NodePool
 
 
 class Obstacle(NamedTuple):
@@ -90,6 +92,7 @@ class Ceiling:
     def __init__(self, cache: SchedulerCache, usable: Usable, job: Job, task: Task, pods: int) -> None:
         self._cache, self.task, self.pods, table = cache, task, pods, cache.cluster_state.nodes
         self.slots: FloatArray = usable.pools().slots(task.form, usable.groups_of(job), table.alloc[:, : table.n])
+        self.resource: str = main_resource(task)
         self._pools = pools_for(cache, task)
         self.likely: float = self._with(self._pools, keeps_sizes=True)
 
@@ -98,7 +101,7 @@ class Ceiling:
         for pool in pools:
             rows, limits, request = rows_of(state, pool), limits_of(pool), self.task.request.by_name
             pods, size = times_within(limits, request), self._known_size(pool, rows) if keeps_sizes else {}
-            if size.get(main_resource(self.task)):  # a booting node has no GPUs yet
+            if size.get(self.resource):  # a booting node has no GPUs yet
                 if holds := times_within(size, request):
                     pods = holds * times_within(limits, size)
                 elif has_one_size(pool):
@@ -109,7 +112,7 @@ class Ceiling:
     def _known_size(self, pool: NodePool, rows: IntArray) -> dict[str, float]:
         """Return the size of a pool's largest node, or of its last one, unless it now lists other instance types."""
         state = self._cache.cluster_state
-        offered = state.nodes.alloc[state.space.index[main_resource(self.task)], rows]
+        offered = state.nodes.alloc[state.space.index[self.resource], rows]
         node = self._cache.autoscaler.last_removed.get(pool.name)
         if offered.any():
             node = state.node_at[int(rows[offered.argmax()])]

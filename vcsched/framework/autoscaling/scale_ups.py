@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Final
 from vcsched.cache.autoscaling.autoscaler import main_resource
 from vcsched.framework.autoscaling.answers import SETTLE_S, Answers
 from vcsched.framework.autoscaling.capability_line import CapabilityLine
+from vcsched.framework.autoscaling.node_pools import Ceiling, ceilings_of
 from vcsched.framework.autoscaling.pauses import (
     follow_pause,
     forget_outdated_failure,
@@ -114,6 +115,10 @@ class ScaleUps:
         task = None if job.scale_up is None else job.scale_up.task
         is_full = any(compete(task, full) for full in self._at_maximum)
         return not is_full and self._ssn.cache.autoscaler.may_buy_for(job)
+
+    def ceilings(self, job: Job) -> list[Ceiling]:
+        """Return how many of a job's pods the pools could hold."""
+        return ceilings_of(self._ssn.cache, self._ssn.usable, job)
 
     def has_order(self, job: Job) -> bool:
         """Return whether a job has asked in its turn, and nodes will probably come. Not every purchase has an event."""

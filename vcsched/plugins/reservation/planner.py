@@ -9,7 +9,7 @@ from math import inf
 from operator import attrgetter
 from typing import TYPE_CHECKING
 
-from vcsched.framework.autoscaling.node_pools import ceilings_of, obstacle_of
+from vcsched.framework.autoscaling.node_pools import obstacle_of
 from vcsched.framework.faults import FAULTS
 from vcsched.framework.queues.borrowing import reclaims
 from vcsched.framework.queues.type_filter import choices, unlimited_types
@@ -172,7 +172,8 @@ class Planner:
     def _ends_in_pools(self, job: Job) -> dict[Task, float] | None:
         """Return the pods that must end for the NodePools' limits to allow a job, or None if they never do. A starving
         job asks unless that is certain, and one that may reclaim need not wait for them."""
-        ssn, ceilings = self._ssn, ceilings_of(self._ssn.cache, self._ssn.usable, job)
+        ssn = self._ssn
+        ceilings = [] if ssn.scale_ups is None else ssn.scale_ups.ceilings(job)
         if (obstacle := obstacle_of(ceilings)) is not None:
             return {} if self._ranking.is_starving(job) and not obstacle.is_certain else None
         if self._ranking.is_starving(job) or (reclaims(ssn) and self.rank_of(job).is_owed):

@@ -6,7 +6,6 @@ from contextlib import closing
 from operator import itemgetter
 from typing import TYPE_CHECKING
 
-from vcsched.cache.autoscaling.autoscaler import main_resource
 from vcsched.model.lengths import never_ends
 from vcsched.model.status import ALLOCATED, BINDING, BOUND, PIPELINED, RUNNING
 from vcsched.model.task import Request
@@ -125,7 +124,7 @@ def ceiling_ends(ssn: Session, ceilings: list[Ceiling], outlook: Outlook) -> dic
     awaited: dict[Task, float] = {}
     outlook.refresh()
     for ceiling in ceilings:
-        name, rows = main_resource(ceiling.task), ceiling.slots.nonzero()[0]
+        name, rows = ceiling.resource, ceiling.slots.nonzero()[0]
         free = float(ssn.node_table.idle[ssn.space.index[name], rows].sum())
         without_new_node = max(0.0, ceiling.pods - ceiling.likely + float(ceiling.slots.sum()))
         short = without_new_node * ceiling.task.request.get(name) - free

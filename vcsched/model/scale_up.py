@@ -66,7 +66,7 @@ class ScaleUp:
         self.failures = 0
         self.pause = NO_PAUSE
         self.was_refused = False
-        self.has_new_chance = False  # since then, its pool has changed, or other queues have left it enough
+        self.has_new_chance = False  # the cause of the latest failure may be gone
         self.expects_some = False  # it was refused a part of its nodes, and the others have not come yet
         self.was_scattered = False  # its first attempt has left enough free nodes, but in several domains
         self.has_new_nodes = False  # some have come all the same, and it would fit if the others were empty
@@ -133,6 +133,11 @@ class ScaleUp:
         empty for less than 5 % of a day."""
         until = steady + DAY_S * min(1.0, self._wasted_s / _BUDGET_S) ** 3
         self.pause = self.pause._replace(until=max(until, self.pause.until))
+
+    def expect_room(self) -> None:
+        """Forget that its pool was full, and end the pause."""
+        self.peaks, self.has_new_chance = None, True
+        self.end_pause()
 
     def end_pause(self, at: float = 0.0) -> None:
         """End the pause now, or at the latest at a steady time."""

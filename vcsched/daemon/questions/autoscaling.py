@@ -22,8 +22,9 @@ def scaling_warnings(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> l
     names = {task.node_name for task in job.tasks.values() if task.status in EVICTABLE and not task.is_placeholder}
     found = [removal_warning(name) for name in sorted(names.intersection(cache.autoscaler.leaving))]
     state = job.scale_up
-    was_refused = state is not None and state.cause and not state.has_pool
-    if (was_refused or beyond_pools(cache, scheduler, job)) and (doubt := pool_warning(cache, scheduler, job)):
+    if (obstacle := beyond_pools(cache, scheduler, job)) is not None:
+        found.append(obstacle.sentence)
+    elif state is not None and state.cause and not state.has_pool and (doubt := _unknown_label(cache, job)):
         found.append(doubt)
     return found
 
@@ -32,21 +33,26 @@ def beyond_pools(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> Obsta
     """Return why a job that has not started could not get enough nodes from any NodePool, or None."""
     if not (cache.autoscaler.is_on and job.pending) or job.has_started():
         return None
-    return obstacle_of(ceilings_of(cache, scheduler.diagnoser.supply.usable, job))
+    obstacle = obstacle_of(ceilings_of(cache, scheduler.diagnoser.supply.usable, job))
+    if obstacle is not None and (doubt := _unknown_label(cache, job)):
+        return obstacle._replace(sentence=f"{obstacle.sentence}; {doubt}")
+    return obstacle
 
 
 def pool_warning(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> str:
     """Return what may keep the autoscaler from adding a job's nodes, or ""."""
     obstacle = beyond_pools(cache, scheduler, job)
-    return "; ".join(filter(None, [obstacle.sentence if obstacle else "", _unknown_label(cache, job)]))
+    return _unknown_label(cache, job) if obstacle is None else obstacle.sentence
 
 
-def awaits_autoscaler(scheduler: Scheduler, job: Job) -> bool:
+def awaits_autoscaler(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> bool:
     """Return whether a job's start turns on nodes that are coming or going now, which no simulation foresees."""
     if (state := job.scale_up) is None:
         return False
-    purposes = [cause.facts.get("purpose") for cause in scheduler.diagnoser.diagnose(job, is_brief=True).causes]
-    return state.awaits or state.awaits_spare or state.expects_some or LOSES_NODE in purposes
+    if state.awaits or state.awaits_spare or state.expects_some:
+        return True
+    causes = scheduler.diagnoser.diagnose(job, is_brief=True).causes if cache.autoscaler.leaving else ()
+    return any(cause.facts.get("purpose") == LOSES_NODE for cause in causes)
 
 
 def is_short_of_nodes(cache: SchedulerCache, job: Job) -> bool:

@@ -90,11 +90,8 @@ def listing(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]
         if not row.nodes:
             _add_from_workload(cache, job, vcjobs.get(job.key), row)
     if args.get("start"):
-        open_rows = {
-            job: row
-            for job, row in rows.items()
-            if job in pending and job.tasks and (job.attached or job.awaited) and not awaits_autoscaler(scheduler, job)
-        }
+        waiting = [job for job in rows if job in pending and job.tasks and (job.attached or job.awaited)]
+        open_rows = {job: rows[job] for job in waiting if not awaits_autoscaler(cache, scheduler, job)}
         _estimate(life, open_rows, args.get("deadlines", {}), until if is_waiting else 0.0)
     flaws = unreadable(cache, namespace) if is_waiting and not queue and rule is None else []
     unread = [_unread_row(key, flaw) for key, flaw in flaws if key.partition("/")[0] not in hidden]

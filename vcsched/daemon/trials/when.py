@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace
 
-from vcsched.daemon.questions.autoscaling import awaits_autoscaler, beyond_pools, is_short_of_nodes, pool_warning
+from vcsched.daemon.questions.autoscaling import awaits_autoscaler, beyond_pools, is_short_of_nodes
 from vcsched.daemon.questions.domains import domain_of
 from vcsched.daemon.questions.names import owned_by
 from vcsched.daemon.questions.podless import podless_job
@@ -103,10 +103,9 @@ def _estimate(cache: SchedulerCache, scheduler: Scheduler, job: Job, args: Mappi
         why = Reason("no pods", f"{awaited}it has no pods yet, so its requests are unknown")
         return Estimate(called(job), started=False, why=why)
     present = Estimate(called(job), started=False, why=reason(scheduler.diagnoser.diagnose(job)))
-    obstacle, awaits = beyond_pools(cache, scheduler, job), awaits_autoscaler(scheduler, job)
+    obstacle, awaits = beyond_pools(cache, scheduler, job), awaits_autoscaler(cache, scheduler, job)
     if obstacle is not None and (obstacle.is_certain or not awaits):
-        why = Reason(codes.UNFIT, pool_warning(cache, scheduler, job))
-        return replace(present, why=why, needs_autoscaler=not obstacle.is_certain)
+        return replace(present, why=Reason(codes.UNFIT, obstacle.sentence), needs_autoscaler=not obstacle.is_certain)
     if awaits:
         return replace(present, needs_autoscaler=True)
     if incomplete(cache, job) is not None:  # a simulation creates no pods

@@ -110,7 +110,8 @@ class Ceiling:
         return most
 
     def _known_size(self, pool: NodePool, rows: IntArray) -> dict[str, float]:
-        """Return the size of a pool's largest node, or of its last one, unless it now lists other instance types."""
+        """Return the size of a pool's largest node, or of its last one, unless it now lists other instance types. A
+        ceiling is an upper bound, whereas a trial copies the smallest node that suits, as an autoscaler would."""
         state = self._cache.cluster_state
         offered = state.nodes.alloc[state.space.index[self.resource], rows]
         node = self._cache.autoscaler.last_removed.get(pool.name)

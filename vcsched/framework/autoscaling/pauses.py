@@ -31,8 +31,8 @@ def follow_pause(ssn: Session, job: Job, state: ScaleUp, room: Room) -> None:
         size = sum([each for each, _ in state.peaks.values()])
         state.headroom = size - sum(room.capacity.values()) if size else None
         if domain is not None:
-            state.domain, state.peaks, state.has_new_chance = domain, None, True
-            state.end_pause()
+            state.domain = domain
+            state.expect_room()
     if state.label and sum(room.free.values()) >= state.pods:
         state.was_scattered = state.failures == 1
     elif state.was_scattered and len(room.free) <= 1 and not ssn.cache.autoscaler.leaving:

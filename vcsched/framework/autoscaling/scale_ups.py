@@ -46,6 +46,8 @@ from vcsched.model.waiting import codes, messages
 from vcsched.model.waiting.words import wait_text
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable
+
     from vcsched.cache.autoscaling.request_pods import NodeRequest
     from vcsched.framework.session import Session
     from vcsched.kube.link import NodePool
@@ -125,6 +127,11 @@ class ScaleUps:
         state = job.scale_up
         return state is not None and state.has_turn and (state.is_confirmed or self.could_grow_for(job))
 
+    def note_reservation(self, job: Job, awaited: Iterable[Task]) -> None:
+        """Give a refused job a new chance if its reservation waits only for pods of its own queue."""
+        if job.scale_up is not None and all(task.job and task.job.queue is job.queue for task in awaited):
+            job.scale_up.has_new_chance = True
+
     def _restore(self, job: Job) -> None:
         """Continue what a job's pods say of the previous leader, so that its nodes are held from the first session."""
         message, domain = last_reported(job)
@@ -168,8 +175,8 @@ class ScaleUps:
             state.has_pool = state.task is not None and state.task.form in with_pool
             if changed and any(could_use(state.task, labels) for labels in changed):
                 state.refused_domains.clear()
-                state.headroom, state.peaks, state.has_new_chance = None, None, True
-                state.end_pause()
+                state.headroom = None
+                state.expect_room()
             if state.task is not None and (keeps_arrivals(job) or not state.asks):
                 self._observe(job, state, self._rooms.of(ssn, job, state.task, state.label))
             if state.cause and (sparing or state.awaits_spare):

@@ -193,8 +193,8 @@ class Upkeep:
         ssn = self._ssn
         job.reserved = Reserved(tuple(plan.parts), plan.at) if plan.parts else None
         job.reserved_by_guess = not self._planner.has_known_end(plan)
-        if job.scale_up is not None and all(task.job and task.job.queue is job.queue for task in plan.awaited()):
-            job.scale_up.has_new_chance = True
+        if ssn.scale_ups is not None:
+            ssn.scale_ups.note_reservation(job, plan.awaited())
         kept = ActiveReservation(ssn, job, needed_by(job), plan, partial(self._planner.known_ends, job), number, rank)
         kept.lends = self._guests.are_allowed and bool(kept.rows) and not kept.was_free
         self._table.add(kept)

@@ -27,6 +27,7 @@ HoldScope = tuple[float, int, float, str]
 queue, if the firm holds of the others count whatever their priority is."""
 
 _NO_JOB: Final = -2
+_ANY_QUEUE: Final = "*"  # stands for each queue without firm holds, so that their jobs share a scope
 
 
 class HoldTable:
@@ -46,6 +47,7 @@ class HoldTable:
         self._due: FloatArray = np.array([hold.due for hold in holds])[self.of]
         firm = [hold.job.queue_name if hold.is_firm and hold.job else "" for hold in holds]
         self._firm_queues = np.array(firm, np.str_)[self.of]
+        self._with_firm = set(firm)
         self._lowest_firm = min([hold.priority for hold in holds if hold.is_firm], default=inf)
         self._times = sorted({inf, *[hold.due for hold in holds]})
         self._entries: dict[HoldScope, IntArray] = {}
@@ -57,8 +59,8 @@ class HoldTable:
         """Return the holds that a job must respect if it would end at this unix time."""
         own = job.row if job.key in self.of_job else _NO_JOB
         meets_firm = job.priority > self._lowest_firm and not job.partially_bound
-        queue = job.queue_name if meets_firm else ""  # otherwise the jobs of all queues share a scope
-        return float(job.priority), own, self._times[bisect_left(self._times, end)], queue
+        queue = job.queue_name if job.queue_name in self._with_firm else _ANY_QUEUE
+        return float(job.priority), own, self._times[bisect_left(self._times, end)], queue if meets_firm else ""
 
     def entries(self, scope: HoldScope) -> IntArray:
         if scope not in self._entries:

@@ -157,6 +157,41 @@ def test_a_job_is_not_told_what_a_filter_without_a_hint_said_of_another():
     assert "another rack" in world.why("second")
 
 
+class SharedPools(Pools):
+    """All queues but `a` may use the same nodes. It lists the queues for which it has examined the full node."""
+
+    def open(self, ssn):
+        super().open(ssn)
+        self.examined = set()
+
+    def filter(self, task, node):
+        if node.name == "full":
+            self.examined.add(task.job.queue_name)
+        return super().filter(task, node)
+
+    def hint(self, ask, openings):
+        hint = super().hint(ask, openings)
+        return RetryHint(hint.measure, hint.needed, hint.name, alike=ask.queue.name == "a")
+
+
+def test_queues_that_a_filter_treats_alike_share_a_reason_but_no_condition():
+    world, _ = world_of(pools := SharedPools("pool", "hint"))
+    world.node("free", cpu=1, labels={"pool": "a"})
+    world.node("full", cpu=1, labels={"pool": "a"})
+    world.running("runs", on="full", cpu=1)
+    for queue in "cdef":
+        world.queue(queue)
+        world.gang(f"of-{queue}", cpu=1, queue=queue)
+    world.session()
+    assert all("another pool" in world.why(f"of-{queue}") for queue in "cdef")
+    assert len(pools.examined) <= 2  # the first search has no bound yet
+
+    world.node("new", cpu=1, labels={"pool": "f"})
+    world.session()
+
+    assert world.bound("of-f") == 1
+
+
 def play(seed, keywords, *, retry_all):
     """Let gangs come and go and nodes change at random. Return the binds after each session."""
     chance = random.Random(seed)

@@ -90,16 +90,12 @@ class Openings:
         """
         if not self._job_filters:
             return None
-        measures = []
-        name: list[Hashable] = [self]
-        for rule in self._job_filters:
-            hint = None if rule.hint is None else rule.hint(ask, self)
-            name.append(None if hint is None else (hint.name,))
-            if hint is not None:
-                measures.append(hint.measure)
-        if len(measures) > 1:
-            return RetryHint(partial(_lowest, measures), 1.0, tuple(name))
-        return RetryHint(measures[0] if measures else self.room, 1.0, tuple(name))
+        hints = [None if rule.hint is None else rule.hint(ask, self) for rule in self._job_filters]
+        measures = [hint.measure for hint in hints if hint is not None] or [self.room]
+        name: Hashable = (self, *[None if hint is None else (hint.name,) for hint in hints])
+        alike = [None if hint is None else hint.alike for hint in hints]
+        measure = measures[0] if len(measures) == 1 else partial(_lowest, measures)
+        return RetryHint(measure, 1.0, name, name if None in alike else (*alike, self))
 
     def is_same_for(self, asks: Iterable[Ask], hint: RetryHint) -> bool:
         """Return whether `hint` is the bound of all these pods. It can differ within a job, e.g. by run time."""
@@ -229,7 +225,7 @@ class _Failure(NamedTuple):
 class UnfitShapes:
     """Cache of the searches that found no node in one node set, so that equal pods do not repeat them.
 
-    Key: the shape, plus the name of the job's hint where job filters apply. Value: the reasons of the nodes. An entry
+    Key: the shape, plus `alike` of the job's hint where job filters apply. Value: the reasons of the nodes. An entry
     is valid until the session ends or the shape's `Openings` has a free slot for the job. `openings` holds these
     bounds weakly: one lives while a blocked job refers to it, and all are dropped when the registered filters change.
     """
@@ -278,7 +274,7 @@ class UnfitShapes:
         hint = openings.hint_for(ask)
         if hint is None:
             return self._failures[ask.shape].record if openings.room() < 1 else None
-        return self._by_hint.get(hint.name) if room and hint.measure() < 1 else None
+        return self._by_hint.get(hint.alike) if room and hint.measure() < 1 else None
 
     def note(self, ask: Ask, state: ShapeState, *, room: bool) -> FitRecord:
         """Compute, cache and return the reasons why no node takes the pod. `state` must be up to date."""
@@ -291,7 +287,7 @@ class UnfitShapes:
         openings = self.openings.get(ask.shape)
         hint = openings.hint_for(ask) if room and openings is not None else None
         if openings is not None and hint is not None and not _is_for_one_job(record, ask, state, openings):
-            self._by_hint[hint.name] = record
+            self._by_hint[hint.alike] = record
         return record
 
     def _since_failure(self, shape: Shape) -> Openings | None:

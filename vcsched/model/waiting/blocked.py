@@ -49,11 +49,13 @@ class RetryHint:
 
     `measure()` returns the available amount, and is called in later sessions too. `needed` is the amount for one more
     pod or job. Hints with equal `name` must measure the same thing, because jobs share their condition.
+    A job filter may set `alike` to what its answer depends on now, so that jobs with other names share their reasons.
     """
 
     measure: Measure
     needed: float
     name: Hashable
+    alike: Hashable = None
 
 
 STANDS = RetryHint(lambda: 0.0, 1.0, "stands")

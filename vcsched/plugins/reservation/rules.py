@@ -234,7 +234,8 @@ class Rules:
             pods = openings.room()
             return pods and pods - table.withheld(self._ssn, self.asker(standing, form), openings, request)
 
-        return RetryHint(room, 1.0, (NAME, openings, standing, told))
+        alike = None if standing.may_be_guest else (self.asker(standing, form), told)  # a guest's depends on its queue
+        return RetryHint(room, 1.0, (NAME, openings, standing, told), alike)
 
     # ------------------------------------------------------------------ guests
 

@@ -15,6 +15,8 @@ if TYPE_CHECKING:
 
 BACK_OFF: Final = BackOff(300.0, 1800.0)
 """The pauses after attempts that bought nothing. Autoscalers repeat no refusal of a pod within five minutes."""
+SHORT_PAUSE_S: Final = 600.0
+"""The pause of a gang for which its pool should have room. It triples with each such attempt that fails."""
 DAY_S: Final = 86_400.0
 _BUDGET_S: Final = 3_000.0  # a job that has kept nodes empty for so long asks once a day
 _SCALE_DOWN_S: Final = 600.0  # the Cluster Autoscaler's default time until it removes an empty node
@@ -72,6 +74,9 @@ class ScaleUp:
         self.has_new_nodes = False  # some have come all the same, and it would fit if the others were empty
         self.peaks: dict[str, tuple[float, float]] | None = None  # of a full pool by domain: its slots, and used ones
         self.headroom: float | None = None  # the slots that this pool has lost since, and could get again
+        self.sizes: dict[str, float] = {}  # by domain: the most slots that a refusal has shown its pool to allow
+        self.short_pauses = 0  # how many pauses those have ended
+        self.short_pause_until = inf
         self.uncharged_s = 0.0  # the cost of the failed attempt, if its nodes turn out to stay empty
         self._wasted_s = 0.0
         self._kept_since: dict[str, float] = {}  # by node name: since when each attempt has found it empty
@@ -115,7 +120,7 @@ class ScaleUp:
         kept_s = steady - min(self._kept_since.values(), default=steady)
         self.longest_kept_s = max(self.longest_kept_s, kept_s)
         self.uncharged_s = steady - self.since + _SCALE_DOWN_S if self.is_confirmed else 0.0
-        self.has_new_chance = False
+        self.has_new_chance, self.short_pause_until = False, steady + SHORT_PAUSE_S * 3**self.short_pauses
         self.failures, self.first_deadline = self.failures + 1, min(self.first_deadline, self.deadline)
         self.cause, self.was_refused, self.pause = cause, was_refused, BACK_OFF.after(self.pause, cause, steady)
         if self.pause.until >= steady + BACK_OFF.most_s:
@@ -136,7 +141,7 @@ class ScaleUp:
 
     def expect_room(self) -> None:
         """Forget that its pool was full, and end the pause."""
-        self.peaks, self.has_new_chance = None, True
+        self.peaks, self.has_new_chance, self.short_pause_until = None, True, inf
         self.end_pause()
 
     def end_pause(self, at: float = 0.0) -> None:

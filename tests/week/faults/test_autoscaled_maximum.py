@@ -281,3 +281,53 @@ def test_a_refusal_names_no_pool_that_the_job_could_not_use(cluster_with):
 
     assert cluster.run(MINUTE, lambda: "NodePool=a100" in cluster.why(job))
     assert "h100)" not in cluster.why(job)
+
+
+def run_until_a_long_pause(cluster):
+    """Run until a gang that is refused a part of its nodes has made three attempts."""
+    cluster.run(3 * HOUR)
+    bought = len(cluster.cloud.bought)
+    cluster.run(HOUR)
+    assert len(cluster.cloud.bought) == bought
+
+
+@pytest.mark.parametrize("one_zone", [False, True], ids=["any zone", "one zone"])
+def test_a_gang_starts_in_a_freed_pool_whose_nodes_were_never_present_at_once(cluster_with, one_zone):
+    cluster = cluster_with(Pool("gpu", 4, boots_s=(60, 180, 300)), idle_s=10, period_s=60)
+    other = running(cluster, "other", "b", gpus=8)
+    gang = cluster.submit("train", "a", size=4, gpus=8, one_zone=one_zone)
+    run_until_a_long_pause(cluster)
+    assert "at most" not in cluster.why(gang)
+
+    cluster.cancel(other)
+
+    assert cluster.starts(gang, 10 * MINUTE), cluster.why(gang)
+
+
+def sold_out_when_the_pool_has_room(cluster_with):
+    cluster = cluster_with(Pool("gpu", 3, boots_s=(120,)), period_s=60)
+    other = running(cluster, "other", "b", gpus=8)
+    gang = cluster.submit("train", "a", size=3, gpus=8)
+    run_until_a_long_pause(cluster)
+    cluster.cloud.sold_out.add("a")
+    cluster.cancel(other)
+    return cluster, gang
+
+
+def test_a_brief_shortage_of_machines_does_not_cost_a_refused_gang_a_day(cluster_with):
+    cluster, gang = sold_out_when_the_pool_has_room(cluster_with)
+    cluster.run(5 * MINUTE)
+
+    cluster.cloud.sold_out.clear()
+
+    assert cluster.starts(gang, HOUR), cluster.why(gang)
+
+
+def test_a_lasting_shortage_of_machines_makes_a_refused_gang_ask_rarely(cluster_with):
+    cluster, _ = sold_out_when_the_pool_has_room(cluster_with)
+    cluster.run(4 * HOUR)
+    bought = len(cluster.cloud.bought)
+
+    cluster.run(2 * HOUR)
+
+    assert len(cluster.cloud.bought) == bought

@@ -33,6 +33,9 @@ def follow_pause(ssn: Session, job: Job, state: ScaleUp, room: Room) -> None:
         if domain is not None:
             state.domain = domain
             state.expect_room()
+    if ssn.steady >= state.short_pause_until and (domain := _domain_with_room(state, room)) is not None:
+        state.domain, state.short_pauses = domain, state.short_pauses + 1
+        state.expect_room()
     if state.label and sum(room.free.values()) >= state.pods:
         state.was_scattered = state.failures == 1
     elif state.was_scattered and len(room.free) <= 1 and not ssn.cache.autoscaler.leaving:
@@ -57,6 +60,22 @@ def _freed_domain(peaks: dict[str, tuple[float, float]], room: Room, pods: int) 
         size, used = max(size, room.capacity.get(domain, 0.0)), room.used(domain)
         peaks[domain] = size, max(most_used, used)
         if used < most_used and size - used >= pods > room.free.get(domain, 0.0):
+            return domain
+    return None
+
+
+def note_size(state: ScaleUp, room: Room, refused: int) -> None:
+    """Record what a refusal shows of a pool's size. Its peak can be lower, because the first new nodes may be removed
+    before the last ones are ready."""
+    if state.pods > 1 and (state.domain or not state.label):
+        size = room.used(state.domain) + state.pods - refused
+        state.sizes[state.domain] = max(size, state.sizes.get(state.domain, 0.0))
+
+
+def _domain_with_room(state: ScaleUp, room: Room) -> str | None:
+    """Return a domain that should be able to buy the missing nodes, whatever ended the last attempt."""
+    for domain, size in state.sizes.items():
+        if size - room.used(domain) >= state.pods > room.free.get(domain, 0.0):
             return domain
     return None
 

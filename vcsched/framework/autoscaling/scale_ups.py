@@ -20,6 +20,7 @@ from vcsched.framework.autoscaling.pauses import (
     forget_outdated_failure,
     keeps_reserved_nodes,
     leaves_spare_nodes,
+    note_size,
     refused_guarantees,
 )
 from vcsched.framework.autoscaling.rivals import (
@@ -175,7 +176,7 @@ class ScaleUps:
             state.has_pool = state.task is not None and state.task.form in with_pool
             if changed and any(could_use(state.task, labels) for labels in changed):
                 state.refused_domains.clear()
-                state.headroom = None
+                state.headroom, state.sizes = None, {}
                 state.expect_room()
             if state.task is not None and (keeps_arrivals(job) or not state.asks):
                 self._observe(job, state, self._rooms.of(ssn, job, state.task, state.label))
@@ -279,6 +280,7 @@ class ScaleUps:
         state.is_unhelped = not (helps or state.is_capped)
         state.denial = denied.why if denied and all(task.uid in denied.pods for task in shortfall.needed) else None
         if state.is_unhelped and state.is_open and state.is_confirmed:
+            state.sizes.clear()
             self._fail(job, state, "the new nodes do not suit it", room)
         if state.is_capped or state.is_denied:  # its pool may have room by the time it asks
             state.answered_at = floor(ssn.now) - 1.0
@@ -381,6 +383,8 @@ class ScaleUps:
             state.due = 0.0
         elif answers.refusal:
             state.answered_at = answers.latest_at
+            if answers.is_for_main:
+                note_size(state, room, answers.refused)
             if not _leave_domain(state, shortfall):
                 state.peaks = {} if answers.is_for_main else None
                 self._fail(job, state, f'the autoscaler says "{answers.refusal}"', room, was_refused=True)

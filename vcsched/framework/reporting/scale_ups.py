@@ -62,7 +62,8 @@ def omit_absent_nodes(found: Diagnosis, cache: SchedulerCache, job: Job) -> None
 
 def _add_failure(found: Diagnosis, state: ScaleUp, now: float, steady: float) -> None:
     if state.has_pool and not state.is_unhelped and found.causes[0].message in _OF_ABSENT_NODES:
-        held = max([size for size, _ in (state.peaks or {}).values()], default=0.0)
+        peaks = [size for size, _ in (state.peaks or {}).values()]
+        held = max([*peaks, *state.sizes.values()]) if peaks else 0.0
         most = f", and has had nodes for at most {held:.0f}" if 0 < held < state.pods else ""
         found.causes[0] = messages.POOL_TOO_SMALL(pods=counted(state.pods, "pod"), most=most)
     if state.barred_types:

@@ -94,7 +94,7 @@ ROWS = {
     "[Node autoscalers](../tasks/autoscaling.md)": {
         "framework.autoscaling.scale_ups.ANSWER_S": "Wait of a job of a fixed pool for the autoscaler's answer",
         "model.scale_up.BACK_OFF": "Pause of a gang for which no node was bought",
-        "model.scale_up.SHORT_PAUSE_S": "First pause of a refused gang for which the pool should have room",
+        "model.scale_up.SHORT_PAUSE_S": "First pause of a gang for which the pool should have room",
         "cache.autoscaling.request_pods.MOST": "Request pods of all jobs together",
         "cache.autoscaling.request_pods._FORBIDDEN_S": "Time for which a job does without forbidden request pods",
     },

@@ -62,7 +62,8 @@ class ScaleUp:
         self.contested_at = -inf  # that of the last refusal that other jobs may have caused
         self.running = 0  # its pods on nodes when the attempt began
         self.is_confirmed = False  # nodes have been ordered in the latest attempt
-        self.has_pool = False  # they have ever been ordered for such pods
+        self.has_purchase = False  # an event has said so, and so one would report a refusal too
+        self.has_pool = False  # nodes have ever been ordered for such pods
 
         self.cause = ""  # why no nodes came; "" until an attempt has failed
         self.failures = 0
@@ -74,7 +75,7 @@ class ScaleUp:
         self.has_new_nodes = False  # some have come all the same, and it would fit if the others were empty
         self.peaks: dict[str, tuple[float, float]] | None = None  # of a full pool by domain: its slots, and used ones
         self.headroom: float | None = None  # the slots that this pool has lost since, and could get again
-        self.sizes: dict[str, float] = {}  # by domain: the most slots that a refusal has shown its pool to allow
+        self.sizes: dict[str, float] = {}  # by domain: the most slots that the autoscaler's answers have allowed
         self.short_pauses = 0  # how many pauses those have ended
         self.short_pause_until = inf
         self.uncharged_s = 0.0  # the cost of the failed attempt, if its nodes turn out to stay empty
@@ -105,7 +106,7 @@ class ScaleUp:
         self.since, self.deadline, self.asked_at, self.running = steady, steady + wait_s, now, running
         self.awaits, self.is_confirmed, self.fitting = not self.cause, False, 0
         self.peaks, self.uncharged_s = None, 0.0
-        self.has_new_nodes = self.expects_some = self.was_scattered = False
+        self.has_purchase = self.has_new_nodes = self.expects_some = self.was_scattered = False
         self.end_pause()
 
     def rest(self) -> None:

@@ -20,6 +20,7 @@ if TYPE_CHECKING:
 
 _AT_LIMIT: Final = codes.as_reason(codes.LIMIT)
 _POOL: Final = re.compile(r"NodePool=([\w.-]+)")
+_BACKS_OFF: Final = "in backoff after failed scale-up"  # the Cluster Autoscaler's refusal if machines did not come
 SETTLE_S: Final = 3.0
 """The events of one decision come in any order, so a refusal counts only after this time."""
 
@@ -53,6 +54,7 @@ class Answers:
                 self.is_for_main = self.is_for_main and task.request is shortfall.task.request
         if (self.has_purchase or state.is_confirmed) and len(pods) - self.refused >= len(shortfall.needed):
             self.refusal = ""  # only pods above its minimum get no node
+        self.is_temporary = _BACKS_OFF in self.refusal
 
 
 def _relevant(text: str, task: Task, pools: tuple[NodePool, ...]) -> str:

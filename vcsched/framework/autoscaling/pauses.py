@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 from vcsched.model.scale_up import DAY_S
 
 if TYPE_CHECKING:
+    from vcsched.framework.autoscaling.answers import Answers
     from vcsched.framework.autoscaling.room import Room
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
@@ -64,11 +65,12 @@ def _freed_domain(peaks: dict[str, tuple[float, float]], room: Room, pods: int) 
     return None
 
 
-def note_size(state: ScaleUp, room: Room, refused: int) -> None:
-    """Record what a refusal shows of a pool's size. Its peak can be lower, because the first new nodes may be removed
-    before the last ones are ready."""
-    if state.pods > 1 and (state.domain or not state.label):
-        size = room.used(state.domain) + state.pods - refused
+def note_size(state: ScaleUp, room: Room, answers: Answers) -> None:
+    """Record what the answers show of a pool's size. Its peak can be lower, because ordered nodes may never come, or
+    the first may be removed before the last are ready."""
+    is_answered = answers.is_for_main and (state.has_purchase or answers.refused > 0)
+    if is_answered and state.pods > 1 and (state.domain or not state.label):
+        size = room.used(state.domain) + state.pods - (0 if answers.is_temporary else answers.refused)
         state.sizes[state.domain] = max(size, state.sizes.get(state.domain, 0.0))
 
 

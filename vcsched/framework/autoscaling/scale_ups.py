@@ -368,6 +368,7 @@ class ScaleUps:
         """Go on with an attempt, or end it."""
         ssn, autoscaler = self._ssn, self._ssn.cache.autoscaler
         autoscaler.note_order(answers.ordered_at)
+        state.has_purchase = state.has_purchase or answers.has_purchase
         if answers.has_purchase and not state.is_confirmed:
             self._confirm(job, state)
         if state.has_started and (running := readiness.holding(job.counts)) > state.running:
@@ -376,6 +377,7 @@ class ScaleUps:
         if shortfall.can_request and job in autoscaler.request_pods.failures:
             self._fail(job, state, autoscaler.request_pods.failures[job], room)
         elif ssn.steady >= state.deadline:
+            note_size(state, room, answers)
             self._fail(job, state, f"its nodes were not ready within {wait_text(ssn.cache.options.node_wait_s)}", room)
             if _leave_domain(state, shortfall):
                 self._begin(job, state)
@@ -383,8 +385,7 @@ class ScaleUps:
             state.due = 0.0
         elif answers.refusal:
             state.answered_at = answers.latest_at
-            if answers.is_for_main:
-                note_size(state, room, answers.refused)
+            note_size(state, room, answers)
             if not _leave_domain(state, shortfall):
                 state.peaks = {} if answers.is_for_main else None
                 self._fail(job, state, f'the autoscaler says "{answers.refusal}"', room, was_refused=True)

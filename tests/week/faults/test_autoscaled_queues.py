@@ -344,3 +344,13 @@ def test_a_pool_that_scales_lends_a_guarantee_after_a_restart(cluster_with):
     cluster.restart_scheduler()
 
     assert cluster.starts(cluster.submit("more", "a", gpus=4), 10)
+
+
+def test_a_pod_that_seems_to_fit_the_nodes_of_a_booting_gang_evicts_nobody(cluster_with):
+    cluster = cluster_with(Pool("gpu", 8, boots_s=(60, 60, 400, 500)))
+    gang = cluster.submit("train", "a", size=3, gpus=8, one_zone=True)
+    cluster.run(3 * MINUTE)
+    small = cluster.submit("small", "b", gpus=1)
+
+    assert cluster.run(15 * MINUTE, lambda: gang.is_running and small.is_running)
+    assert cluster.evicted == []

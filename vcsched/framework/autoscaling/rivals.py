@@ -35,6 +35,12 @@ def rivals_of(state: ScaleUp, states: dict[Job, ScaleUp]) -> Iterator[tuple[Job,
             yield other, theirs
 
 
+def is_behind_arrivals(state: ScaleUp, awaiting: dict[Job, ScaleUp]) -> bool:
+    """Return whether a job has no order yet, and a gang that has one holds nodes which the job might use."""
+    holders = (theirs for theirs in awaiting.values() if theirs.fitting and theirs.is_confirmed)
+    return not state.is_confirmed and any(compete(state.task, theirs.task) for theirs in holders)
+
+
 def new_turns(states: dict[Job, ScaleUp], at_maximum: list[Task], steady: float) -> list[Job]:
     """Return the denied jobs that might get nodes, followed by the refused jobs that keep asking. The list is empty
     unless there are both. The pods `at_maximum` have found their pools full."""

@@ -26,6 +26,7 @@ from vcsched.framework.autoscaling.pauses import (
 from vcsched.framework.autoscaling.rivals import (
     compete,
     could_use,
+    is_behind_arrivals,
     keeps_arrivals,
     may_inherit,
     new_turns,
@@ -408,9 +409,11 @@ class ScaleUps:
         return answers.latest_at <= state.contested_at and self._ssn.cache.autoscaler.is_growing()
 
     def _limit_silence(self, job: Job, state: ScaleUp, task: Task, room: Room) -> None:
-        """End the wait of a job that may get no answer: its pool is fixed, or its pods seem to fit held nodes."""
+        """End the wait of a job that may get no answer: its pool is fixed, or its pods seem to fit held nodes. If those
+        are held for a gang whose other nodes boot, the answer comes when that starts."""
         steady, autoscaler = self._ssn.steady, self._ssn.cache.autoscaler
-        if room.free.get(state.domain, 0.0) < state.pods and (state.is_confirmed or autoscaler.adds_nodes_for(task)):
+        lacks_nodes = room.free.get(state.domain, 0.0) < state.pods or is_behind_arrivals(state, self.awaiting)
+        if lacks_nodes and (state.is_confirmed or autoscaler.adds_nodes_for(task)):
             state.due = min(state.due, steady + ANSWER_S)  # a node that arrives may be held for another job
         elif not state.is_confirmed and steady >= state.since + ANSWER_S:
             state.awaits, state.cause = False, "the autoscaler has ordered no node"

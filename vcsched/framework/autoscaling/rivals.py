@@ -37,8 +37,9 @@ def rivals_of(state: ScaleUp, states: dict[Job, ScaleUp]) -> Iterator[tuple[Job,
 
 def is_behind_arrivals(state: ScaleUp, awaiting: dict[Job, ScaleUp]) -> bool:
     """Return whether a job has no order yet, and a gang that has one holds nodes which the job might use."""
-    holders = (theirs for theirs in awaiting.values() if theirs.fitting and theirs.is_confirmed)
-    return not state.is_confirmed and any(compete(state.task, theirs.task) for theirs in holders)
+    return not state.is_confirmed and any(
+        theirs.fitting > 0 and theirs.is_confirmed and compete(state.task, theirs.task) for theirs in awaiting.values()
+    )
 
 
 def new_turns(states: dict[Job, ScaleUp], at_maximum: list[Task], steady: float) -> list[Job]:

@@ -77,7 +77,9 @@ class Turns:
         return queue
 
     def _next_queue(self) -> Queue | None:
-        while self._queues and (self._is_some_condition_met() or self._fresh):
+        if not (self._queues and (self._is_some_condition_met() or self._fresh)):
+            return None
+        while self._queues:
             queue = self._queues.pop()
             if self._is_at_share is not None and self._is_at_share(queue):
                 self._postponed.setdefault(queue, [])
@@ -85,6 +87,8 @@ class Turns:
             waiting = self._waiting.get(queue)
             if waiting is None:
                 refused = self._retry_candidates.refused(queue) if self._open else ()
+                if not refused and queue not in self._listed:
+                    continue
                 waiting = self._waiting[queue] = orders.job_queue(self._ssn, refused)
                 for job in self._listed.pop(queue, ()):
                     waiting.push(job)

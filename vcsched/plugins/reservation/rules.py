@@ -226,15 +226,19 @@ class Rules:
         """Return a retry hint that counts the free slots outside of reservations. It is also met when a reservation
         ends that the job's reason may name."""
         standing, form, request, table = self.standing(ask.task), ask.form, ask.request, self._table
-        told = table.outdated if openings.room() else None
+        told, first = table.outdated if openings.room() else None, self.asker(standing, form)
+        is_lasting = first.queue == ANY_OTHER and first.end == inf and not self._learns
+        queue = None if standing.demand is None else standing.demand.queue
 
         def room() -> float:
             if told is not None and told != table.outdated:
                 return inf
-            pods = openings.room()
-            return pods and pods - table.withheld(self._ssn, self.asker(standing, form), openings, request)
+            if not (pods := openings.room()):
+                return 0.0
+            asker = first if is_lasting and table.is_indifferent_to(queue) else self.asker(standing, form)
+            return pods - table.withheld(self._ssn, asker, openings, request)
 
-        alike = None if standing.may_be_guest else (self.asker(standing, form), told)  # a guest's depends on its queue
+        alike = None if standing.may_be_guest else (first, told)  # a guest's depends on its queue
         return RetryHint(room, 1.0, (NAME, openings, standing, told), alike)
 
     # ------------------------------------------------------------------ guests

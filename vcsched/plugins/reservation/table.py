@@ -208,6 +208,10 @@ class ReservationTable:
             self._weighs_entitlements = any(weighs_entitlements(kept.rank) for kept in self.all.values())
         return self._weighs_entitlements
 
+    def is_indifferent_to(self, queue: Queue | None) -> bool:
+        """Return whether a queue has no reservation, and its share matters to none."""
+        return queue not in self._in_queue and not self.weighs_entitlements()
+
     def before(self, asker: ReservationQuery, queue: Queue) -> list[ActiveReservation]:
         """Return the reservations in a queue that a task must respect. A gang that is placed is charged already."""
         in_queue = self.in_queue(queue) if asker.nominated < 0 else ()
@@ -269,23 +273,25 @@ class ReservationTable:
     ) -> None:
         """Fail the nodes on which the request would take reserved resources, and the reserved rows in `closed`. `nodes`
         may be many rows or one."""
-        rows, terms = nodes.rows, self._terms
-        refused: Any
         if isinstance(nodes, OneNode):
-            kept, idle = self.at(nodes.row), nodes.table.cells.idle
-            refused = np.bool_(kept is not None and respects(asker, kept) and not self.leaves(idle, request, nodes.row))
-        else:
-            refused = self.withholds(asker, request, nodes.table.idle, rows)
+            row, kept, idle = nodes.row, self.at(nodes.row), nodes.table.cells.idle
+            if kept is not None and (row in closed or (respects(asker, kept) and not self.leaves(idle, request, row))):
+                # Asked node by node, each gang would get its own reason, and a filter can have only 255.
+                verdict.fail(True, self._reason(kept if len(self.all) == 1 else None, namespace), UNSCHEDULABLE)
+            return
+        refused = self.withholds(asker, request, nodes.table.idle, nodes.rows)
         if closed:
-            refused |= np.isin(np.arange(nodes.table.n)[rows], closed)
-        if np.count_nonzero(refused):
-            numbers = terms[NUMBER, rows][refused]
-            whom = "gangs that have waited longer"
-            # Asked node by node, each gang would get its own reason, and a filter can have only 255.
-            if len(self.all) == 1 or not (isinstance(nodes, OneNode) or np.ptp(numbers)):
-                whom = as_holder(self.all[self._keys[int(numbers[0])]].job, namespace)
-                self._named.add(int(numbers[0]))
-            verdict.fail(refused, f"node(s) kept for {whom}", UNSCHEDULABLE)
+            refused |= np.isin(np.arange(nodes.table.n)[nodes.rows], closed)
+        if len(numbers := self._terms[NUMBER, nodes.rows][refused]):
+            kept = None if np.count_nonzero(numbers != numbers[0]) else self.all[self._keys[int(numbers[0])]]
+            verdict.fail(refused, self._reason(kept, namespace), UNSCHEDULABLE)
+
+    def _reason(self, only: ActiveReservation | None, namespace: str) -> str:
+        """Return the reason of refused nodes. It names the gang if they have only one."""
+        if only is None:
+            return "node(s) kept for gangs that have waited longer"
+        self._named.add(only.number)
+        return f"node(s) kept for {as_holder(only.job, namespace)}"
 
     def withholds(self, asker: ReservationQuery, request: Request, idle: Any, rows: Any) -> Any:
         """Return for these rows whether the request would take reserved amounts."""

@@ -62,7 +62,6 @@ class ScaleUp:
         self.contested_at = -inf  # that of the last refusal that other jobs may have caused
         self.running = 0  # its pods on nodes when the attempt began
         self.is_confirmed = False  # nodes have been ordered in the latest attempt
-        self.has_purchase = False  # an event has said so, and so one would report a refusal too
         self.has_pool = False  # nodes have ever been ordered for such pods
 
         self.cause = ""  # why no nodes came; "" until an attempt has failed
@@ -106,7 +105,7 @@ class ScaleUp:
         self.since, self.deadline, self.asked_at, self.running = steady, steady + wait_s, now, running
         self.awaits, self.is_confirmed, self.fitting = not self.cause, False, 0
         self.peaks, self.uncharged_s = None, 0.0
-        self.has_purchase = self.has_new_nodes = self.expects_some = self.was_scattered = False
+        self.has_new_nodes = self.expects_some = self.was_scattered = False
         self.end_pause()
 
     def rest(self) -> None:

@@ -333,14 +333,18 @@ def test_a_lasting_shortage_of_machines_makes_a_refused_gang_ask_rarely(cluster_
     assert len(cluster.cloud.bought) == bought
 
 
+@pytest.mark.parametrize("restarts", [False, True], ids=["no restart", "restart"])
 @pytest.mark.parametrize("one_zone", [False, True], ids=["any zone", "one zone"])
-def test_a_gang_whose_order_came_only_in_part_starts_soon_after_the_shortage(cluster_with, one_zone):
+def test_a_gang_whose_order_came_only_in_part_starts_soon_after_the_shortage(cluster_with, one_zone, restarts):
     cluster = cluster_with(Pool("gpu", 4), period_s=60)
     other = cluster.submit("other", "b", gpus=8)
     cluster.run(MINUTE, lambda: cluster.cloud.bought)
     cluster.cloud.sold_out.add("a")
     cluster.cancel(other)
     gang = cluster.submit("train", "a", size=3, gpus=8, one_zone=one_zone)
+    if restarts:
+        cluster.run(4 * MINUTE)
+        cluster.restart_scheduler()
     assert cluster.run(DEADLINE_S + 5 * MINUTE, lambda: "did not grow" in cluster.why(gang))
 
     cluster.cloud.sold_out.clear()

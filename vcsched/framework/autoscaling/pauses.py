@@ -60,7 +60,7 @@ def _freed_domain(peaks: dict[str, tuple[float, float]], room: Room, pods: int) 
         size, most_used = peaks.get(domain, (0.0, 0.0))
         size, used = max(size, room.capacity.get(domain, 0.0)), room.used(domain)
         peaks[domain] = size, max(most_used, used)
-        if used < most_used and size - used >= pods > room.free.get(domain, 0.0):
+        if used < most_used and _could_buy(room, domain, size, pods):
             return domain
     return None
 
@@ -68,7 +68,7 @@ def _freed_domain(peaks: dict[str, tuple[float, float]], room: Room, pods: int) 
 def note_size(state: ScaleUp, room: Room, answers: Answers) -> None:
     """Record what the answers show of a pool's size. Its peak can be lower, because ordered nodes may never come, or
     the first may be removed before the last are ready."""
-    is_answered = answers.is_for_main and (state.has_purchase or answers.refused > 0)
+    is_answered = answers.is_for_main and (answers.has_purchase or answers.refused > 0)
     if is_answered and state.pods > 1 and (state.domain or not state.label):
         size = room.used(state.domain) + state.pods - (0 if answers.is_temporary else answers.refused)
         state.sizes[state.domain] = max(size, state.sizes.get(state.domain, 0.0))
@@ -76,10 +76,12 @@ def note_size(state: ScaleUp, room: Room, answers: Answers) -> None:
 
 def _domain_with_room(state: ScaleUp, room: Room) -> str | None:
     """Return a domain that should be able to buy the missing nodes, whatever ended the last attempt."""
-    for domain, size in state.sizes.items():
-        if size - room.used(domain) >= state.pods > room.free.get(domain, 0.0):
-            return domain
-    return None
+    return next((domain for domain, size in state.sizes.items() if _could_buy(room, domain, size, state.pods)), None)
+
+
+def _could_buy(room: Room, domain: str, size: float, pods: int) -> bool:
+    """Return whether a domain lacks nodes for these pods, and would hold them at its full size."""
+    return size - room.used(domain) >= pods > room.free.get(domain, 0.0)
 
 
 def keeps_reserved_nodes(ssn: Session, job: Job, state: ScaleUp, room: Room) -> bool:

@@ -8,7 +8,6 @@ from vcsched.cache.autoscaling.autoscaler import is_leaving
 from vcsched.cache.pod_owners import controller_ref, is_batch
 from vcsched.framework.autoscaling.arrivals import Arrivals
 from vcsched.framework.autoscaling.replacements import Replacements
-from vcsched.framework.autoscaling.rivals import keeps_arrivals
 from vcsched.framework.autoscaling.scale_ups import ScaleUps
 from vcsched.framework.plugin import UNRESOLVABLE, Ask, Form, Nodes, Plugin, Verdict, shared_by
 from vcsched.kube.keys import DO_NOT_DISRUPT, SAFE_TO_EVICT
@@ -48,9 +47,7 @@ class Autoscaling(Plugin):
         ssn.predicate.add(self, vector=self.refuse, reads="node")
         self._scale_ups.begin(ssn)
         self._scale_ups.line.open(self, ssn, self._scale_ups.awaiting)
-        awaiting = self._scale_ups.awaiting.items()
-        gangs = [(job, state) for job, state in awaiting if state.is_confirmed and keeps_arrivals(job)]
-        self._arrivals.open(self, ssn, gangs, self._replacements.demands(ssn.steady))
+        self._arrivals.open(self, ssn, self._scale_ups.gangs, self._replacements.demands(ssn.steady))
 
     def close(self, ssn: Session) -> None:
         self._scale_ups.line.close()

@@ -35,10 +35,10 @@ def rivals_of(state: ScaleUp, states: dict[Job, ScaleUp]) -> Iterator[tuple[Job,
             yield other, theirs
 
 
-def is_behind_arrivals(state: ScaleUp, awaiting: dict[Job, ScaleUp]) -> bool:
-    """Return whether a job has no order yet, and a gang that has one holds nodes which the job might use."""
+def is_behind_arrivals(state: ScaleUp, gangs: list[tuple[Job, ScaleUp]]) -> bool:
+    """Return whether a job has no order yet, and one of these gangs holds nodes which the job might use."""
     return not state.is_confirmed and any(
-        theirs.fitting > 0 and theirs.is_confirmed and compete(state.task, theirs.task) for theirs in awaiting.values()
+        theirs.fitting > 0 and theirs.awaits and compete(state.task, theirs.task) for _, theirs in gangs
     )
 
 

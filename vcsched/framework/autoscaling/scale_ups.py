@@ -75,6 +75,7 @@ class ScaleUps:
     def __init__(self) -> None:
         self._states: dict[Job, ScaleUp] = {}
         self.awaiting: dict[Job, ScaleUp] = {}
+        self.gangs: list[tuple[Job, ScaleUp]] = []  # those of them for which this session holds nodes
         self._rooms = Rooms()
         self.line = CapabilityLine(self._rooms, self.could_grow_for)
         self._look_at = -inf
@@ -96,10 +97,13 @@ class ScaleUps:
         if is_due or before != self._version:
             self._look_at = ssn.steady + LOOK_S
             self._look()
+        self.gangs = [
+            (job, state) for job, state in self.awaiting.items() if state.is_confirmed and keeps_arrivals(job)
+        ]
 
     def end(self, ssn: Session) -> None:
         """Drop everything, because the autoscaler is gone."""
-        self._ssn = ssn
+        self._ssn, self.gangs = ssn, []
         for job in ssn.cluster_state.jobs.values():
             self._drop(job)
 
@@ -369,7 +373,6 @@ class ScaleUps:
         """Go on with an attempt, or end it."""
         ssn, autoscaler = self._ssn, self._ssn.cache.autoscaler
         autoscaler.note_order(answers.ordered_at)
-        state.has_purchase = state.has_purchase or answers.has_purchase
         if answers.has_purchase and not state.is_confirmed:
             self._confirm(job, state)
         if state.has_started and (running := readiness.holding(job.counts)) > state.running:
@@ -412,7 +415,7 @@ class ScaleUps:
         """End the wait of a job that may get no answer: its pool is fixed, or its pods seem to fit held nodes. If those
         are held for a gang whose other nodes boot, the answer comes when that starts."""
         steady, autoscaler = self._ssn.steady, self._ssn.cache.autoscaler
-        lacks_nodes = room.free.get(state.domain, 0.0) < state.pods or is_behind_arrivals(state, self.awaiting)
+        lacks_nodes = room.free.get(state.domain, 0.0) < state.pods or is_behind_arrivals(state, self.gangs)
         if lacks_nodes and (state.is_confirmed or autoscaler.adds_nodes_for(task)):
             state.due = min(state.due, steady + ANSWER_S)  # a node that arrives may be held for another job
         elif not state.is_confirmed and steady >= state.since + ANSWER_S:

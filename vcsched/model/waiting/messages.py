@@ -282,7 +282,9 @@ OWNER_PROTECTED: Final = Message(
 _NOT_GROWN: Final = "the node pool did not grow enough"
 NOT_GROWN: Final = Message("", _NOT_GROWN + ": {cause}", _NOT_GROWN)
 STILL_ASKS: Final = Message("", _NOT_GROWN + ": {cause}; it keeps asking", _NOT_GROWN + ", and it keeps asking")
-ASKS_LATER: Final = Message("", _NOT_GROWN + ": {cause}; it asks again by {time}", _NOT_GROWN)
+ASKS_LATER: Final = Message(
+    "", _NOT_GROWN + ": {cause}; it asks again by {time}, or sooner if the pool may have room", _NOT_GROWN
+)
 NEEDS_OTHER_NODES: Final = Message("", "it also needs new nodes, because at present {misfit}", "")
 SPARE_NODES: Final = Message("", "it evicts nobody yet, because spare nodes of another job may be on their way", "")
 SOME_ORDERED: Final = Message("", "some nodes were ordered for it, and the queues' shares grow when they are ready", "")

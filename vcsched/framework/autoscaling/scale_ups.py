@@ -28,10 +28,12 @@ from vcsched.framework.autoscaling.rivals import (
     could_use,
     is_behind_arrivals,
     keeps_arrivals,
+    may_displace,
     may_inherit,
     new_turns,
     precedence,
     rivals_of,
+    with_orders,
 )
 from vcsched.framework.autoscaling.room import Room, Rooms, leaving_slots
 from vcsched.framework.autoscaling.shortfall import Shortfall, requests_to_keep
@@ -175,6 +177,7 @@ class ScaleUps:
         changed = [pool.labels for pool in autoscaler.found.pools if self._pools and pool not in self._pools]
         self._pools = autoscaler.found.pools or self._pools
         sparing = [state for state in self._states.values() if leaves_spare_nodes(ssn, state)]
+        ordered = with_orders(self.awaiting) if ssn.configuration.may_evict and autoscaler.is_growing() else []
         with_pool = {state.task.form for state in self._states.values() if state.has_pool and state.task is not None}
         exhausted: set[int] = set()
         for job, state in self._states.items():
@@ -185,8 +188,8 @@ class ScaleUps:
                 state.expect_room()
             if state.task is not None and (keeps_arrivals(job) or not state.asks):
                 self._observe(job, state, self._rooms.of(ssn, job, state.task, state.label))
-            if state.cause and (sparing or state.awaits_spare):
-                self._note_spare(job, state, sparing)
+            if state.cause and (sparing or ordered or state.awaits_spare):
+                self._note_spare(job, state, may_inherit(state, sparing) or may_displace(job, state, ordered))
             if state.cause and not state.awaits_spare:
                 forget_outdated_failure(ssn, job, state)
             if state.due <= ssn.steady or (job.reserved is not None and state.asks != self._asks(job, state)):
@@ -227,9 +230,9 @@ class ScaleUps:
         elif state.label and not state.domain:
             state.due = 0.0  # its first node may have shown a domain
 
-    def _note_spare(self, job: Job, state: ScaleUp, sparing: list[ScaleUp]) -> None:
-        """Have a job wait for the nodes that these gangs cannot use. A series of them must not delay it for ever."""
-        if state.awaits_spare != (self._ssn.steady < state.first_deadline and may_inherit(state, sparing)):
+    def _note_spare(self, job: Job, state: ScaleUp, may_come: bool) -> None:
+        """Have a job wait for the nodes that come for other jobs. A series of those must not delay it for ever."""
+        if state.awaits_spare != (self._ssn.steady < state.first_deadline and may_come):
             state.awaits_spare = not state.awaits_spare
             self._ssn.reconsider(job)
             self._ssn.committed()

@@ -36,7 +36,7 @@ class ScaleUp:
         self.is_steered = False  # request pods ask in place of its own
         self.forbidden_until = -inf  # the API server has refused its request pods, so only its own ask
         self.awaits = False
-        self.awaits_spare = False  # it was refused, but may get the nodes of a gang that cannot use them
+        self.awaits_spare = False  # it was refused, but may get the nodes that come for another job
         self.is_unhelped = False  # nodes would not start it, and no capability is the cause
         self.is_capped = False  # it exceeds a capability beside the running jobs and those that await nodes
         self.denial: Why | None = None  # the jobs that ask before it would fill a capability
@@ -99,6 +99,12 @@ class ScaleUp:
     @property
     def may_evict(self) -> bool:
         return self.is_unhelped or (bool(self.cause) and not (self.awaits or self.awaits_spare))
+
+    def unseen_slots(self) -> float:
+        """Return by how much the autoscaler's answers put the size of a full pool above its peak."""
+        if not (self.peaks and self.sizes):
+            return 0.0
+        return max(0.0, max(self.sizes.values()) - sum([size for size, _ in self.peaks.values()]))
 
     def begin(self, steady: float, now: float, wait_s: float, running: int) -> None:
         """Begin an attempt."""

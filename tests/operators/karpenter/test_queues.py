@@ -41,6 +41,32 @@ def test_a_second_team_reclaims_when_the_pool_is_at_its_maximum(start):
 
 
 @ONLY_WITH_SHARING
+def test_reclaim_spares_a_running_gang_while_the_last_nodes_boot_for_its_team(start):
+    cloud = start(k.pool(6))
+    ranks = run_vision(cloud)
+    cloud.machines.boot_s = itertools.repeat(30)
+    cloud.apply(k.job("newer", 2, queue="vision"))
+    cloud.wait(lambda: "the autoscaler is adding" in cloud.explain("newer"))
+
+    cloud.run(k.job("speech", 1, queue="speech"))
+
+    assert cloud.ranks("vision") == ranks
+
+
+def test_a_refused_gang_keeps_its_partial_order_if_another_team_frees_the_pool(start):
+    cloud = start(k.pool(6))
+    run_vision(cloud)
+    cloud.machines.boot_s = itertools.repeat(70)
+    cloud.apply(k.job("speech", 6, queue="speech"))
+    cloud.wait(lambda: "did not grow" in cloud.explain("speech"))
+
+    cloud.finish("vision")
+
+    cloud.wait(lambda: cloud.running("speech") == 6, within_s=120)
+    cloud.expect_settled(bought=6)
+
+
+@ONLY_WITH_SHARING
 def test_reclaim_of_fixed_gpu_nodes_does_not_wait_for_a_cpu_pool(start):
     cloud = start(k.pool(8, "cpu", size="cpu"))
     cloud.add_nodes(*(k.fixed_node(f"n{n}") for n in range(4)))

@@ -350,3 +350,37 @@ def test_a_gang_whose_order_came_only_in_part_starts_soon_after_the_shortage(clu
     cluster.cloud.sold_out.clear()
 
     assert cluster.starts(gang, HOUR), cluster.why(gang)
+
+
+def test_a_refused_gang_keeps_its_partial_order_if_the_pool_is_freed_while_that_boots(cluster_with):
+    cluster = cluster_with(Pool("gpu", 4, boots_s=(200,)))
+    other = running(cluster, "other", "b", gpus=8)
+    gang = cluster.submit("train", "a", size=4, gpus=8)
+    assert cluster.run(2 * MINUTE, lambda: "too few nodes for 4 pods beside the running jobs" in cluster.why(gang))
+
+    cluster.cancel(other)
+
+    assert cluster.starts(gang, 5 * MINUTE), cluster.why(gang)
+    assert len(cluster.cloud.bought) == 4
+
+
+def test_a_refused_gang_is_told_nothing_of_other_pools_or_of_the_taint_of_leaving_nodes(cluster_with):
+    cluster = cluster_with(Pool("gpu", 3), Pool("other", 3, model="a100"))
+    gang = cluster.submit("train", "a", size=4, gpus=8, model="h100")
+
+    assert not cluster.run(10 * MINUTE, lambda: "tolerate" in (why := cluster.why(gang)) or "incompatible" in why)
+    assert len(cluster.cloud.bought) == 3
+    assert not cluster.cloud.machines
+
+
+def test_a_restart_does_not_take_the_present_nodes_for_the_size_of_the_pool(cluster_with):
+    cluster = cluster_with(Pool("gpu", 3), period_s=60)
+    other = running(cluster, "other", "b", gpus=8)
+    gang = cluster.submit("train", "a", size=3, gpus=8)
+    run_until_a_long_pause(cluster)
+
+    cluster.restart_scheduler()
+
+    assert not cluster.run(MINUTE, lambda: "at most" in cluster.why(gang))
+    cluster.cancel(other)
+    assert cluster.starts(gang, 10 * MINUTE)

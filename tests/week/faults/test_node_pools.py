@@ -301,3 +301,13 @@ def test_any_term_of_an_affinity_can_have_the_pool(cluster_with):
     gang = cluster.submit("train", "a", size=2, gpus=8, models=("b200", "h100"), annotations={AFTER: "first"})
 
     assert_starts_as_expected(cluster, gang)
+
+
+@KARPENTER
+def test_a_refused_gang_has_an_estimate_although_its_nodes_were_never_present_at_once(cluster_with):
+    cluster = cluster_with(Pool("gpu", 4, boots_s=(30, 30, 60, 150)), idle_s=10)
+    running(cluster, "other", "b", size=2, gpus=8, work_s=HOUR, estimate_s=HOUR)
+    gang = cluster.submit("train", "a", size=4, gpus=8)
+    cluster.run(6 * MINUTE)
+
+    assert_starts_as_expected(cluster, gang)

@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 
 log = logging.getLogger(__name__)
 
-_REMOVAL_TAINTS: Final = frozenset({
+REMOVAL_TAINTS: Final = frozenset({
     "ToBeDeletedByClusterAutoscaler",
     "karpenter.sh/disrupted",
     "aws-node-termination-handler/spot-itn",
@@ -42,7 +42,7 @@ _SKEW_S: Final = 60.0  # users can write events too, and one that is dated ahead
 def is_leaving(node: Node) -> bool:
     """Return whether a node is marked for removal, or is a spot node that has got its notice."""
     obj = node.obj
-    return obj.metadata.deletion_timestamp is not None or any(each.key in _REMOVAL_TAINTS for each in obj.spec.taints)
+    return obj.metadata.deletion_timestamp is not None or any(each.key in REMOVAL_TAINTS for each in obj.spec.taints)
 
 
 def removal_warning(name: str) -> str:

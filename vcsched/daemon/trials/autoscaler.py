@@ -107,7 +107,9 @@ class SimulatedAutoscaler:
         for _, state, task in self._pending():
             if state.headroom is not None:
                 pool = task.form, main_resource(task)
-                self._headroom[pool] = max(self._headroom.get(pool, 0.0), state.headroom * task.request.get(pool[1]))
+                has_limits = any(each.limits for each in pools_for(cache, task))  # those correct an overestimate
+                slots = state.headroom + (state.unseen_slots() if has_limits else 0.0)
+                self._headroom[pool] = max(self._headroom.get(pool, 0.0), slots * task.request.get(pool[1]))
 
     def is_busy(self) -> bool:
         """Return whether another session must follow at the same moment."""

@@ -20,6 +20,7 @@ if TYPE_CHECKING:
 
 _AT_LIMIT: Final = codes.as_reason(codes.LIMIT)
 _POOL: Final = re.compile(r"NodePool=([\w.-]+)")
+_MISMATCH: Final = "incompatible requirements"
 _BACKS_OFF: Final = "in backoff after failed scale-up"  # the Cluster Autoscaler's refusal if machines did not come
 SETTLE_S: Final = 3.0
 """The events of one decision come in any order, so a refusal counts only after this time."""
@@ -49,7 +50,7 @@ class Answers:
                 self.ordered_at = max(self.ordered_at, answer.at)
             else:
                 self.refused += 1
-                self.refusal = self.refusal or _relevant(answer.text, task, autoscaler.found.pools) or "no"
+                self.refusal = self.refusal or _relevant(answer.text, task, state, autoscaler.found.pools) or "no"
                 self.refused_at = min(self.refused_at, answer.at)
                 self.is_for_main = self.is_for_main and task.request is shortfall.task.request
         if (self.has_purchase or state.is_confirmed) and len(pods) - self.refused >= len(shortfall.needed):
@@ -57,10 +58,14 @@ class Answers:
         self.is_temporary = _BACKS_OFF in self.refusal
 
 
-def _relevant(text: str, task: Task, pools: tuple[NodePool, ...]) -> str:
-    """Return a refusal without the NodePools that a pod could not use. Karpenter names each one that is full."""
+def _relevant(text: str, task: Task, state: ScaleUp, pools: tuple[NodePool, ...]) -> str:
+    """Return a refusal without the NodePools that a pod could not use. Karpenter names each one that is full. If a
+    pool is known to suit the pod, the mismatches that it lists are those of other pools."""
     others = {pool.name for pool in pools if not could_use(task, pool.labels)}
-    return "; ".join([cause for cause in text.split("; ") if others.isdisjoint(_POOL.findall(cause))]) or text
+    causes = [cause for cause in text.split("; ") if others.isdisjoint(_POOL.findall(cause))]
+    if state.has_pool:
+        causes = [cause for cause in causes if not cause.startswith(_MISMATCH)] or causes
+    return "; ".join(causes) or text
 
 
 def _asks(task: Task) -> bool:

@@ -34,7 +34,7 @@ def follow_pause(ssn: Session, job: Job, state: ScaleUp, room: Room) -> None:
         if domain is not None:
             state.domain = domain
             state.expect_room()
-    if ssn.steady >= state.short_pause_until and (domain := _domain_with_room(state, room)) is not None:
+    if (domain := _domain_with_room(state, room, ssn.steady)) is not None:
         state.domain, state.short_pauses = domain, state.short_pauses + 1
         state.expect_room()
     if state.label and sum(room.free.values()) >= state.pods:
@@ -74,9 +74,15 @@ def note_size(state: ScaleUp, room: Room, answers: Answers) -> None:
         state.sizes[state.domain] = max(size, state.sizes.get(state.domain, 0.0))
 
 
-def _domain_with_room(state: ScaleUp, room: Room) -> str | None:
-    """Return a domain that should be able to buy the missing nodes, whatever ended the last attempt."""
-    return next((domain for domain, size in state.sizes.items() if _could_buy(room, domain, size, state.pods)), None)
+def _domain_with_room(state: ScaleUp, room: Room, steady: float) -> str | None:
+    """Return a domain that should be able to buy the missing nodes, once the short pause is over. Pods that leave a
+    full pool end the first such pause, because no failure has put its size in doubt yet."""
+    for domain, size in state.sizes.items():
+        _, most_used = (state.peaks or {}).get(domain, (0.0, 0.0))
+        is_due = steady >= state.short_pause_until or (room.used(domain) < most_used and not state.short_pauses)
+        if is_due and _could_buy(room, domain, size, state.pods):
+            return domain
+    return None
 
 
 def _could_buy(room: Room, domain: str, size: float, pods: int) -> bool:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from typing import TYPE_CHECKING, Final
 
+from vcsched.cache.autoscaling.autoscaler import REMOVAL_TAINTS
 from vcsched.framework.reporting.holders import with_holder
 from vcsched.kube.keys import POD_SCHEDULED
 from vcsched.model.waiting import codes, messages
@@ -15,7 +16,7 @@ if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
     from vcsched.model.job import Job
     from vcsched.model.scale_up import ScaleUp
-    from vcsched.model.waiting.notes import Message
+    from vcsched.model.waiting.notes import Message, Why
 
 NODES_MAY_HELP: Final = (codes.UNAVAILABLE, codes.UNFIT, codes.NO_ROOM, codes.TOPOLOGY, codes.RESERVED, codes.HELD)
 _OF_ABSENT_NODES: Final = (
@@ -56,16 +57,29 @@ def omit_absent_nodes(found: Diagnosis, cache: SchedulerCache, job: Job) -> None
     is_limited = any(cause.stage in (codes.LIMIT, codes.QUOTA) for cause in found.causes)
     if unfit is not None and is_limited and cache.autoscaler.may_buy_for(job):
         found.causes.remove(unfit)
-        if unfit.message is messages.NO_MATCH or unfit.message not in _OF_ABSENT_NODES:
+        if unfit.message is messages.NO_MATCH or not _is_of_absent_nodes(unfit):
             found.notes.append(messages.NEEDS_OTHER_NODES(misfit=unfit.sentence.removesuffix(messages.NEVER)))
 
 
+def _is_of_absent_nodes(cause: Why) -> bool:
+    if cause.message is messages.TAINTED:
+        return str(cause.facts["taint"]).partition("=")[0] in REMOVAL_TAINTS
+    return cause.message in _OF_ABSENT_NODES
+
+
+def _of_size(state: ScaleUp) -> str:
+    """Return what a refusal has shown of the size of a job's pool."""
+    if not (state.peaks and state.sizes):
+        return ""
+    size = max([*[size for size, _ in state.peaks.values()], *state.sizes.values()])
+    if 0 < size < state.pods:
+        return f", and has had nodes for at most {size:.0f}"
+    return " beside the running jobs" if any(used for _, used in state.peaks.values()) else ""
+
+
 def _add_failure(found: Diagnosis, state: ScaleUp, now: float, steady: float) -> None:
-    if state.has_pool and not state.is_unhelped and found.causes[0].message in _OF_ABSENT_NODES:
-        peaks = [size for size, _ in (state.peaks or {}).values()]
-        held = max([*peaks, *state.sizes.values()]) if peaks else 0.0
-        most = f", and has had nodes for at most {held:.0f}" if 0 < held < state.pods else ""
-        found.causes[0] = messages.POOL_TOO_SMALL(pods=counted(state.pods, "pod"), most=most)
+    if state.has_pool and not state.is_unhelped and _is_of_absent_nodes(found.causes[0]):
+        found.causes[0] = messages.POOL_TOO_SMALL(pods=counted(state.pods, "pod"), most=_of_size(state))
     if state.barred_types:
         found.notes.append(messages.TYPES_BARRED(types=" and ".join(state.barred_types)))
     if state.asks or not state.pause.lasts(steady):

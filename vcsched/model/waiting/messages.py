@@ -283,10 +283,12 @@ _NOT_GROWN: Final = "the node pool did not grow enough"
 NOT_GROWN: Final = Message("", _NOT_GROWN + ": {cause}", _NOT_GROWN)
 STILL_ASKS: Final = Message("", _NOT_GROWN + ": {cause}; it keeps asking", _NOT_GROWN + ", and it keeps asking")
 ASKS_LATER: Final = Message(
-    "", _NOT_GROWN + ": {cause}; it asks again by {time}, or sooner if the pool may have room", _NOT_GROWN
+    "", _NOT_GROWN + ": {cause}; it plans to ask again at {time}, or when the pool may have room", _NOT_GROWN
 )
 NEEDS_OTHER_NODES: Final = Message("", "it also needs new nodes, because at present {misfit}", "")
-SPARE_NODES: Final = Message("", "it evicts nobody yet, because spare nodes of another job may be on their way", "")
+SPARE_NODES: Final = Message(
+    "", "it evicts nobody yet, because nodes that it might use are on their way for another job", ""
+)
 SOME_ORDERED: Final = Message("", "some nodes were ordered for it, and the queues' shares grow when they are ready", "")
 TYPES_BARRED: Final = Message("", "a queue's capability limits it on {types}, so it asks for other GPU types", "")
 RECLAIM_OFF: Final = Message("", "reclaim is off, so it waits for their pods to end", "")

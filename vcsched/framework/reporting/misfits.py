@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+from vcsched.cache.autoscaling.autoscaler import REMOVAL_TAINTS
 from vcsched.framework.queues.reach import is_of_outage
 from vcsched.framework.queues.usable import left_by_daemons
 from vcsched.framework.reporting.filters import refused_by_filters
@@ -104,6 +105,8 @@ def _unreachable(supply: Supply, job: Job, task: Task) -> Why:
         rules += ["node affinity"] if spec.affinity is not None and spec.affinity.node_affinity is not None else []
         return messages.NO_MATCH(rule=" and ".join(rules))
     if (taint := pools.main_taint(task.form, supply.usable.groups_of(job))) is not None:
+        if taint.key in REMOVAL_TAINTS:
+            return messages.NODES_LEAVING()
         return messages.OUT_OF_SERVICE() if is_of_outage(taint) else messages.TAINTED(taint=_text(taint))
     return _too_large(supply, task, selected) or messages.NO_NODE_GROUP(queue=job.queue_name)
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 from typing import TYPE_CHECKING, Final
 
-from vcsched.cache.autoscaling.autoscaler import REMOVAL_TAINTS
 from vcsched.framework.reporting.holders import with_holder
 from vcsched.kube.keys import POD_SCHEDULED
 from vcsched.model.waiting import codes, messages
@@ -16,12 +15,12 @@ if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
     from vcsched.model.job import Job
     from vcsched.model.scale_up import ScaleUp
-    from vcsched.model.waiting.notes import Message, Why
+    from vcsched.model.waiting.notes import Message
 
 NODES_MAY_HELP: Final = (codes.UNAVAILABLE, codes.UNFIT, codes.NO_ROOM, codes.TOPOLOGY, codes.RESERVED, codes.HELD)
 _OF_ABSENT_NODES: Final = (
     messages.NO_NODE, messages.NOT_OFFERED, messages.NO_MATCH, messages.OUT_OF_SERVICE, messages.TOO_FEW_NODES,
-    messages.CLUSTER_TOO_SMALL,
+    messages.CLUSTER_TOO_SMALL, messages.NODES_LEAVING,
 )  # fmt: skip
 _ORDERED: Final = re.compile(messages.NODES_ORDERED.brief.format(where=r"(?: with \S+=([\w.-]+))?"))
 
@@ -57,14 +56,8 @@ def omit_absent_nodes(found: Diagnosis, cache: SchedulerCache, job: Job) -> None
     is_limited = any(cause.stage in (codes.LIMIT, codes.QUOTA) for cause in found.causes)
     if unfit is not None and is_limited and cache.autoscaler.may_buy_for(job):
         found.causes.remove(unfit)
-        if unfit.message is messages.NO_MATCH or not _is_of_absent_nodes(unfit):
+        if unfit.message is messages.NO_MATCH or unfit.message not in _OF_ABSENT_NODES:
             found.notes.append(messages.NEEDS_OTHER_NODES(misfit=unfit.sentence.removesuffix(messages.NEVER)))
-
-
-def _is_of_absent_nodes(cause: Why) -> bool:
-    if cause.message is messages.TAINTED:
-        return str(cause.facts["taint"]).partition("=")[0] in REMOVAL_TAINTS
-    return cause.message in _OF_ABSENT_NODES
 
 
 def _of_size(state: ScaleUp) -> str:
@@ -78,7 +71,7 @@ def _of_size(state: ScaleUp) -> str:
 
 
 def _add_failure(found: Diagnosis, state: ScaleUp, now: float, steady: float) -> None:
-    if state.has_pool and not state.is_unhelped and _is_of_absent_nodes(found.causes[0]):
+    if state.has_pool and not state.is_unhelped and found.causes[0].message in _OF_ABSENT_NODES:
         found.causes[0] = messages.POOL_TOO_SMALL(pods=counted(state.pods, "pod"), most=_of_size(state))
     if state.barred_types:
         found.notes.append(messages.TYPES_BARRED(types=" and ".join(state.barred_types)))

@@ -71,6 +71,7 @@ NO_MATCH: Final = Message(codes.UNFIT, "no node matches its {rule}")
 NO_NODE_GROUP: Final = Message(codes.UNFIT, "no node that could run it is in a node group of queue {queue}")
 TAINTED: Final = Message(codes.UNFIT, "the nodes that could run it have the taint {taint}, which it does not tolerate")
 OUT_OF_SERVICE: Final = Message(codes.UNFIT, "the nodes that could run it are cordoned or not ready")
+NODES_LEAVING: Final = Message(codes.UNFIT, "the nodes that could run it are marked for removal")
 NEEDS_CLOSED_NODES: Final = Message(
     codes.UNAVAILABLE,
     "it needs nodes that are unavailable to it",
@@ -228,6 +229,7 @@ _DEADLINE: Final = "; this attempt ends at {time} at the latest"
 _REQUESTED: Final = "it waits for nodes{where}, which it has requested from the autoscaler"
 NODES_REQUESTED: Final = Message(codes.NEW_NODES, _REQUESTED + _DEADLINE, _REQUESTED)
 WOULD_ASK: Final = Message(codes.NEW_NODES, "it would ask the autoscaler for nodes")
+GETS_SPARE_NODES: Final = Message(codes.NEW_NODES, "it can probably use those that are on their way for another job")
 _ORDERED: Final = "it waits for nodes{where}, which the autoscaler is adding"
 NODES_ORDERED: Final = Message(codes.NEW_NODES, _ORDERED + "{progress}" + _DEADLINE, _ORDERED)
 POOL_TOO_SMALL: Final = Message(

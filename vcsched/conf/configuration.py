@@ -54,6 +54,11 @@ class Configuration:
         """Whether some action does more than admit and place."""
         return not {"enqueue", "allocate", "backfill"}.issuperset(self.actions)
 
+    @property
+    def preempts(self) -> bool:
+        """Whether some action evicts by priority within a queue."""
+        return "preempt" in self.actions or "gangpreempt" in self.actions
+
     def entries(self) -> Iterator[PluginEntry]:
         """All plugin entries in tier order."""
         return (entry for tier in self.tiers for entry in tier.plugins)

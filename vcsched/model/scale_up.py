@@ -37,6 +37,7 @@ class ScaleUp:
         self.forbidden_until = -inf  # the API server has refused its request pods, so only its own ask
         self.awaits = False
         self.awaits_spare = False  # it was refused, but may get the nodes that come for another job
+        self.may_inherit = False  # such a job is a gang that has been refused the rest of its nodes
         self.is_unhelped = False  # nodes would not start it, and no capability is the cause
         self.is_capped = False  # it exceeds a capability beside the running jobs and those that await nodes
         self.denial: Why | None = None  # the jobs that ask before it would fill a capability
@@ -62,7 +63,8 @@ class ScaleUp:
         self.contested_at = -inf  # that of the last refusal that other jobs may have caused
         self.running = 0  # its pods on nodes when the attempt began
         self.is_confirmed = False  # nodes have been ordered in the latest attempt
-        self.has_pool = False  # nodes have ever been ordered for such pods
+        self.has_given_way = False  # all of those have come, and other jobs had the first choice
+        self.has_pool = False  # the autoscaler has had or ordered nodes for such pods
 
         self.cause = ""  # why no nodes came; "" until an attempt has failed
         self.failures = 0
@@ -100,18 +102,27 @@ class ScaleUp:
     def may_evict(self) -> bool:
         return self.is_unhelped or (bool(self.cause) and not (self.awaits or self.awaits_spare))
 
+    @property
+    def has_pending_refusal(self) -> bool:
+        """Whether some of its pods were refused in this attempt, which does not count yet."""
+        return self.refused_at >= self.asked_at
+
+    def peak_slots(self) -> float:
+        """Return the most slots that a full pool has had."""
+        return sum([size for size, _ in (self.peaks or {}).values()], 0.0)
+
     def unseen_slots(self) -> float:
         """Return by how much the autoscaler's answers put the size of a full pool above its peak."""
         if not (self.peaks and self.sizes):
             return 0.0
-        return max(0.0, max(self.sizes.values()) - sum([size for size, _ in self.peaks.values()]))
+        return max(0.0, max(self.sizes.values()) - self.peak_slots())
 
     def begin(self, steady: float, now: float, wait_s: float, running: int) -> None:
         """Begin an attempt."""
         self.since, self.deadline, self.asked_at, self.running = steady, steady + wait_s, now, running
         self.awaits, self.is_confirmed, self.fitting = not self.cause, False, 0
         self.peaks, self.uncharged_s = None, 0.0
-        self.has_new_nodes = self.expects_some = self.was_scattered = False
+        self.has_new_nodes = self.expects_some = self.was_scattered = self.has_given_way = False
         self.end_pause()
 
     def rest(self) -> None:

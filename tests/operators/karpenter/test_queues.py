@@ -41,16 +41,24 @@ def test_a_second_team_reclaims_when_the_pool_is_at_its_maximum(start):
 
 
 @ONLY_WITH_SHARING
-def test_reclaim_spares_a_running_gang_while_the_last_nodes_boot_for_its_team(start):
+@pytest.mark.parametrize(
+    ("ready", "cpu"), [(0, "100m"), (1, "30")], ids=["the owner is refused", "the gang is refused"]
+)
+def test_an_owner_evicts_nobody_while_the_last_nodes_boot_for_a_borrower(start, ready, cpu):
     cloud = start(k.pool(6))
     ranks = run_vision(cloud)
-    cloud.machines.boot_s = itertools.repeat(30)
+    cloud.machines.boot_s = itertools.chain([1] * ready, itertools.repeat(40))
     cloud.apply(k.job("newer", 2, queue="vision"))
-    cloud.wait(lambda: "the autoscaler is adding" in cloud.explain("newer"))
+    cloud.wait(lambda: f"those that are ready take {ready} of" in cloud.explain("newer"))
+    waiting = {pod["metadata"]["uid"] for pod in cloud.pods("newer")}
+    owner = k.job("speech", 1, queue="speech")
+    owner["spec"]["template"]["spec"]["containers"][0]["resources"]["requests"] = {"cpu": cpu}
 
-    cloud.run(k.job("speech", 1, queue="speech"))
+    cloud.run(owner)
+    cloud.finish("speech")
 
-    assert cloud.ranks("vision") == ranks
+    cloud.expect_running("newer", 2)
+    assert (cloud.ranks("vision"), cloud.ranks("newer")) == (ranks, waiting)
 
 
 def test_a_refused_gang_keeps_its_partial_order_if_another_team_frees_the_pool(start):

@@ -358,12 +358,12 @@ def test_a_pod_that_seems_to_fit_the_nodes_of_a_booting_gang_evicts_nobody(clust
 
 @pytest.mark.parametrize("conf", ["sharing"], indirect=True)
 @pytest.mark.parametrize("size", [1, 2])
-def test_an_owner_evicts_no_old_gang_while_the_last_nodes_boot_for_a_borrower(cluster_with, size):
+def test_an_owner_evicts_nobody_while_the_last_nodes_boot_for_a_borrower(cluster_with, size):
     cluster = cluster_with(Pool("gpu", 2 + size, boots_s=(150,)))
-    old = running(cluster, "old", size=2, gpus=8)
+    running(cluster, "old", size=2, gpus=8)
     cluster.run(HOUR)
     cluster.submit("new", "a", size=size, gpus=8)
     cluster.run(MINUTE)
 
     assert cluster.starts(cluster.submit("small", "b", gpus=1), 5 * MINUTE)
-    assert old not in cluster.evicted
+    assert cluster.evicted == []

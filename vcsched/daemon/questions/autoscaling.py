@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from vcsched.cache.autoscaling.autoscaler import removal_warning
+from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.framework.autoscaling.arrivals import LOSES_NODE
 from vcsched.framework.autoscaling.node_pools import Obstacle, ceilings_of, obstacle_of
 from vcsched.model.status import EVICTABLE
@@ -49,10 +50,17 @@ def awaits_autoscaler(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> 
     """Return whether a job's start turns on nodes that are coming or going now, which no simulation foresees."""
     if (state := job.scale_up) is None:
         return False
-    if state.awaits or state.awaits_spare or state.expects_some:
+    if state.awaits or state.may_inherit or state.expects_some:
         return True
     causes = scheduler.diagnoser.diagnose(job, is_brief=True).causes if cache.autoscaler.leaving else ()
     return any(cause.facts.get("purpose") == LOSES_NODE for cause in causes)
+
+
+def awaits_boot(job: Job) -> bool:
+    """Return whether a job waits for the nodes of another one. If a simulation starts it at once, then only because
+    nodes take no time to boot there."""
+    state = job.scale_up
+    return state is not None and state.awaits_spare and not any(map(nominated_node_name, job.pending.values()))
 
 
 def is_short_of_nodes(cache: SchedulerCache, job: Job) -> bool:

@@ -13,7 +13,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from vcsched.cache.job_states import owner_of
-from vcsched.daemon.questions.autoscaling import awaits_autoscaler
+from vcsched.daemon.questions.autoscaling import awaits_autoscaler, awaits_boot
 from vcsched.daemon.questions.board import resources_shown
 from vcsched.daemon.questions.podless import needed_pods, podless
 from vcsched.daemon.questions.schema import JobList, ListedJob, Reason
@@ -211,11 +211,13 @@ def _estimate(life: Life, rows: dict[Job, ListedJob], deadlines: Mapping[str, fl
         with suppress(TookTooLongError):
             cpu_s = CONFIRM_S if has_learned else ESTIMATE_S
             certain = Branch(partial(_certain_starts, life, set(rows), deadlines, cpu_s)).answer(COURSE_S)
-    future, waiting = Future(life, 1.0, deadlines), set(rows)
+    future, waiting, booting = Future(life, 1.0, deadlines), set(rows), set(filter(awaits_boot, rows))
     for passed, started in _starts(future, waiting, ESTIMATE_S, until):
         for job in started:
             row = rows[job]
-            if future.has_guessed and job.key in certain and is_same_start(certain[job.key][0], passed):
+            if not passed and job in booting:
+                row.needs_autoscaler = True
+            elif future.has_guessed and job.key in certain and is_same_start(certain[job.key][0], passed):
                 row.starts_in_seconds, row.needs_autoscaler = certain[job.key]
             elif has_learned or not future.has_guessed:
                 row.starts_in_seconds, row.start_is_guessed = passed, future.has_guessed

@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace
 
-from vcsched.daemon.questions.autoscaling import awaits_autoscaler, beyond_pools, is_short_of_nodes
+from vcsched.daemon.questions.autoscaling import awaits_autoscaler, awaits_boot, beyond_pools, is_short_of_nodes
 from vcsched.daemon.questions.domains import domain_of
 from vcsched.daemon.questions.names import owned_by
 from vcsched.daemon.questions.podless import podless_job
@@ -36,7 +36,7 @@ from vcsched.model import readiness
 from vcsched.model.job_names import called
 from vcsched.model.lengths import never_ends
 from vcsched.model.status import ALLOCATED, BINDING, BOUND, PENDING, RELEASING, RUNNING, TERMINATED
-from vcsched.model.waiting import codes, dependencies
+from vcsched.model.waiting import codes, dependencies, messages
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -129,6 +129,10 @@ def _estimate(cache: SchedulerCache, scheduler: Scheduler, job: Job, args: Mappi
     expected = simulated(PACES[1])
     if expected["why"] is not None and expected["needs_autoscaler"]:  # it may get nodes after all
         return replace(present, needs_autoscaler=True)
+    if expected["seconds"] == 0 and awaits_boot(job):
+        return replace(
+            present, why=Reason(codes.NEW_NODES, messages.GETS_SPARE_NODES().sentence), needs_autoscaler=True
+        )
     learned_from, within_s = cache.cluster_state.lengths.seen, None
     needs_bound = not is_grounded(_ground(expected), learned_from)
     may_be_certain = expected["states"] and expected["known"] < expected["ended"]

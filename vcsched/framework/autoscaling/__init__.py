@@ -5,6 +5,7 @@ admission        admits jobs whatever the cluster's size is
 scale_ups        when a job asks for nodes, and when it gives up
 pauses           what lengthens or ends the pause after that
 rivals           which jobs want the same nodes
+spare_nodes      which jobs take the nodes that come for others, at a maximum
 capability_line  which jobs ask next under a capability, and what is held for them
 room             how many pods the nodes take
 answers          what the autoscaler has said to a job

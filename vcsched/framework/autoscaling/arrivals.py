@@ -23,9 +23,9 @@ if TYPE_CHECKING:
     from collections.abc import Hashable
 
     from vcsched.columns.table import BoolArray, FloatArray
+    from vcsched.framework.autoscaling.scale_ups import ScaleUps
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
-    from vcsched.model.scale_up import ScaleUp
     from vcsched.model.task import Request, Task
     from vcsched.search.openings import Openings
 
@@ -50,18 +50,19 @@ class Arrivals:
     def __init__(self) -> None:
         self._holds: dict[Job, Hold] = {}
         self._before: dict[Job | None, int] = {}  # how many holds a gang must respect
+        self._ceded: dict[Job | None, tuple[Job, ...]] = {}  # the gangs that give way to a job
 
-    def open(self, plugin: Plugin, ssn: Session, gangs: list[tuple[Job, ScaleUp]], leaving: dict[Job, Demand]) -> None:
-        """Divide the free slots among the ranks on leaving nodes and these gangs, and register the filter for them."""
-        self._ssn, self._holds, self._before = ssn, {}, {}
-        if gangs or leaving:
-            self._divide(ssn, dict(gangs), leaving)
+    def open(self, plugin: Plugin, ssn: Session, scale_ups: ScaleUps, leaving: dict[Job, Demand]) -> None:
+        """Divide the free slots among the ranks on leaving nodes and the gangs, and register the filter for them."""
+        self._ssn, self._holds, self._before, self._ceded = ssn, {}, {}, {}
+        if scale_ups.gangs or leaving:
+            self._divide(ssn, scale_ups, leaving)
         if self._holds:
             ssn.report_holds(self._unused)
             ssn.predicate.add(plugin, vector=self._refuse, reads="job", version=self._version, hint=self._hint)
 
-    def _divide(self, ssn: Session, gangs: dict[Job, ScaleUp], leaving: dict[Job, Demand]) -> None:
-        free = np.maximum(ssn.node_table.idle[:, : ssn.node_table.n], 0.0)
+    def _divide(self, ssn: Session, scale_ups: ScaleUps, leaving: dict[Job, Demand]) -> None:
+        gangs, free = dict(scale_ups.gangs), np.maximum(ssn.node_table.idle[:, : ssn.node_table.n], 0.0)
         for hold in ssn.cache.withheld.table().holds:
             if hold.purpose not in (_WAITS, LOSES_NODE) and hold.job not in gangs:
                 free[:, list(hold.rows)] = 0.0
@@ -81,6 +82,9 @@ class Arrivals:
                 exhausted.add(kind)
             elif had < state.pods:
                 ssn.reconsider(job)  # it starts now, or learns that these nodes do not suit it
+                for claimant in scale_ups.give_way(job):
+                    self._ceded[claimant] = *self._ceded.get(claimant, ()), job
+                    self._before.pop(job, None)  # its own hold keeps it from starting
 
     def _take(self, job: Job, demand: Demand, purpose: str, free: FloatArray, main: Request | None = None) -> int:
         """Hold slots out of `free`, the newest nodes first. Returns how many pods with the `main` request have one."""
@@ -119,13 +123,14 @@ class Arrivals:
         return self._before.get(ask.job, len(self._holds))
 
     def _version(self, ask: Ask) -> Hashable:
-        return self._respected(ask), self._ssn.uid, self._ssn.cluster.room_log.position
+        return self._respected(ask), self._ceded.get(ask.job), self._ssn.uid, self._ssn.cluster.room_log.position
 
     def _refuse(self, ask: Ask, nodes: Nodes, verdict: Any) -> None:
-        verdict.fail(self._closed(ask.request, self._respected(ask))[nodes.rows], REASON, UNSCHEDULABLE)
+        closed = self._closed(ask.request, self._respected(ask), self._ceded.get(ask.job, ()))
+        verdict.fail(closed[nodes.rows], REASON, UNSCHEDULABLE)
 
     def _hint(self, ask: Ask, openings: Openings) -> RetryHint | None:
-        if self._respected(ask) < len(self._holds):
+        if self._respected(ask) < len(self._holds) or ask.job in self._ceded:
             return None
         return RetryHint(partial(self._room, ask.request, openings), 1.0, (REASON, openings))
 
@@ -136,12 +141,12 @@ class Arrivals:
         closed = self._closed(request, len(self._holds))
         return float(sum([pods for row, pods in openings.rows.items() if not closed[row]]))
 
-    def _closed(self, request: Request, count: int) -> BoolArray:
+    def _closed(self, request: Request, count: int, ignored: tuple[Job, ...] = ()) -> BoolArray:
         """Return by row whether the first holds leave too little for a pod."""
         table = self._ssn.node_table
         held = np.zeros((table.n, self._ssn.space.width))
         for job, hold in islice(self._holds.items(), count):
-            if hold.amounts is not None and _stands(job, hold):
+            if hold.amounts is not None and job not in ignored and _stands(job, hold):
                 held[list(hold.rows)] += hold.amounts
         refused = np.zeros(table.n, dtype=np.bool_)
         for column, amount in request.items:

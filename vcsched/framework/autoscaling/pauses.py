@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 def follow_pause(ssn: Session, job: Job, state: ScaleUp, room: Room) -> None:
     """Lengthen a pause if nodes have come for nothing, and shorten it if a new attempt could start the job."""
-    state.has_pool = state.has_pool or bool(room.bought)
+    state.has_pool = state.has_pool or room.has_pool
     has_arrived = room.newest >= state.asked_at
     would_fit = max(room.capacity.values(), default=0.0) >= state.pods
     if has_arrived and state.uncharged_s:
@@ -29,7 +29,7 @@ def follow_pause(ssn: Session, job: Job, state: ScaleUp, room: Room) -> None:
         state.end_pause(ssn.steady + at - ssn.now)  # with these nodes it may evict then
     if state.peaks is not None:
         domain = _freed_domain(state.peaks, room, state.pods)
-        size = sum([each for each, _ in state.peaks.values()])
+        size = state.peak_slots()
         state.headroom = size - sum(room.capacity.values()) if size else None
         if domain is not None:
             state.domain = domain
@@ -101,10 +101,10 @@ def keeps_reserved_nodes(ssn: Session, job: Job, state: ScaleUp, room: Room) -> 
 
 def leaves_spare_nodes(ssn: Session, state: ScaleUp) -> bool:
     """Return whether a gang has been refused a part of its nodes, while the others may still be on their way."""
-    if not (state.is_confirmed and state.pods > 1):
+    if state.has_given_way or not (state.is_confirmed and state.pods > 1):
         return False
     if state.is_open:
-        return state.refused_at >= state.asked_at
+        return state.has_pending_refusal
     return state.was_refused and _is_recent(ssn, state) and ssn.cache.autoscaler.is_growing()
 
 

@@ -56,25 +56,6 @@ def new_turns(states: dict[Job, ScaleUp], at_maximum: list[Task], steady: float)
     return [*hopeful, *refused] if hopeful and refused else []
 
 
-def may_inherit(state: ScaleUp, gangs: list[ScaleUp]) -> bool:
-    """Return whether a job might use the nodes that were bought for one of these gangs."""
-    return any(gang is not state and compete(state.task, gang.task) for gang in gangs)
-
-
-def with_orders(awaiting: dict[Job, ScaleUp]) -> list[tuple[Job, Task]]:
-    """Return one job and pod of each form, queue and priority for which nodes have been ordered."""
-    found = [(job, state.task) for job, state in awaiting.items() if state.is_confirmed and state.task is not None]
-    return list({(task.form, job.queue, job.priority): (job, task) for job, task in found}.values())
-
-
-def may_displace(job: Job, state: ScaleUp, ordered: list[tuple[Job, Task]]) -> bool:
-    """Return whether a job might take the nodes of one of these jobs, which unlike a running one loses no work."""
-    return any(
-        (other.queue is not job.queue or other.priority < job.priority) and compete(state.task, task)
-        for other, task in ordered
-    )
-
-
 def could_use(task: Task | None, labels: dict[str, list[str]]) -> bool:
     """Return whether a pod's node selector and affinity do not contradict the labels of a pool."""
     return task is None or any(

@@ -23,12 +23,14 @@ if TYPE_CHECKING:
 
 class Room(NamedTuple):
     """By domain, how many pods of a form the nodes take when empty and now. `newest` is when the youngest node with a
-    free slot was created, and `bought` are the autoscaler's among such nodes."""
+    free slot was created, and `bought` are the autoscaler's among such nodes. It `has_pool` if a node of the
+    autoscaler suits the form, free or not."""
 
     capacity: dict[str, float]
     free: dict[str, float]
     newest: float
     bought: list[Node]
+    has_pool: bool
 
     def used(self, domain: str) -> float:
         return self.capacity.get(domain, 0.0) - self.free.get(domain, 0.0)
@@ -65,7 +67,10 @@ def _count(ssn: Session, job: Job, task: Task, label: str) -> Room:
 
     newest = max([created(node) for node in nodes], default=0.0)
     bought = [node for node in nodes if ssn.cache.autoscaler.may_remove(node)]
-    return Room(by_domain(slots_of(ssn, job, task, state.nodes.alloc[:, :n])), by_domain(free), newest, bought)
+    capacity = slots_of(ssn, job, task, state.nodes.alloc[:, :n])
+    suitable = [state.node_at[row] for row in np.flatnonzero(capacity).tolist()]
+    has_pool = any(node is not None and ssn.cache.autoscaler.may_remove(node) for node in suitable)
+    return Room(by_domain(capacity), by_domain(free), newest, bought, has_pool)
 
 
 class Rooms:

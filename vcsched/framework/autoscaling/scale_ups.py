@@ -19,7 +19,6 @@ from vcsched.framework.autoscaling.pauses import (
     follow_pause,
     forget_outdated_failure,
     keeps_reserved_nodes,
-    leaves_spare_nodes,
     note_size,
     refused_guarantees,
 )
@@ -28,15 +27,13 @@ from vcsched.framework.autoscaling.rivals import (
     could_use,
     is_behind_arrivals,
     keeps_arrivals,
-    may_displace,
-    may_inherit,
     new_turns,
     precedence,
     rivals_of,
-    with_orders,
 )
 from vcsched.framework.autoscaling.room import Room, Rooms, leaving_slots
 from vcsched.framework.autoscaling.shortfall import Shortfall, requests_to_keep
+from vcsched.framework.autoscaling.spare_nodes import SpareNodes, claimants_of
 from vcsched.framework.queues.borrowing import total_of
 from vcsched.framework.reporting.needs import needs_of
 from vcsched.framework.reporting.scale_ups import NODES_MAY_HELP, last_reported
@@ -78,6 +75,7 @@ class ScaleUps:
         self._states: dict[Job, ScaleUp] = {}
         self.awaiting: dict[Job, ScaleUp] = {}
         self.gangs: list[tuple[Job, ScaleUp]] = []  # those of them for which this session holds nodes
+        self._giving_way: list[Job] = []  # the gangs that do not start in this session
         self._rooms = Rooms()
         self.line = CapabilityLine(self._rooms, self.could_grow_for)
         self._look_at = -inf
@@ -94,6 +92,9 @@ class ScaleUps:
                 self._restore(job)
         for job in ssn.cluster_state.departed.values():
             self._drop(job)
+        while self._giving_way:
+            if (gang := self._giving_way.pop()) in self._states:
+                ssn.reconsider(gang)
         before, self._version = self._version, (ssn.cluster_state.node_log.position, ssn.cache.autoscaler.found)
         is_due = ssn.steady >= self._look_at or (self._has_stopped and not ssn.cache.options.is_live)
         if is_due or before != self._version:
@@ -119,6 +120,21 @@ class ScaleUps:
         if state is not None and state.is_capped and self.line.holds_back(job):
             return True
         return bool(self._ssn.diagnoser.over_capabilities(job, needs_of(job)))
+
+    def give_way(self, gang: Job) -> list[Job]:
+        """Return the jobs that may use a gang's nodes in the session in which the last one has become ready. If there
+        are any, the gang starts one session later, unless they have taken some."""
+        ssn, states = self._ssn, self._states
+        if claimants := claimants_of(ssn, gang, states):
+            self._giving_way.append(gang)
+            states[gang].has_given_way, states[gang].contested_at = True, -inf
+            spare = SpareNodes(ssn, states, self._giving_way)
+            for job in claimants:
+                if states[job].cause:
+                    spare.offer(job, states[job])
+                ssn.reconsider(job)
+            ssn.wake_in(0.0)
+        return claimants
 
     def could_grow_for(self, job: Job) -> bool:
         """Return whether neither a job nor one that wants the same nodes has been refused."""
@@ -176,8 +192,7 @@ class ScaleUps:
         autoscaler.expire_answers()
         changed = [pool.labels for pool in autoscaler.found.pools if self._pools and pool not in self._pools]
         self._pools = autoscaler.found.pools or self._pools
-        sparing = [state for state in self._states.values() if leaves_spare_nodes(ssn, state)]
-        ordered = with_orders(self.awaiting) if ssn.configuration.may_evict and autoscaler.is_growing() else []
+        spare = SpareNodes(ssn, self._states)
         with_pool = {state.task.form for state in self._states.values() if state.has_pool and state.task is not None}
         exhausted: set[int] = set()
         for job, state in self._states.items():
@@ -188,8 +203,8 @@ class ScaleUps:
                 state.expect_room()
             if state.task is not None and (keeps_arrivals(job) or not state.asks):
                 self._observe(job, state, self._rooms.of(ssn, job, state.task, state.label))
-            if state.cause and (sparing or ordered or state.awaits_spare):
-                self._note_spare(job, state, may_inherit(state, sparing) or may_displace(job, state, ordered))
+            if state.cause:
+                spare.offer(job, state)
             if state.cause and not state.awaits_spare:
                 forget_outdated_failure(ssn, job, state)
             if state.due <= ssn.steady or (job.reserved is not None and state.asks != self._asks(job, state)):
@@ -230,13 +245,6 @@ class ScaleUps:
         elif state.label and not state.domain:
             state.due = 0.0  # its first node may have shown a domain
 
-    def _note_spare(self, job: Job, state: ScaleUp, may_come: bool) -> None:
-        """Have a job wait for the nodes that come for other jobs. A series of those must not delay it for ever."""
-        if state.awaits_spare != (self._ssn.steady < state.first_deadline and may_come):
-            state.awaits_spare = not state.awaits_spare
-            self._ssn.reconsider(job)
-            self._ssn.committed()
-
     def _expect(self, state: ScaleUp) -> None:
         autoscaler = self._ssn.cache.autoscaler
         if state.task is not None and (state.is_confirmed or autoscaler.adds_nodes_for(state.task)):
@@ -246,6 +254,8 @@ class ScaleUps:
 
     def judge(self, job: Job) -> None:
         """Decide whether and how a job asks for nodes. Call it when the session closes, before its reason is read."""
+        if job in self._giving_way and job.pending:
+            return
         ssn, requests = self._ssn, []
         if job.queue is None or not (job.pending or job.counts[PIPELINED] or job.counts[ALLOCATED]):
             self._drop(job)
@@ -310,6 +320,7 @@ class ScaleUps:
     def _go_on(self, job: Job, state: ScaleUp, shortfall: Shortfall, room: Room, *, is_held: bool) -> None:
         """Begin, follow or end the attempt of a job that nodes would help, and set whether it asks."""
         ssn = self._ssn
+        state.has_pool = state.has_pool or room.has_pool
         answers = Answers(ssn, job, state, shortfall)
         if not state.is_open and (not state.pause.lasts(ssn.steady) or (state.asks and answers.has_purchase)):
             self._begin(job, state)

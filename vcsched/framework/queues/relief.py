@@ -43,7 +43,7 @@ def _victims(ssn: Session, tasks: list[Task], together: Task) -> Iterator[list[T
     job, actions = tasks[0].job, ssn.configuration.actions
     if job is None or job.queue is None:
         return
-    if ("preempt" in actions or "gangpreempt" in actions) and job.priority > min(ssn.cluster_state.priorities.counts):
+    if ssn.configuration.preempts and job.priority > min(ssn.cluster_state.priorities.counts):
         for pods in _evictable(job, [other for other in job.queue.jobs.values() if other.priority < job.priority]):
             yield ssn.preemptable(tasks[0], pods)
     if ("reclaim" in actions or "gangreclaim" in actions) and ssn.preemptive(job.queue, tasks):

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from collections.abc import Collection
 
     from vcsched.cache.cache import SchedulerCache
-    from vcsched.columns.table import FloatArray
+    from vcsched.columns.table import FloatArray, IntArray
     from vcsched.model.job import Job
     from vcsched.model.node import Node
     from vcsched.model.task import Task
@@ -72,6 +72,7 @@ class Autoscaler:
         self._gone_at = -inf  # the steady time until which `found` counts
         self.scaling: frozenset[int] = frozenset()
         self.exhausted: frozenset[int] = frozenset()
+        self.removable_rows: IntArray = np.zeros(0, np.int64)  # those of the nodes that it `may_remove`
         self.leaving: dict[str, Node] = {}
         self.answers: dict[tuple[str, str], ScaleUpAnswer] = {}  # the latest, by the namespace and uid of the pod
         self.expected: frozenset[bool] = frozenset()  # whether the nodes that jobs await have GPUs
@@ -121,11 +122,13 @@ class Autoscaler:
         return is_on
 
     def refresh(self) -> None:
-        """Bring `scaling` up to date. Call it only while `is_on`."""
+        """Bring `scaling` and `removable_rows` up to date. Call it only while `is_on`."""
         state = self._cache.cluster_state
         if self._version != (version := (state.epoch, state.node_log.position, state.space.width, self.found.names)):
             self._version = version
-            scales = state.nodes.alloc[:, [node.row for node in self._bought.values()]].any(axis=1)
+            nodes = self._bought if self.found.names else state.nodes_by_name
+            self.removable_rows = np.array([node.row for node in nodes.values()], np.int64)
+            scales = state.nodes.alloc[:, self.removable_rows].any(axis=1)
             scales |= (state.total("alloc") == 0) | (not self.found.names)
             if (scaling := frozenset(np.flatnonzero(scales).tolist())) != self.scaling:
                 self.scaling = scaling

@@ -130,9 +130,8 @@ def _estimate(cache: SchedulerCache, scheduler: Scheduler, job: Job, args: Mappi
     if expected["why"] is not None and expected["needs_autoscaler"]:  # it may get nodes after all
         return replace(present, needs_autoscaler=True)
     if expected["seconds"] == 0 and awaits_boot(job):
-        return replace(
-            present, why=Reason(codes.NEW_NODES, messages.GETS_SPARE_NODES().sentence), needs_autoscaler=True
-        )
+        why = Reason(codes.NEW_NODES, messages.GETS_SPARE_NODES().sentence)
+        return replace(present, why=why, needs_autoscaler=True)
     learned_from, within_s = cache.cluster_state.lengths.seen, None
     needs_bound = not is_grounded(_ground(expected), learned_from)
     may_be_certain = expected["states"] and expected["known"] < expected["ended"]

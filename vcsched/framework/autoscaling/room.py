@@ -68,8 +68,7 @@ def _count(ssn: Session, job: Job, task: Task, label: str) -> Room:
     newest = max([created(node) for node in nodes], default=0.0)
     bought = [node for node in nodes if ssn.cache.autoscaler.may_remove(node)]
     capacity = slots_of(ssn, job, task, state.nodes.alloc[:, :n])
-    suitable = [state.node_at[row] for row in np.flatnonzero(capacity).tolist()]
-    has_pool = any(node is not None and ssn.cache.autoscaler.may_remove(node) for node in suitable)
+    has_pool = bool(capacity[ssn.cache.autoscaler.removable_rows].any())
     return Room(by_domain(capacity), by_domain(free), newest, bought, has_pool)
 
 

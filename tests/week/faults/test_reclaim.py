@@ -188,3 +188,27 @@ def test_an_owner_is_told_if_the_time_of_its_reservation_is_a_guess(cluster_of, 
     cluster.run(30 * MINUTE)
 
     assert cluster.explain(owner).reservation.is_guessed == (not estimate_s)
+
+
+@pytest.mark.parametrize("gangs", [1, 2])
+def test_a_gang_of_exactly_its_share_reclaims_beside_a_team_on_another_type(cluster_of, gangs):
+    cluster = cluster_of("impatient", h100=6, a100=1)
+    cluster.add_team("third")
+    cluster.submit("other", "third", gpus=8, model="a100")
+    cluster.submit("borrower", "a", size=4, gpus=8, model="h100")
+    cluster.run(MINUTE)
+
+    owners = [cluster.submit(f"owner-{number}", "b", size=3, gpus=8, model="h100") for number in range(gangs)]
+
+    assert cluster.starts(owners[0], 2 * MINUTE), cluster.why(owners[0])
+    cluster.run(HOUR)
+    assert [job.name for job in cluster.evicted] == ["borrower"]
+
+
+def test_an_evicted_gang_is_told_so_until_it_has_pods_again(cluster_of):
+    cluster = cluster_of("impatient", h100=2)
+    borrower = cluster.submit("borrower", "a", size=2, gpus=8)
+    cluster.run(MINUTE)
+
+    assert cluster.starts(cluster.submit("owner", "b", gpus=8), MINUTE)
+    assert "it was evicted for a job of queue b" in cluster.why(borrower)

@@ -23,7 +23,7 @@ from vcsched.cache.job_states import (
     unstarted_pods,
 )
 from vcsched.daemon.questions.schema import Trouble
-from vcsched.framework.reporting.missing_pods import incomplete
+from vcsched.framework.reporting.missing_pods import after_eviction, incomplete
 from vcsched.kube.keys import COMPLETION_INDEX, INDEX_FAILURES, OWN_FAILURE, POD_READY
 from vcsched.kube.objects.workload import Summary
 from vcsched.kube.workloads.deferred import BEING_RESUMED, HAND_OVER_S
@@ -110,6 +110,8 @@ def trouble_of(cache: SchedulerCache, job: Job) -> Trouble | None:
                 return Trouble("resuming", BEING_RESUMED)
             return Trouble("suspended", NOT_RESUMED.format(job=name))
         if summary.scheduler and job.key not in cache.cluster_state.jobs:
+            if evicted := after_eviction(cache, job):
+                return Trouble(NO_PODS, evicted.sentence)
             advice = f"if the API server refuses them, `kubectl describe {name} -n {job.namespace}` shows why"
             return Trouble(NO_PODS, f"its controller has created no pods; {advice}")
         return _quota_deadlock(cache, job)

@@ -58,8 +58,13 @@ class Surplus:
         wanted = total_of([task.request.as_pending() for task in tasks])
         if self._rivals is not None:
             wanted = self._rivals.columns.main(wanted)
-        row, charged, deserved = queue.row, self._charged, self._lasting
-        return not any(charged[column][row] + amount > deserved[column][row] for column, amount in wanted.items())
+        return all(amount <= self._owed(column, queue.row) for column, amount in wanted.items())
+
+    def _owed(self, column: int, row: int) -> float:
+        """Return what a queue may still reclaim. The division stops within the tolerance of the exact shares, which
+        Volcano's rules ignore."""
+        error = 0.0 if self._rivals is None else self._terms[column][2]
+        return self._lasting[column][row] - self._charged[column][row] + error
 
     def victims(self, reclaimer: Task, candidates: Sequence[Task]) -> tuple[Sequence[Task], int]:
         """Return the candidates whose queue still holds more than it deserves after the earlier victims are gone."""
@@ -108,7 +113,7 @@ class Surplus:
         if not self.is_open(home):
             return False
         judged = total_of([victim.as_pending()]) if self._rivals is None else self._rivals.main(victim)
-        return all(self._charged[column][home.row] <= self._lasting[column][home.row] for column in judged)
+        return all(self._owed(column, home.row) >= 0 for column in judged)
 
     def owes(self, queue: Queue, request: Request) -> bool:
         """Whether a queue could lose such a pod if it held one more."""
@@ -144,7 +149,7 @@ class Surplus:
             return False
         own = home.row
         for column in rivals.remaining(reclaimer, victim, lambda c: self._most[0][c][own] - self._charged[c][own]):
-            if rivals.wins(reclaimer, victim, column, self._lasting[column][own] - self._charged[column][own], is_over):
+            if rivals.wins(reclaimer, victim, column, self._owed(column, own), is_over):
                 return True
         if any(column in self._contested for column in common):
             return False

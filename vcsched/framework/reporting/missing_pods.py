@@ -27,7 +27,7 @@ def incomplete(cache: SchedulerCache, job: Job) -> Why | None:
     if pods < minimum:
         if stranded := cache.stranded.of(job):
             return cache.stranded.why(stranded[0])
-        if evicted := _evicted(cache, job):
+        if evicted := after_eviction(cache, job):
             return evicted
         if job.counts[RELEASING]:
             return messages.PODS_DELETED(leaving=job.counts[RELEASING], pods=pods, minimum=minimum)
@@ -52,7 +52,7 @@ def _advice(job: Job) -> str:
     return f"see the status and events of {kind.lower()}/{name}"
 
 
-def _evicted(cache: SchedulerCache, job: Job) -> Why | None:
+def after_eviction(cache: SchedulerCache, job: Job) -> Why | None:
     """Return the reason of a gang whose controller has yet to replace evicted pods, or None."""
     has_lost = job.counts[RELEASING] or job.counts[FAILED]
     has_victims = has_lost and any(podflags.makes_way(task.pod) for task in job.tasks.values())

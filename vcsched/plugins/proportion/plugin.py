@@ -277,7 +277,7 @@ class Proportion(Plugin):
         due, has_surplus = self._with_full_demand(queue)
         row, deserved = queue.row, due[:, queue.row].tolist()
         if not self._ssn.compat.shares_are_limits:
-            wanted = self._types.main(wanted)
+            wanted, deserved = self._types.main(wanted), (due[:, row] + self._tolerance).tolist()
         is_covered = all(self._charged[column][row] + amount <= deserved[column] for column, amount in wanted.items())
         return is_covered and any(has_surplus[column] for column in wanted)
 

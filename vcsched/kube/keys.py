@@ -199,6 +199,8 @@ OFFLINE_JOB_EVICTING = "volcano.sh/offline-job-evicting"
 """Node annotation: Volcano's agent sets it while it evicts offline jobs. It is only shown in dumps."""
 
 KARPENTER, CLUSTER_AUTOSCALER = "karpenter", "cluster-autoscaler"  # as the sources of events
+# How its refusals begin for a NodePool that does not suit a pod, the least informative first.
+KARPENTER_MISMATCHES = "incompatible requirements", "did not tolerate", "no instance type has enough resources"
 KARPENTER_POOL = "karpenter.sh/nodepool"
 HOSTNAME = "kubernetes.io/hostname"
 POD_SECURITY_LEVEL = "pod-security.kubernetes.io/enforce"  # a label of a Namespace

@@ -113,12 +113,14 @@ def test_the_gang_keeps_them(booting, gang, rival):
 
 
 def test_when_tells_the_owner_that_it_starts_on_them(booting):
-    cluster, _ = booting(first_s=BOOT_S)
+    cluster, borrower = booting(first_s=BOOT_S)
+    assert "may get them first" not in cluster.when(borrower)
     owner = cluster.submit("owner", "b", gpus=1)
     assert cluster.run(90, lambda: "evicts nobody yet" in cluster.why(owner))
 
     assert "starts when its new nodes are ready: it can probably use those" in cluster.when(owner)
     assert cluster.listed(owner).starts_in_seconds is None
+    assert "may get them first" in cluster.when(borrower)
 
 
 def test_a_job_that_cannot_claim_them_is_told_when_the_gang_ends(booting):
@@ -129,3 +131,25 @@ def test_a_job_that_cannot_claim_them_is_told_when_the_gang_ends(booting):
     assert "starts in about 20m" in cluster.when(later)
     assert not cluster.starts(later, 20 * MINUTE)
     assert cluster.starts(later, LEFT_S)
+
+
+def test_the_list_of_jobs_keeps_saying_that_the_ready_one_is_held(booting):
+    cluster, _ = booting()
+    owner = cluster.submit("owner", "b", gpus=8)
+    assert cluster.run(90, lambda: "evicts nobody yet" in cluster.why(owner))
+
+    for _ in range(4):
+        cluster.run(20)
+        assert cluster.listed(owner).why.stage == "held"
+
+
+def test_a_borrower_that_soon_buys_a_node_again_is_told_so(booting):
+    cluster, borrower = booting()
+    owner = running(cluster, "owner", "b", gpus=8)
+    assert cluster.run(5 * MINUTE, lambda: len(cluster.cloud.machines) == 5)
+    cluster.autoscaler.events.is_silent = cluster.autoscaler.NAME == "karpenter"  # as for two minutes after an order
+
+    cluster.cancel(owner)
+
+    assert cluster.run(MINUTE, lambda: "the autoscaler is adding" in cluster.why(borrower))
+    assert cluster.starts(borrower, BOOT_S)

@@ -386,10 +386,12 @@ def test_a_restart_does_not_take_the_present_nodes_for_the_size_of_the_pool(clus
     assert cluster.starts(gang, 10 * MINUTE)
 
 
-def test_a_job_that_never_got_a_node_is_told_nothing_of_other_pools(cluster_with):
-    cluster = cluster_with(Pool("gpu", 2), Pool("other", 3, model="a100"))
+@pytest.mark.parametrize(("model", "other"), [("h100", "a100"), ("", "")])
+def test_a_job_that_never_got_a_node_is_told_nothing_of_other_pools(cluster_with, model, other):
+    cluster = cluster_with(Pool("gpu", 2), Pool("other", 3, model=other))
     running(cluster, "first", size=2, gpus=8, model="h100")
-    job = cluster.submit("second", "a", gpus=4, model="h100")
+    job = cluster.submit("second", "a", gpus=4, model=model)
 
     assert cluster.run(2 * MINUTE, lambda: "did not grow" in cluster.why(job))
     assert "incompatible" not in cluster.why(job)
+    assert "enough resources" not in cluster.why(job)

@@ -190,6 +190,11 @@ class Autoscaler:
         """Return whether a node is new and not ready yet."""
         return self._cache.clock() < self._booting.get(name, -inf) + self._cache.options.node_wait_s
 
+    def pools_booting_since(self, at: float) -> set[str | None]:
+        """Return the NodePools of the nodes that have been created since a unix time, and are not ready yet."""
+        nodes = self._cache.cluster_state.nodes_by_name
+        return {nodes[name].labels.get(keys.KARPENTER_POOL) for name, since in self._booting.items() if since >= at}
+
     def may_remove(self, node: Node) -> bool:
         """Return whether a node is not that of a fixed pool."""
         return node.name in self._bought or not self.found.names

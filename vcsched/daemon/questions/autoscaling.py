@@ -8,6 +8,7 @@ from vcsched.cache.autoscaling.autoscaler import removal_warning
 from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.framework.autoscaling.arrivals import LOSES_NODE
 from vcsched.framework.autoscaling.node_pools import Obstacle, ceilings_of, obstacle_of
+from vcsched.framework.autoscaling.rivals import compete
 from vcsched.model.status import EVICTABLE
 
 if TYPE_CHECKING:
@@ -16,6 +17,7 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
 
 MOST_VALUES = 10
+CONTESTED = "the pool has too few nodes for all jobs, so a job that could evict this one may get them first"
 
 
 def scaling_warnings(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> list[str]:
@@ -27,7 +29,23 @@ def scaling_warnings(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> l
         found.append(obstacle.sentence)
     elif state is not None and state.cause and not state.has_pool and (doubt := _unknown_label(cache, job)):
         found.append(doubt)
+    elif is_contested(cache, scheduler, job):
+        found.append(CONTESTED)
     return found
+
+
+def is_contested(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> bool:
+    """Return whether others may claim the nodes that a job awaits. The shares decide that once those are ready."""
+    own = job.scale_up
+    if own is None or not (own.awaits and scheduler.configuration.may_evict) or job.partially_bound:
+        return False
+    return any(
+        (other.queue is not job.queue or other.priority > job.priority)
+        and (state.awaits_spare or (state.awaits and own.has_pending_refusal))
+        and compete(state.task, own.task)
+        for other in cache.cluster_state.pending_jobs().values()
+        if (state := other.scale_up) is not None and state.has_pool
+    )
 
 
 def beyond_pools(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> Obstacle | None:

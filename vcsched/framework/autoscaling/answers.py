@@ -7,7 +7,9 @@ from math import inf
 from typing import TYPE_CHECKING, Final
 
 from vcsched.cache.autoscaling.autoscaler import main_resource
+from vcsched.framework.autoscaling.node_pools import pools_for
 from vcsched.framework.autoscaling.rivals import could_use
+from vcsched.kube.keys import KARPENTER_MISMATCHES
 from vcsched.model.waiting import codes
 
 if TYPE_CHECKING:
@@ -20,7 +22,6 @@ if TYPE_CHECKING:
 
 _AT_LIMIT: Final = codes.as_reason(codes.LIMIT)
 _POOL: Final = re.compile(r"NodePool=([\w.-]+)")
-_MISMATCH: Final = "incompatible requirements"
 _BACKS_OFF: Final = "in backoff after failed scale-up"  # the Cluster Autoscaler's refusal if machines did not come
 SETTLE_S: Final = 3.0
 """The events of one decision come in any order, so a refusal counts only after this time."""
@@ -58,13 +59,22 @@ class Answers:
         self.is_temporary = _BACKS_OFF in self.refusal
 
 
+def has_silent_order(ssn: Session, state: ScaleUp) -> bool:
+    """Return whether a node boots for a job that asks again because its pool has room. Karpenter reports no further
+    purchase for a pod within two minutes."""
+    if not state.has_new_chance or state.task is None:
+        return False
+    booting = ssn.cache.autoscaler.pools_booting_since(state.asked_at)
+    return bool(booting) and any(pool.name in booting for pool in pools_for(ssn.cache, state.task))
+
+
 def _relevant(text: str, task: Task, state: ScaleUp, pools: tuple[NodePool, ...]) -> str:
     """Return a refusal without the NodePools that a pod could not use. Karpenter names each one that is full. If a
     pool is known to suit the pod, the mismatches that it lists are those of other pools."""
     others = {pool.name for pool in pools if not could_use(task, pool.labels)}
     causes = [cause for cause in text.split("; ") if others.isdisjoint(_POOL.findall(cause))]
-    if state.has_pool:
-        causes = [cause for cause in causes if not cause.startswith(_MISMATCH)] or causes
+    for mismatch in KARPENTER_MISMATCHES if state.has_pool else ():
+        causes = [cause for cause in causes if not cause.startswith(mismatch)] or causes
     return "; ".join(causes) or text
 
 

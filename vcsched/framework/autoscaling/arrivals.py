@@ -58,7 +58,7 @@ class Arrivals:
         if scale_ups.gangs or leaving:
             self._divide(ssn, scale_ups, leaving)
         if self._holds:
-            ssn.report_holds(self._unused)
+            ssn.report_holds(partial(_unused, self._holds))
             ssn.predicate.add(plugin, vector=self._refuse, reads="job", version=self._version, hint=self._hint)
 
     def _divide(self, ssn: Session, scale_ups: ScaleUps, leaving: dict[Job, Demand]) -> None:
@@ -113,9 +113,6 @@ class Arrivals:
             self._holds[job] = Hold(job, purpose, until, tuple(held), np.array(list(held.values())))
         return fitting
 
-    def _unused(self) -> list[Hold]:
-        return [hold for job, hold in self._holds.items() if _stands(job, hold)]
-
     def _respected(self, ask: Ask) -> int:
         """Return how many holds count for a pod: none if it completes a running gang, or has a nominated node."""
         if ask.job is not None and (ask.job.partially_bound or nominated_node_name(ask.task)):
@@ -155,6 +152,10 @@ class Arrivals:
                     table.future[column, : table.n] - held[:, column] <= amount - EPSILON
                 )
         return refused
+
+
+def _unused(holds: dict[Job, Hold]) -> list[Hold]:
+    return [hold for job, hold in holds.items() if _stands(job, hold)]
 
 
 def _stands(job: Job, hold: Hold) -> bool:

@@ -12,7 +12,7 @@ from math import floor, inf
 from typing import TYPE_CHECKING, Final
 
 from vcsched.cache.autoscaling.autoscaler import main_resource
-from vcsched.framework.autoscaling.answers import SETTLE_S, Answers
+from vcsched.framework.autoscaling.answers import SETTLE_S, Answers, has_silent_order
 from vcsched.framework.autoscaling.capability_line import CapabilityLine
 from vcsched.framework.autoscaling.node_pools import Ceiling, ceilings_of
 from vcsched.framework.autoscaling.pauses import (
@@ -239,7 +239,7 @@ class ScaleUps:
         """Follow the nodes that come and go during an attempt or a pause."""
         if not state.is_open:
             follow_pause(self._ssn, job, state, room)
-        elif room.newest >= state.asked_at and not state.is_confirmed:
+        elif not state.is_confirmed and (room.newest >= state.asked_at or has_silent_order(self._ssn, state)):
             self._confirm(job, state)
             state.due = 0.0
         elif state.label and not state.domain:

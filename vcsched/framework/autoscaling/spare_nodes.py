@@ -52,11 +52,16 @@ def claimants_of(ssn: Session, gang: Job, states: dict[Job, ScaleUp]) -> list[Jo
     shares include them. An autoscaler that cannot serve them all may have refused the pods of any."""
     if gang.partially_bound or not ssn.configuration.may_evict:
         return []
-    own, refused = states[gang], [job for job, state in states.items() if state.cause and not state.awaits]
+    own, refused = states[gang], [job for job, state in states.items() if _is_refused(state)]
     claimants = _outranking(ssn, gang, refused, states)
     if own.has_pending_refusal or own.has_given_way or any(states[job].has_pool for job in claimants):
-        claimants += _outranking(ssn, gang, [job for job, state in states.items() if state.awaits], states)
+        hopeful = [job for job, state in states.items() if state.awaits and not _is_refused(state)]
+        claimants += _outranking(ssn, gang, hopeful, states)
     return claimants
+
+
+def _is_refused(state: ScaleUp) -> bool:
+    return state.has_pending_refusal if state.awaits else bool(state.cause)
 
 
 def _outranking(ssn: Session, gang: Job, jobs: list[Job], states: dict[Job, ScaleUp]) -> list[Job]:

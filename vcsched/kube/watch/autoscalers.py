@@ -23,6 +23,7 @@ from vcsched.kube.keys import (
     CLUSTER_AUTOSCALER,
     GPU_PRODUCT,
     KARPENTER,
+    KARPENTER_MISMATCHES,
     KARPENTER_POOL,
     REASON_FAILED_SCHEDULING,
 )
@@ -144,13 +145,13 @@ class AutoscalerWatches:
 
 def _gist(message: str) -> str:
     """Shorten a refusal. Karpenter gives a cause for each NodePool, and those that do not match the pod say least."""
-    causes = sorted(dict.fromkeys(message.removeprefix("Failed to schedule pod, ").split("; ")), key=_is_mismatch)
+    causes = sorted(dict.fromkeys(message.removeprefix("Failed to schedule pod, ").split("; ")), key=_mismatches)
     shown = [textwrap.shorten(cause, _LONGEST_CAUSE, placeholder=" …") for cause in causes[:_MOST_CAUSES]]
     return "; ".join(shown + ["…"] * (len(causes) > _MOST_CAUSES))
 
 
-def _is_mismatch(cause: str) -> bool:
-    return cause.startswith(("incompatible requirements", "did not tolerate"))
+def _mismatches(cause: str) -> list[bool]:
+    return [cause.startswith(each) for each in KARPENTER_MISMATCHES]
 
 
 def _summary(objects: list[Object]) -> Autoscalers:

@@ -289,7 +289,7 @@ ASKS_LATER: Final = Message(
 )
 NEEDS_OTHER_NODES: Final = Message("", "it also needs new nodes, because at present {misfit}", "")
 SPARE_NODES: Final = Message(
-    "", "it evicts nobody yet, because nodes that it might use are on their way for another job", ""
+    "", "it evicts nobody yet, because nodes that it could use may still come for another job", ""
 )
 SOME_ORDERED: Final = Message("", "some nodes were ordered for it, and the queues' shares grow when they are ready", "")
 TYPES_BARRED: Final = Message("", "a queue's capability limits it on {types}, so it asks for other GPU types", "")

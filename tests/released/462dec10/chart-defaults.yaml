@@ -1,0 +1,155 @@
+# Values under `basic` and `custom` have the names of Volcano's chart where they mean the same.
+# docs/tasks/install.md explains them. An unknown key is an error.
+
+basic:
+  image_registry: "" # where you pushed the image, such as registry.example.com
+  scheduler_image_name: vcsched
+  controller_image_name: ~ # default: the scheduler's; one image has both
+  image_tag_version: ~ # default: the chart's appVersion; an image of an earlier release is refused
+  image_pull_policy: IfNotPresent
+  image_pull_secret: ""
+
+custom:
+  scheduler_enable: true
+  # false installs the scheduler alone, for a cluster that keeps Volcano's controllers and webhooks.
+  controller_enable: true
+  # The ValidatingAdmissionPolicies. Default: as controller_enable.
+  admission_enable: ~
+  # The webhook, for what policies cannot do (docs/concepts/controllers.md#admission). Helm makes its certificate; under Argo CD,
+  # which would make a new one with each sync, let cert-manager do it.
+  webhook_enable: false
+  webhook_cert_manager: false
+  # CRDs that exist and belong to something else are left alone. `helm template` and Argo CD cannot see them: there, set
+  # this to false if Volcano's CRDs are to stay.
+  crds_enable: true
+
+  # Requests and limits: burstable, small, medium or large (docs/tasks/install.md#sizes). *_resources replace them.
+  cluster_size: burstable
+  scheduler_resources: ~
+  controller_resources: ~
+  history_resources: ~
+
+  scheduler_replicas: 2
+  controller_replicas: 2
+  leader_elect_enable: true
+  priority_class_name: system-cluster-critical
+
+  scheduler_name: ~ # a name or a list of names; default: volcano
+  scheduler_config_override: ~ # scheduler.conf, as text or a map; default: deploy/volcano-scheduler.conf
+  # For teams that share a cluster: a queue below its share evicts jobs that have borrowed it, whole gangs included.
+  # It changes the default configuration, so it cannot be combined with scheduler_config_override.
+  scheduler_reclaim_enable: false
+  # Inside a queue, the user who has used the fewest GPUs of late goes first, and a policy keeps people from naming another
+  # user (docs/concepts/fairshare.md#users). It cannot be combined with scheduler_config_override either.
+  scheduler_user_fairshare_enable: false
+  # Which pods are ended on a dead node, where they may still run (docs/tasks/node-failures.md).
+  scheduler_force_delete: ~ # annotated (the default), batch (those of all batch jobs) or never
+  # Whether an autoscaler adds nodes (docs/tasks/autoscaling.md).
+  scheduler_node_autoscaling: auto # auto (detect Karpenter and the Cluster Autoscaler), true or false
+  scheduler_schedule_period: 1s
+  # What forms gangs beside Volcano's PodGroups (docs/concepts/workloads.md). When replacing Volcano, set it to [].
+  scheduler_gangs_from: [groups, owners]
+  scheduler_workload_kinds: [] # further kinds of owners (docs/concepts/workloads.md#other-kinds)
+  scheduler_kube_api_qps: 2000
+  scheduler_kube_api_burst: 2000
+  scheduler_feature_gates: ~
+  namespace_queue_enable: false # the feature gate NamespaceQueue
+  scheduler_log_level: 3
+  scheduler_metrics_enable: true
+  scheduler_pprof_enable: false
+  scheduler_plugins_dir: ""
+  scheduler_plugins_configmap: "" # a ConfigMap of *.py files, mounted at scheduler_plugins_dir
+  scheduler_extra_args: []
+  scheduler_extra_rules: [] # RBAC rules for the kinds that custom plugins read
+  ignored_provisioners: ~
+
+  controller_enabled_controllers: "*" # such as "*,-podgroup" or "job,queue"; the role follows
+  controller_disabled_job_plugins: [] # without ssh the role has no access to Secrets
+  controller_config_override: ~ # HyperNode discovery, as text or a map
+  controller_kube_api_qps: ~
+  controller_kube_api_burst: ~
+  controller_worker_threads: ~
+  controller_log_level: ~
+  controller_metrics_enable: true
+  controller_extra_args: []
+
+  # Job history and accounting (docs/concepts/history.md). Default: as controller_enable.
+  history_enable: ~
+  history_retention_days: ~ # default: 400
+  history_database_secret: "" # a Secret whose key `uri` has a PostgreSQL URL; default: SQLite
+  # A claim for SQLite. Default: on if a StorageClass is named or is the cluster's default, or if the claim exists.
+  # `helm template` and Argo CD cannot see the cluster: there, set this to true or name a class.
+  history_volume_enable: ~
+  history_storage_class: ""
+  history_volume_size: ~ # default: 10Gi
+
+  # A component's own value replaces the default_* one.
+  default_affinity: ~ # without one, replicas prefer different nodes
+  scheduler_affinity: ~
+  controller_affinity: ~
+  history_affinity: ~
+  default_tolerations: ~
+  scheduler_tolerations: ~
+  controller_tolerations: ~
+  history_tolerations: ~
+  default_ns: ~ # nodeSelector
+  scheduler_ns: ~
+  controller_ns: ~
+  history_ns: ~
+  default_sc: # the pod's securityContext; on OpenShift without user and group
+    runAsNonRoot: true
+    runAsUser: 1000
+    runAsGroup: 1000
+    seccompProfile:
+      type: RuntimeDefault
+  scheduler_sc: ~
+  controller_sc: ~
+  history_sc: ~
+  default_csc: # the container's securityContext
+    allowPrivilegeEscalation: false
+    readOnlyRootFilesystem: true
+    capabilities:
+      drop: [ALL]
+  scheduler_main_csc: ~
+  controller_main_csc: ~
+  history_main_csc: ~
+
+  common_labels: ~ # on every object but the CRDs
+  scheduler_labels: ~
+  controller_labels: ~
+  history_labels: ~
+  scheduler_podLabels: ~
+  controller_podLabels: ~
+  history_podLabels: ~
+
+# Who may submit and ask about jobs in one namespace (docs/tasks/kubectl.md#users-of-one-namespace), such as
+#   - { namespace: vision, subjects: [{ kind: Group, name: vision-team }] }
+user_access:
+  grants: []
+
+service:
+  ipFamilyPolicy: ""
+  ipFamilies: []
+
+pod_disruption_budget:
+  enable: true # for each Deployment with more than one replica
+
+network_policy:
+  enable: true
+  # NetworkPolicy peers. The kubelet's probes and `kubectl port-forward` need no rule.
+  metrics_from:
+    - namespaceSelector: {}
+  questions_from: [] # who may reach /explain, /when and /plan over the network
+  egress: [] # if given, all other egress is denied: include the API server, and DNS and PostgreSQL for the history
+
+monitoring:
+  # Default of all three: on if the cluster has the Prometheus operator's CRDs.
+  service_monitor_enable: ~
+  alerts_enable: ~
+  dashboards_enable: ~
+  labels: {} # on ServiceMonitors and the PrometheusRule, for Prometheus's selectors
+  dashboard_labels:
+    grafana_dashboard: "1"
+  interval: 30s
+  longest_wait_seconds: 3600 # threshold of VcschedGangWaitingLong
+  runbook_url: "" # where docs/reference/runbook.md is published; alerts link to their section

@@ -15,14 +15,11 @@ import yaml
 from click.testing import CliRunner
 
 from tests.deploy.rendering import CHART, VERSION, chart
-from tests.e2e.installation import as_installed
-from tests.history.served import served
+from tests.released.stored import assert_has, scheduler_with_history
 from tests.scheduling.mixed import GPU, TREE, Mixed
 from vcsched.cli.main import main
 from vcsched.cli.replay.sources import read
 from vcsched.daemon.options.flags import parse_options
-from vcsched.history.records import Batch
-from vcsched.simulator.cluster import ApiServer
 
 FILES = Path(__file__).parent / "835ce069"
 PERIOD = "--since 2026-12-29T00:00:00Z --until 2026-12-29T01:12:32Z"
@@ -46,28 +43,8 @@ def test_no_file_is_without_a_test():
 
 @pytest.fixture(scope="module")
 def scheduler(tmp_path_factory):
-    """The address of a scheduler whose history has migrated a copy of the database."""
-    folder = tmp_path_factory.mktemp("history")
-    shutil.copyfile(FILES / "history.db", folder / "history.db")
-    with (
-        served(folder, Batch()) as url,
-        ApiServer() as server,
-        as_installed(server.write_kubeconfig(folder / "kubeconfig"), f"--history-url={url}") as daemon,
-    ):
-        yield daemon.healthz
-
-
-def assert_has(answer, stored, path=""):
-    """Every stored value is in the answer, which may have new keys."""
-    if isinstance(stored, dict):
-        for key, value in stored.items():
-            assert_has(answer[key], value, f"{path}.{key}")
-    elif isinstance(stored, list):
-        assert len(answer) == len(stored), (path, answer)
-        for index, value in enumerate(stored):
-            assert_has(answer[index], value, f"{path}[{index}]")
-    else:
-        assert answer == pytest.approx(stored, abs=1e-9), path  # the order of a sum may change
+    with scheduler_with_history(FILES / "history.db", tmp_path_factory.mktemp("history")) as address:
+        yield address
 
 
 @pytest.mark.slow

@@ -12,6 +12,7 @@ import pytest
 from benchmarks.releases import COMMITS
 from tests.framework.test_diagnosis import cluster, submit
 from tests.harness import SessionWorld
+from tests.released.described import api_pages, undescribed
 from tests.released.json_keys import keys
 from tests.released.surface import surface
 from vcsched.cli.replay.sources import read
@@ -42,6 +43,34 @@ def test_nothing_public_is_lost(release, todays_surface):
     released = set((HERE / release / "surface.txt").read_text().splitlines())
 
     assert sorted(released - todays_surface) == []
+
+
+@pytest.mark.slow
+def test_a_new_public_name_is_described(todays_surface):
+    released = {line for release in RELEASES for line in (HERE / release / "surface.txt").read_text().splitlines()}
+
+    found = undescribed(todays_surface - released, api_pages())
+
+    assert found == [], "begin these names with an underscore, or describe them as docs/reference/api.md says"
+
+
+@pytest.mark.parametrize(
+    ("names", "is_described"),
+    [
+        ("framework.api.Plugin", True),
+        ("framework.api.Session.ledgers", True),  # on a page that api.md links to
+        ("framework.api.Arguments.__init__", True),
+        ("simulator.world.World.nodes simulator.world.CardObjects.nodes", True),
+        ("framework.api.Wiring", False),
+        ("framework.api.Job.prior", False),
+        ("framework.api.Node.priority", False),  # only `Job.priority` is
+        ("SchedulerCache.queue", False),  # a common word
+    ],
+)
+def test_a_member_counts_as_described_only_with_its_class(names, is_described):
+    lines = {f"name {name}" for name in names.split()}
+
+    assert undescribed(lines, api_pages()) == ([] if is_described else [names])
 
 
 @pytest.mark.parametrize(

@@ -1,4 +1,4 @@
-"""The Jobs and pods of the week, and the labels and taints of its nodes."""
+"""The Jobs and pods of the week, and the labels, annotations and taints of its objects."""
 
 from __future__ import annotations
 
@@ -9,6 +9,12 @@ from tests.week.clock import DAY
 GPU, MODEL, RACK = "nvidia.com/gpu", "nvidia.com/gpu.product", "example.com/rack"
 ZONE = "topology.kubernetes.io/zone"
 CORDONED, UNREACHABLE = "node.kubernetes.io/unschedulable", "node.kubernetes.io/unreachable"
+MAINTENANCE, PROTECTION_LIMIT = "vcsched.io/maintenance", "vcsched.io/protection-limit"
+QUEUE_NAME, MIN_MEMBER = "scheduling.volcano.sh/queue-name", "scheduling.volcano.sh/group-min-member"
+ESTIMATE, PREEMPTABLE = "volcano.sh/running-estimate", "volcano.sh/preemptable"
+TOPOLOGY, EVICTED_FOR = "vcsched.io/topology-required", "vcsched.io/EvictedFor"
+AFTER, AUTO_RESUME = "vcsched.io/after", "vcsched.io/auto-resume"
+VCJOB = "batch.volcano.sh/v1alpha1"
 PRIORITIES = {"low": 10, "normal": 100, "high": 1000}
 
 
@@ -42,6 +48,8 @@ class Job:
     min_runtime_s: int = 0
     annotations: dict[str, str] = field(default_factory=dict)  # further ones of its pods
     array: str = ""  # the name of the Job whose task this is
+    is_deferred: bool = False  # it waits without pods until it is admitted, as those of `submit`
+    after: str = ""  # the name of a Job that must complete before a deferred one
 
     # Set by the Job controller.
     uid: str = ""

@@ -87,6 +87,11 @@ class Cluster:
 
     # -- what they read
 
+    @property
+    def api(self):
+        """The API server, from which the judge reads objects."""
+        return self._api
+
     def queues(self):
         """Return the teams' Queues by name."""
         queues = self._api.list(VOLCANO, "Queue")

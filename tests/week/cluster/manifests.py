@@ -3,7 +3,7 @@
 from copy import deepcopy
 
 from tests.week.cluster.api import VOLCANO
-from tests.week.objects import GPU, MODEL, RACK, ZONE
+from tests.week.objects import AFTER, AUTO_RESUME, GPU, MODEL, PROTECTION_LIMIT, RACK, VCJOB, ZONE
 
 REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
 _INDEX = "batch.kubernetes.io/job-completion-index"
@@ -17,6 +17,29 @@ def namespace(name, queue=""):
 def queue(name, weight, limits_protections):
     meta = {"name": name, "annotations": {"vcsched.io/protection-limit": "1h"} if limits_protections else {}}
     return api_object(VOLCANO, "Queue", meta, spec={"weight": weight, "allowedNamespaces": [name]})
+
+
+def tree_queue(name, parent, deserved, guarantee=None, capability=None, limits_protections=True):
+    """Return a Queue for `capacity`. Each amount maps GPU types to numbers, where the type "" means all GPUs."""
+    meta = {"name": name, "annotations": {PROTECTION_LIMIT: "1h"} if limits_protections else {}}
+    spec = {"parent": parent, "deserved": _gpu_amounts(deserved)}
+    spec |= {"guarantee": {"resource": _gpu_amounts(guarantee)}} if guarantee else {}
+    spec |= {"capability": _gpu_amounts(capability)} if capability else {}
+    return api_object(VOLCANO, "Queue", meta, spec=spec)
+
+
+def _gpu_amounts(by_type):
+    return {f"{GPU}:{model}" if model else GPU: str(count) for model, count in by_type.items()}
+
+
+def quota(team, gpus):
+    hard = {f"requests.{GPU}": str(gpus)}
+    return api_object("v1", "ResourceQuota", {"name": "gpus", "namespace": team}, spec={"hard": hard})
+
+
+def disruption_budget(name, team, labels, **spec):
+    spec["selector"] = {"matchLabels": labels}
+    return api_object("policy/v1", "PodDisruptionBudget", {"name": name, "namespace": team}, spec=spec)
 
 
 def priority_class(name, value):
@@ -48,10 +71,11 @@ def daemon_pod(node_name):
 
 
 def indexed_job(job):
+    pods = job.size * (len(job.tasks) or 1)
     spec = {
         "completionMode": "Indexed",
-        "completions": job.size * len(job.tasks),
-        "parallelism": job.size * len(job.tasks),
+        "completions": pods,
+        "parallelism": pods,
         "backoffLimit": 6 * job.size,
         "podReplacementPolicy": "Failed" if job.failure_policy else "TerminatingOrFailed",
         "template": pod_template(job),
@@ -59,7 +83,25 @@ def indexed_job(job):
     if job.failure_policy:
         rule = {"action": "Ignore", "onPodConditions": [{"type": "DisruptionTarget", "status": "True"}]}
         spec["podFailurePolicy"] = {"rules": [rule]}
-    return api_object("batch/v1", "Job", {"name": job.array or job.name, "namespace": job.team}, spec=spec)
+    meta = {"name": job.array or job.name, "namespace": job.team}
+    if job.is_deferred:
+        spec["suspend"] = True
+        meta |= {"labels": {AUTO_RESUME: "true"}, "annotations": _non_empty({AFTER: job.after})}
+    return api_object("batch/v1", "Job", meta, spec=spec)
+
+
+def vcjob(job):
+    """Return a vcjob that restarts all its pods when one is lost."""
+    spec = {
+        "schedulerName": "volcano",
+        "queue": job.team,
+        "priorityClassName": job.priority,
+        "minAvailable": job.size,
+        "maxRetry": 100,
+        "policies": [{"events": ["PodFailed", "PodEvicted"], "action": "RestartJob"}],
+        "tasks": [{"name": "worker", "replicas": job.size, "template": pod_template(job)}],
+    }
+    return api_object(VCJOB, "Job", {"name": job.name, "namespace": job.team}, spec=spec)
 
 
 def job_pod(owner, index):

@@ -238,6 +238,25 @@ def test_an_extended_resource_gets_a_claim_where_no_device_plugin_serves_it(worl
     assert [mapping[1] for mapping in write.mappings] == [resource]
 
 
+@pytest.mark.parametrize("is_first", [False, True], ids=["pod first", "claim first"])
+def test_a_claim_of_another_namespace_that_names_a_pod_as_its_owner_does_not_hold_the_pod_back(world, is_first):
+    world.device_class(extended_resource="example.com/gpu")
+    world.gpu_nodes(1, 2)
+    (pod,) = world.gang("g", cpu=1, requests={"example.com/gpu": 1}, min_resources=None).pods
+    request = {"name": "all", "exactly": {"deviceClassName": DRIVER}}
+    claim = world.resource_claim("foreign", requests=[request], namespace="other")
+    claim["metadata"]["annotations"] = {"resource.kubernetes.io/extended-resource-claim": "true"}
+    claim["metadata"]["ownerReferences"] = [{"kind": "Pod", "uid": pod["metadata"]["uid"], "controller": True}]
+    result = {"request": "all", "driver": DRIVER, "pool": "n-0", "device": "gpu-1"}
+    claim["status"] = {"allocation": {"devices": {"results": [result]}}}
+    world.upsert([claim] * is_first)
+
+    world.run(2)
+
+    assert [write.namespace for write in world.of_type(ReserveClaim)] == ["default"]
+    assert world.given("g-0") == ["n-0/gpu-0"]
+
+
 @pytest.mark.parametrize(("pods", "each", "bound"), [(1, 3, 0), (3, 1, 2)])
 def test_a_device_plugin_is_not_overcommitted_on_a_node_that_also_has_devices_of_the_class(world, pods, each, bound):
     world.device_class("both", selector=f'device.driver == "{DRIVER}"', extended_resource="example.com/gpu")

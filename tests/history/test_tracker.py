@@ -210,6 +210,19 @@ def test_a_pod_that_names_an_owner_in_another_namespace_is_billed_to_its_own(wor
     assert {row.key: row.cpu_hours for row in world.ask("usage", by="namespace").rows} == {"default": 4, "other": 5}
 
 
+@pytest.mark.parametrize("namespaces", [("default", "other"), ("other", "default")], ids="-".join)
+def test_pods_of_two_namespaces_that_name_one_unwatched_owner_are_two_jobs(world, namespaces):
+    owner = operators.made("example.com/v1", "Notebook", "lab", {})
+    for namespace in namespaces:
+        pod = world.pod(namespace, namespace=namespace, owner=owner, node="n-0", cpu=2 if namespace == "default" else 5)
+        pod["metadata"]["creationTimestamp"] = stamp_of(world.now)
+        world.sync()
+    world.restart_history()
+    world.now += HOUR
+
+    assert {job.namespace: job.cpu_hours for job in world.ask("jobs").jobs} == {"default": 2, "other": 5}
+
+
 def test_a_suspended_job_has_not_ended(world):
     job, *pods = run_job(world)
     job["spec"]["suspend"] = True

@@ -97,7 +97,7 @@ class ClusterState:
         self.budgets: dict[str, PodDisruptionBudget] = {}
         self.loads: dict[str, NodeLoad] = {}  # by node name, as the source of metrics last reported
         self.vcjobs: dict[str, VolcanoJob] = {}  # by key, if they are watched
-        self.running_estimates: dict[str, str] = {}  # by uid of the vcjob that says so
+        self.running_estimates: dict[str, str] = {}  # by `scoped_uid` of the vcjob that says so
         self.lengths = Lengths(self.running_estimates, lambda task: self.gpu_types.last_charge(task))
         self.workloads: dict[type, dict[str, Any]] = {}  # Services and controllers, for default spreading
 

@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from vcsched.cache.accounting import Accounting
     from vcsched.cache.cluster_state import ClusterState
     from vcsched.columns.space import Space
-    from vcsched.kube.objects import PodGroup
+    from vcsched.kube.objects import ObjectMeta, PodGroup
     from vcsched.model.queue import Queue
     from vcsched.model.task import Task
 
@@ -42,7 +42,7 @@ class Groups:
         self._default_queue = default_queue
         self.history = History(accounting)
         self.namespace_queues: dict[str, str] = {}  # the default queue of namespaces that name one
-        self.stopped_owners: set[str] = set()  # uids; the `minResources` of their groups do not count
+        self.stopped_owners: dict[str, str] = {}  # namespaces by uid; the `minResources` of their groups do not count
         self.on_drop: Callable[[Job], None] | None = None
         self.on_gone: Callable[[Job], None] | None = None
         self.on_group_gone: Callable[[Job], None] | None = None
@@ -171,12 +171,12 @@ class Groups:
             self._accounting.index(job)
             self._accounting.touch(job)
 
-    def set_stopped(self, owner_uid: str, jobs: list[Job | None], *, is_stopped: bool) -> None:
+    def set_stopped(self, owner: ObjectMeta, jobs: list[Job | None], *, is_stopped: bool) -> None:
         """Note whether the owner of these jobs is suspended or has ended. They then reserve nothing in their queue."""
         if is_stopped:
-            self.stopped_owners.add(owner_uid)
+            self.stopped_owners[owner.uid] = owner.namespace
         else:
-            self.stopped_owners.discard(owner_uid)
+            self.stopped_owners.pop(owner.uid, None)
         for job in jobs:
             if job is not None and job.obj is not None:
                 self._set_minimum(job)
@@ -284,8 +284,8 @@ class Groups:
     def _set_minimum(self, job: Job) -> None:
         """Read spec.minResources into the job's column; an unreadable list counts as nothing asked."""
         assert job.obj is not None
-        stopped = self.stopped_owners
-        is_stopped = bool(stopped) and any(each.uid in stopped for each in job.obj.metadata.owner_references)
+        stopped, owners = self.stopped_owners, job.obj.metadata.owner_references
+        is_stopped = bool(stopped) and any(stopped.get(each.uid) == job.namespace for each in owners)
         minimum = {} if job.is_superseded or is_stopped else minimum_of(job.obj, self._cluster_state.space)[0]
         if job.min_available < job.stated_minimum:
             minimum = {name: amount * job.min_available // job.stated_minimum for name, amount in minimum.items()}

@@ -6,6 +6,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from vcsched.kube.workloads import kinds
+from vcsched.kube.workloads.references import controller_uid
 from vcsched.kube.workloads.status import CANCELLED, COMPLETED, FAILED, SUSPENDED, is_driver
 from vcsched.model import podflags, readiness, status
 
@@ -92,7 +93,8 @@ def failed_pods(job: Job) -> list[Task]:
 
 
 def _controller(cache: SchedulerCache, meta: ObjectMeta) -> Workload | None:
-    return next((cache.derived.workloads.by_uid.get(ref.uid) for ref in meta.owner_references if ref.controller), None)
+    uid = controller_uid(meta)
+    return cache.derived.workloads.owner(meta.namespace, uid) if uid else None
 
 
 def _is_terminating(cache: SchedulerCache, job: Job, owner: Workload | None) -> bool:

@@ -40,7 +40,7 @@ def stated(cache: SchedulerCache, task: Task, annotation: str, *, if_invalid: bo
     """Return a boolean annotation of a pod, or else of its watched owners or its PodGroup; None if none has it."""
     places = [task.pod.metadata]
     while len(places) < _DEEPEST and (ref := controller_ref(places[-1])) is not None:
-        if (owner := cache.derived.workloads.by_uid.get(ref.uid)) is None:
+        if (owner := cache.derived.workloads.owner(task.namespace, ref.uid)) is None:
             break
         places.append(owner.metadata)
     if task.job is not None and task.job.obj is not None:

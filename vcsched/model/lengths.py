@@ -16,6 +16,7 @@ from functools import lru_cache
 from typing import TYPE_CHECKING
 
 from vcsched.kube.keys import RUNNING_ESTIMATE
+from vcsched.kube.workloads.references import scoped_uid
 from vcsched.model import readiness
 from vcsched.model.gotext import parse_duration
 from vcsched.model.podflags import is_disrupted
@@ -40,8 +41,8 @@ _read = lru_cache(maxsize=1024)(parse_duration)
 
 
 class Lengths:
-    """Recent run times and the credit of namespaces. `estimates` has the `runningEstimate` of vcjobs, by uid, and
-    `last_charge` returns what a finished pod has freed.
+    """Recent run times and the credit of namespaces. `estimates` has the `runningEstimate` of vcjobs, by
+    `scoped_uid`, and `last_charge` returns what a finished pod has freed.
 
     `credit_changes` grows whenever a namespace loses or regains its credit. `finished` has the jobs whose end the last
     call of `observe` saw.
@@ -204,8 +205,8 @@ class Lengths:
         if text is None and group is not None:
             text = group.metadata.annotations.get(RUNNING_ESTIMATE)
             if text is None and self._estimates:
-                owners = group.metadata.owner_references
-                text = next((self._estimates[owner.uid] for owner in owners if owner.uid in self._estimates), None)
+                uids = [scoped_uid(task.namespace, owner.uid) for owner in group.metadata.owner_references]
+                text = next((self._estimates[uid] for uid in uids if uid in self._estimates), None)
         estimate = _read(text) if text else None
         return estimate if estimate is not None and estimate > 0 else None
 

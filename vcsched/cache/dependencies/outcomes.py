@@ -117,7 +117,7 @@ class Outcomes:
         if (state := state_of(self._cache, job)) not in ENDS:
             return GOES_ON
         for uid in {ref.uid for task in job.tasks.values() for ref in task.pod.metadata.owner_references}:
-            owner = self._cache.derived.workloads.by_uid.get(uid)
+            owner = self._cache.derived.workloads.owner(job.namespace, uid)
             if owner is not None and owner.summary is not None and (said := self._by_status(owner)) != COMPLETED:
                 return said
         return state

@@ -14,6 +14,7 @@ from vcsched.kube.generated_groups import generated_name
 from vcsched.kube.keys import AFTER_PROGRESS
 from vcsched.kube.link import Condition, PodGroupStatus, PodStatus, Wrote
 from vcsched.kube.workloads.after import Progress
+from vcsched.kube.workloads.references import scoped_uid
 from vcsched.model import podflags
 
 if TYPE_CHECKING:
@@ -27,22 +28,24 @@ _MOST: Final = 100_000  # the deletion of an owner that is not watched goes unno
 
 
 class ProgressStore:
-    """Caches the progress by `Origin.uid`, and the last text sent by uid of its carrier, until that is deleted."""
+    """Caches the progress by the `scoped_uid` of `Origin.uid`, and the last text sent by uid of its carrier, until
+    that is deleted."""
 
     def __init__(self, cache: SchedulerCache) -> None:
         self._cache = cache
         self._known: dict[str, Progress] = {}
         self._sent: dict[str, str] = {}
 
-    def forget(self, uid: str) -> None:
-        self._known.pop(uid, None)
+    def forget(self, namespace: str, uid: str) -> None:
+        self._known.pop(scoped_uid(namespace, uid), None)
         self._sent.pop(uid, None)
 
     def load(self, job: Job, origin: Origin) -> Progress:
         """Return a job's progress. A record that is unreadable, or was copied from another job, is ignored."""
-        if (progress := self._known.get(origin.uid)) is not None:
+        key = scoped_uid(job.namespace, origin.uid)
+        if (progress := self._known.get(key)) is not None:
             return progress
-        progress = self._known[origin.uid] = Progress(origin.uid)
+        progress = self._known[key] = Progress(origin.uid)
         if len(self._known) > _MOST:
             del self._known[next(iter(self._known))]
         texts = {_on_pod(task.pod) for task in origin.tasks}

@@ -14,6 +14,7 @@ from vcsched.cache.groups import minimum_of
 from vcsched.kube.keys import QUEUED_SINCE, REPLACED_JOB
 from vcsched.kube.link import Condition, PodStatus, Wrote
 from vcsched.kube.objects import Pod, PodGroup, key_of
+from vcsched.kube.workloads.references import scoped_uid
 from vcsched.model.job_names import called
 
 if TYPE_CHECKING:
@@ -37,7 +38,7 @@ class _Place(NamedTuple):
 
 class Replacements:
     """Sets `Job.queued_since`. `unsettled` has the changed pods and PodGroups with the annotation, by uid. Places are
-    cached by the uid of their workload, and the oldest are dropped."""
+    cached by the `scoped_uid` of their workload, and the oldest are dropped."""
 
     def __init__(self, cache: SchedulerCache) -> None:
         self._cache = cache
@@ -56,11 +57,12 @@ class Replacements:
         if job.obj is None or job.whole_with or job.awaited is not None or job.phase not in ("", "Pending", "Inqueue"):
             return
         for owner in job.obj.metadata.owner_references[:1]:
-            known, is_derived = self._places.get(owner.uid), job.derived is not None
+            key = scoped_uid(job.namespace, owner.uid)
+            known, is_derived = self._places.get(key), job.derived is not None
             # The last pods of a derived gang fall back to their generated PodGroup when their owner is replaced.
             if known is None or not (known.heir or (known.is_derived and not is_derived)):
-                self._places.pop(owner.uid, None)
-                self._places[owner.uid] = _Place(called(job), job.obj, is_derived, job.created, self._cache.clock())
+                self._places.pop(key, None)
+                self._places[key] = _Place(called(job), job.obj, is_derived, job.created, self._cache.clock())
         if len(self._places) > _MOST_PLACES:
             del self._places[next(iter(self._places))]
 
@@ -99,7 +101,8 @@ class Replacements:
 
     def _take(self, job: Job, uid: str, replaced: str) -> float:
         """Return since when the replaced job waited, or 0 if this one may not have its place."""
-        place, space = self._places.get(replaced), self._cache.cluster_state.space
+        key = scoped_uid(job.namespace, replaced)
+        place, space = self._places.get(key), self._cache.cluster_state.space
         if place is None or job.obj is None or place.name != called(job):
             return 0.0
         if place.heir != uid and (place.heir or abs(job.created - place.vacated) > HANDOVER_S):
@@ -107,7 +110,7 @@ class Replacements:
         old, new = ((each.spec.min_member, minimum_of(each, space)) for each in (place.group, job.obj))
         if old != new:
             return 0.0
-        self._places[replaced] = place._replace(heir=uid)
+        self._places[key] = place._replace(heir=uid)
         return place.since
 
     def _written(self, pod: Pod, wrote: Wrote) -> None:

@@ -85,7 +85,7 @@ class Dependencies:
         namespace, _, name = message.key.partition("/")
         if namespace not in self.waiting:
             return
-        self._progress.forget(message.uid)
+        self._progress.forget(namespace, message.uid)
         task = self._cache.cluster_state.tasks.get(message.uid)
         if task is not None and task.job is not None:
             kind, name = kind_and_name(task.job)

@@ -179,7 +179,7 @@ class DerivedGangs:
             key = f"{meta.namespace}/{generated_name(meta.uid)}"
             self.unused_groups.group_changed(key)
             generated = self._cache.cluster_state.jobs.get(key)
-            groups.set_stopped(meta.uid, [generated, *self._readers.get(name, ())], is_stopped=workload.is_stopped)
+            groups.set_stopped(meta, [generated, *self._readers.get(name, ())], is_stopped=workload.is_stopped)
         if workload.note and (old is None or old.note != workload.note):
             self._cache.outbox.send(Event(_about(workload), "Warning", keys.REASON_INVALID, workload.note))
 
@@ -194,7 +194,7 @@ class DerivedGangs:
 
     def delete(self, uid: str) -> None:
         """Forget a workload. The pods of a deleted owner stay a gang, or they would start before they are collected."""
-        self._cache.groups.stopped_owners.discard(uid)
+        self._cache.groups.stopped_owners.pop(uid, None)
         if (workload := self.workloads.by_uid.get(uid)) is None:
             return
         name = name_of(workload)

@@ -8,7 +8,16 @@ from sys import intern
 from vcsched.kube import keys
 from vcsched.kube.objects import Object, Pod, Workload
 from vcsched.kube.workloads import kinds, owners
-from vcsched.kube.workloads.references import Name, Ref, controller_of, group_of, has_podgroup, has_role, labelled_owner
+from vcsched.kube.workloads.references import (
+    Name,
+    Ref,
+    controller_of,
+    group_of,
+    has_podgroup,
+    has_role,
+    labelled_owner,
+    owner_in,
+)
 from vcsched.model import podflags
 from vcsched.model.generated_group import network_topology
 
@@ -85,6 +94,10 @@ class Workloads:
         """Return the controller of an object, if it is known."""
         ref = controller_of(obj.metadata)
         return None if ref is None else self._find(*ref)
+
+    def owner(self, namespace: str, uid: str) -> Workload | None:
+        """Return the workload that an owner reference in this namespace names by its uid, if it is known."""
+        return owner_in(namespace, uid, self.by_uid)
 
     def _find(self, name: Name, uid: str = "") -> Workload | None:
         self.looked_up.append(name)

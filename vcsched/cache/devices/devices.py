@@ -18,6 +18,7 @@ from vcsched.cache.devices.needs import Needs
 from vcsched.cache.devices.reporting import free_devices
 from vcsched.cache.devices.turns import NamespaceTurns
 from vcsched.kube.keys import EXTENDED_RESOURCE_CLAIM
+from vcsched.kube.workloads.references import scoped_uid
 from vcsched.model.amounts.quantity import QuantityError
 from vcsched.model.rules.devices import amounts
 from vcsched.model.rules.devices.claims import NO_STATUS, OFF, PodClaims, ResourceClaim
@@ -67,7 +68,7 @@ class Devices:
         self.classes_version = 0  # of the inventory, when the pods were last read
         self.charges_version = 0  # the same, when they were last charged
         self.reports: WeakKeyDictionary[Spec, tuple[int, str]] = WeakKeyDictionary()  # see `reporting`
-        self._made_for: dict[str, list[ResourceClaim]] = {}  # claims for extended resources, by uid of the pod
+        self._made_for: dict[str, list[ResourceClaim]] = {}  # claims for extended resources, by the pod's `scoped_uid`
         self._by_template: dict[str, dict[str, Task]] = {}
         self._fits: WeakKeyDictionary[DeviceNeed, Fits] = WeakKeyDictionary()
 
@@ -157,7 +158,7 @@ class Devices:
             if not name:
                 own.unresolved = own.unresolved or entry
             self._attach(claim, task)
-        for claim in self._made_for.get(task.uid, ()):
+        for claim in self._made_for.get(scoped_uid(task.namespace, task.uid), ()):
             self._attach(claim, task)
         self.moved(task)
         self._check_devices(task)
@@ -250,8 +251,8 @@ class Devices:
     def _own(self, claim: ResourceClaim, uid: str) -> None:
         if not claim.is_extended:
             claim.is_extended, claim.owner = True, uid
-            self._made_for.setdefault(uid, []).append(claim)
-            if uid in self.users:
+            self._made_for.setdefault(scoped_uid(claim.namespace, uid), []).append(claim)
+            if uid in self.users and self.users[uid].namespace == claim.namespace:
                 self._attach(claim, self.users[uid])
 
     def drop_if_unused(self, claim: ResourceClaim) -> None:
@@ -263,9 +264,10 @@ class Devices:
                 if user.devices is not None:
                     user.devices.claims = [each for each in user.devices.claims if each is not claim]
             claim.users, claim.is_extended = {}, False
-            self._made_for[claim.owner].remove(claim)
-            if not self._made_for[claim.owner]:
-                del self._made_for[claim.owner]
+            owner = scoped_uid(claim.namespace, claim.owner)
+            self._made_for[owner].remove(claim)
+            if not self._made_for[owner]:
+                del self._made_for[owner]
         if not claim.users and self.claims.get(claim.key) is claim:
             del self.claims[claim.key]
 

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from vcsched.kube.keys import AFTER
+from vcsched.kube.workloads.references import scoped_uid
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -18,9 +19,10 @@ def upsert(cache: SchedulerCache, obj: VolcanoJob) -> None:
     meta, estimates = obj.metadata, cache.cluster_state.running_estimates
     kept = replace(meta, labels={}, annotations={AFTER: meta.annotations[AFTER]} if AFTER in meta.annotations else {})
     cache.cluster_state.vcjobs[f"{meta.namespace}/{meta.name}"] = replace(obj, metadata=kept)
-    before = estimates.pop(meta.uid, "")
+    uid = scoped_uid(meta.namespace, meta.uid)
+    before = estimates.pop(uid, "")
     if obj.spec.running_estimate:
-        estimates[meta.uid] = obj.spec.running_estimate
+        estimates[uid] = obj.spec.running_estimate
     if obj.spec.running_estimate != before:
         for name in (f"{meta.name}-{meta.uid}", meta.name):  # as its controller names the PodGroup, and once did
             if (job := cache.cluster_state.placeable.get(f"{meta.namespace}/{name}")) is not None:
@@ -28,6 +30,6 @@ def upsert(cache: SchedulerCache, obj: VolcanoJob) -> None:
 
 
 def delete(cache: SchedulerCache, key: str, uid: str) -> None:
-    cache.cluster_state.running_estimates.pop(uid, None)
+    cache.cluster_state.running_estimates.pop(scoped_uid(key.partition("/")[0], uid), None)
     if (known := cache.cluster_state.vcjobs.get(key)) is not None and known.metadata.uid == uid:
         del cache.cluster_state.vcjobs[key]

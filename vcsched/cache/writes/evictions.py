@@ -12,6 +12,7 @@ from collections import OrderedDict, deque
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from vcsched.kube.workloads.references import scoped_uid
 from vcsched.model.waiting.pause import NO_PAUSE, BackOff, Pause
 
 if TYPE_CHECKING:
@@ -131,7 +132,8 @@ class EvictionLedger:
 def _origin(job: Job) -> str:
     """What a job is known by, also when its controller has made its PodGroup again."""
     owners = job.obj.metadata.owner_references if job.obj is not None else ()
-    return next((owner.uid for owner in owners if owner.controller), "") or job.uid or job.key
+    uid = next((owner.uid for owner in owners if owner.controller), "") or job.uid
+    return scoped_uid(job.namespace, uid) if uid else job.key
 
 
 def _forget_oldest(known: dict[str, Any]) -> None:

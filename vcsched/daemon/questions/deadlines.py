@@ -18,6 +18,7 @@ import msgspec
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.workloads.outline import at
 from vcsched.kube.workloads.owners import deadline_of
+from vcsched.kube.workloads.references import scoped_uid
 
 if TYPE_CHECKING:
     from vcsched.daemon.questions.failure_policy import Ask, Read
@@ -38,13 +39,15 @@ def with_deadlines(ask: Ask, read: Read) -> Ask:
 
 
 def deadlines(read: Read) -> dict[str, float]:
-    """Return the unix time at which each Job with a deadline is stopped, by uid, as far as the Jobs can be listed."""
+    """Return the unix time at which each Job with a deadline is stopped, by `scoped_uid`, as far as Jobs are listed."""
     found: dict[str, float] = {}
     until, query = time.monotonic() + _READ_S, {"limit": str(_PAGE)}
     with suppress(ApiError, TimeoutError, msgspec.DecodeError):
         while (left_s := until - time.monotonic()) > 0:
             page = msgspec.json.decode(read(f"/apis/batch/v1/jobs?{urlencode(query)}", left_s), type=dict[str, Any])
-            found |= {at(job, "metadata.uid"): end for job in page.get("items") or () if (end := deadline_of(job))}
+            for job in page.get("items") or ():
+                if end := deadline_of(job):
+                    found[scoped_uid(at(job, "metadata.namespace"), at(job, "metadata.uid"))] = end
             if not (token := at(page, "metadata.continue")):
                 break
             query["continue"] = token

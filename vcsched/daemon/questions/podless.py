@@ -78,7 +78,8 @@ def _job(cache: SchedulerCache, workload: Workload) -> Job:
     meta, chain = workload.metadata, [workload, *controllers_of(workload.metadata, cache.derived.workloads.by_uid)]
     shown = workload if workload.source == "job" else chain[-1]  # a TrainJob stands for its JobSet, a CronJob does not
     job, user = Job(_key(workload), -1), {USER: workload.summary.user}
-    job.obj = PodGroup(metadata=ObjectMeta(owner_references=(reference_to(workload),), annotations=user))
+    owners = (reference_to(workload),)
+    job.obj = PodGroup(metadata=ObjectMeta(namespace=meta.namespace, owner_references=owners, annotations=user))
     job.derived = derived = Derived()
     derived.kind, derived.name = BY_NAME[shown.source].kind, shown.metadata.name
     derived.names, derived.labels = (meta.name, derived.name), chain[-1].metadata.labels

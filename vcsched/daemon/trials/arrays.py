@@ -23,7 +23,7 @@ class Arrays:
     def next_task(self, ended: Pod) -> Pod | None:
         """Return the pod that follows one which has ended; None if its Job has no further task or is stopped."""
         uid = next((each.uid for each in ended.metadata.owner_references if each.controller), "")
-        owner, now = self._cache.derived.workloads.by_uid.get(uid), self._cache.clock()
+        owner, now = self._cache.derived.workloads.owner(ended.metadata.namespace, uid), self._cache.clock()
         if owner is None or owner.summary is None or self._created[uid] >= owner.summary.later_tasks:
             return None
         if owner.is_stopped or 0 < owner.deadline <= now or ended.metadata.deletion_timestamp is not None:

@@ -193,7 +193,9 @@ def _seconds_left(cache: SchedulerCache, tasks: list[Task]) -> int | None:
     """Return when the last of some pods is stopped by its own deadline or its owner's; None if one has neither."""
     now, last = cache.clock(), 0.0
     for task in tasks:
-        owners = (cache.derived.workloads.by_uid.get(each.uid) for each in task.pod.metadata.owner_references)
+        owners = (
+            cache.derived.workloads.owner(task.namespace, each.uid) for each in task.pod.metadata.owner_references
+        )
         ends = [each.deadline - now for each in owners if each is not None and each.deadline]
         if limit_s := task.pod.spec.active_deadline_seconds:
             ends.append(limit_s - age_s(task, now))

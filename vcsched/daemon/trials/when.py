@@ -39,6 +39,7 @@ from vcsched.daemon.trials.run_times import RunTimes, age_s
 from vcsched.eviction.release.partial_gangs import recovers_in_s
 from vcsched.framework.reporting.missing_pods import incomplete
 from vcsched.kube.objects import Pod
+from vcsched.kube.workloads.references import scoped_uid
 from vcsched.model import readiness
 from vcsched.model.job_names import called
 from vcsched.model.lengths import never_ends
@@ -83,7 +84,7 @@ _UNKNOWN |= {"needs_autoscaler": False}
 def when(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> Estimate | None:
     """In how many seconds the PodGroup or job `args["key"]` starts; None if there is none. To be asked in a branch.
 
-    `args["deadlines"]` may have the unix time at which each batch/v1 Job is stopped, by uid.
+    `args["deadlines"]` may have the unix time at which each batch/v1 Job is stopped, by `scoped_uid`.
     """
     job = cache.cluster_state.jobs.get(args["key"]) or owned_by(cache.cluster_state, args["key"])
     job = job or podless_job(cache, args)
@@ -400,8 +401,9 @@ class Future:
     def _deadline(self, task: Task) -> float | None:
         """Return the unix time at which the Job of a pod is stopped, if it has a deadline."""
         for owner in task.pod.metadata.owner_references:
-            watched = self._life.cache.derived.workloads.by_uid.get(owner.uid)
-            if deadline := watched.deadline if watched is not None else self._deadlines.get(owner.uid):
+            watched = self._life.cache.derived.workloads.owner(task.namespace, owner.uid)
+            listed = self._deadlines.get(scoped_uid(task.namespace, owner.uid))
+            if deadline := watched.deadline if watched is not None else listed:
                 return deadline
         return None
 

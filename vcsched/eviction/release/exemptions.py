@@ -85,7 +85,7 @@ def _fatal_to_job(cache: SchedulerCache, survivors: list[Task]) -> str:
         if ref is None or ref.api_version not in _COUNT_EVICTIONS:
             continue
         risk = f"evictions could fail {ref.kind} {ref.name}"
-        if (owner := cache.derived.workloads.by_uid.get(ref.uid)) is None:
+        if (owner := cache.derived.workloads.owner(task.namespace, ref.uid)) is None:
             return f"{risk}, which the scheduler reads only with --gangs-from=owners"
         evicted[ref.uid] = evicted.get(ref.uid, 0) + 1
         if owner.spare_failures is not None and evicted[ref.uid] > owner.spare_failures:

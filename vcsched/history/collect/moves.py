@@ -48,9 +48,9 @@ class Moves:
         """Note that no queue is restricted any more, so that denied moves take effect."""
         self.stale.update(self._samples)
 
-    def take_queue(self, job: JobRecord, members: Mapping[str, TrackedPod], known: Catalogue) -> str | None:
+    def take_queue(self, key: str, job: JobRecord, members: Mapping[str, TrackedPod], known: Catalogue) -> str | None:
         """Return the queue that a stale job names now. None if it is over, or its owner or group is deleted."""
-        key, owner = job.progress.key, job.progress.owner
+        owner = job.progress.owner
         if key not in self.stale:
             return None
         self.stale.remove(key)

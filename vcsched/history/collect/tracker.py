@@ -23,6 +23,7 @@ from vcsched.history.settings import Settings
 from vcsched.kube.link import Deleted, Inbound, Upsert
 from vcsched.kube.objects import Node, Object, PodGroup, Queue, key_of
 from vcsched.kube.workloads import kinds
+from vcsched.kube.workloads.references import scoped_uid
 from vcsched.model.namespace_queues import queue_name
 
 log = logging.getLogger(__name__)
@@ -31,12 +32,13 @@ MOST_LABELS = 64
 
 
 class Tracker:
-    """Goes on from the records that `store.writes.tracked` returns. Jobs are known by `Identity.key`."""
+    """Goes on from the records that `store.writes.tracked` returns. Jobs are known by `Identity.key` within their
+    namespace, since an owner that is not watched may be named from any namespace."""
 
     def __init__(self, settings: Settings, stored: Batch) -> None:
         self._settings = settings
         self._known = Catalogue(settings.gangs_from)
-        self._jobs = {job.progress.key: job for job in stored.jobs.values() if job is not None}
+        self._jobs = {_key(job): job for job in stored.jobs.values() if job is not None}
         self._members: dict[str, dict[str, TrackedPod]] = {key: {} for key in self._jobs}
         self._pods: dict[str, TrackedPod] = {}
         self._anchored: dict[str, set[str]] = {}  # jobs by the uids of their anchors
@@ -50,7 +52,7 @@ class Tracker:
                 self._anchored.setdefault(uid, set()).add(key)
         for uid, run in stored.runs.items():
             if (owner := stored.jobs.get(run.job)) is not None:
-                self._pods[uid] = self._members[owner.progress.key][uid] = TrackedPod(owner, run.role, run)
+                self._pods[uid] = self._members[_key(owner)][uid] = TrackedPod(owner, run.role, run)
 
     def catch_up(self, messages: Sequence[Inbound], now: float, gap: float) -> Batch:
         """Take in complete lists of all kinds. What they lack has ended unobserved, and counts until `gap` began."""
@@ -73,9 +75,7 @@ class Tracker:
         self._moves.note_edits(others, self._known)
         _for_each(lambda obj, _: self._known.add(obj), others, now)
         if down := self._known.down_nodes.keys() - were_down:
-            self._changed.update(
-                pod.job.progress.key for pod in self._pods.values() if pod.run and pod.run.node in down
-            )
+            self._changed.update(_key(pod.job) for pod in self._pods.values() if pod.run and pod.run.node in down)
         pods = [obj for obj in upserts if type(obj) is DetailedPod]
         _for_each(self._place, pods, now)
         _for_each(self._take_owner, others, now)
@@ -104,27 +104,27 @@ class Tracker:
         job = self._job(found, pod, now)
         job.limit_seconds = pod.spec.active_deadline_seconds or job.limit_seconds
         if old is not None and old.job is not job:
-            del self._members[old.job.progress.key][uid]
-            self._changed.add(old.job.progress.key)
-            self._discard_if_unused(old.job.progress.key)
-        self._pods[uid] = self._members[found.key][uid] = TrackedPod(job, as_text(found.role))
+            del self._members[_key(old.job)][uid]
+            self._changed.add(_key(old.job))
+            self._discard_if_unused(_key(old.job))
+        self._pods[uid] = self._members[_key(job)][uid] = TrackedPod(job, as_text(found.role))
         for owner_of_pod in self._known.controllers(pod):
             if kinds.is_job(owner_of_pod):
-                self._discard_if_unused(owner_of_pod.metadata.uid)
+                self._discard_if_unused(scoped_uid(job.namespace, owner_of_pod.metadata.uid))
 
     def _take_owner(self, obj: Object, now: float) -> None:
         self._export(type(obj), key_of(obj))
         anchored = self._anchored.get(obj.metadata.uid, set())
         self._changed |= anchored
         found = identity.without_pods(self._known, obj, self._settings.scheduler_names)
-        if found is not None and (not anchored or found.key in anchored):
+        if found is not None and (not anchored or scoped_uid(obj.metadata.namespace, found.key) in anchored):
             self._job(found, obj, now)
 
     def _update(self, pod: DetailedPod, now: float) -> None:
         if (tracked := self._pods.get(pod.metadata.uid)) is not None:
             before = copy(tracked.run)
             tracked.update(pod, self._known, self._name_of, now)
-            self._changed.add(key := tracked.job.progress.key)
+            self._changed.add(key := _key(tracked.job))
             if not tracked.is_leaving:
                 self._moves.note_pod(key, pod, self._members[key])
             if tracked.run is not None and tracked.run != before:
@@ -138,20 +138,20 @@ class Tracker:
             self._changed.add(key)
         if (pod := self._pods.pop(uid, None)) is not None:
             pod.end(at, reason)
-            del self._members[pod.job.progress.key][uid]
-            self._changed.add(pod.job.progress.key)
+            del self._members[_key(pod.job)][uid]
+            self._changed.add(_key(pod.job))
             if pod.run is not None:
                 self._batch.runs[uid] = replace(pod.run, is_tracked=False)
 
     def _job(self, found: identity.Identity, obj: Object, now: float) -> JobRecord:
         """Return the job of an object, which is created or updated with what the object tells."""
-        key, named = found.key, self._known.by_uid.get(found.key, obj).metadata
+        key, named = scoped_uid(obj.metadata.namespace, found.key), self._known.by_uid.get(found.key, obj).metadata
         if (job := self._jobs.get(key)) is None:
             # A key that is no object's uid can be used again, by another job.
-            uid = key if key == named.uid else str(uuid5(NAMESPACE_OID, f"{key} {named.uid}"))
+            uid = found.key if found.key == named.uid else str(uuid5(NAMESPACE_OID, f"{found.key} {named.uid}"))
             job = self._jobs[key] = JobRecord(
                 uid=uid, namespace=named.namespace, kind=as_text(found.kind), name=as_text(found.name), submitted=now,
-                priority=found.priority, progress=Progress(key=key),
+                priority=found.priority, progress=Progress(key=found.key),
             )  # fmt: skip
             self._members[key] = {}
         if not job.queue or isinstance(obj, DetailedPod | PodGroup):  # a workload only predicts these
@@ -194,7 +194,7 @@ class Tracker:
         while self._changed:
             job = self._jobs[key := self._changed.pop()]
             try:
-                if (queue := self._moves.take_queue(job, self._members[key], self._known)) is not None:
+                if (queue := self._moves.take_queue(key, job, self._members[key], self._known)) is not None:
                     self._set_queue(job, queue)
                 for run in lost_nodes.follow(job, self._members[key].values(), self._known, now):
                     self._batch.runs[run.uid] = copy(run)
@@ -218,6 +218,10 @@ class Tracker:
                 self._batch.objects[key] = body
             if body is not None:
                 self._exported[key] = body
+
+
+def _key(job: JobRecord) -> str:
+    return scoped_uid(job.namespace, job.progress.key)
 
 
 def _for_each(step: Callable[[Any, float], None], objects: Sequence[Object], now: float) -> None:

@@ -1,4 +1,8 @@
-"""The objects that a pod or workload names: its group of another API, and its owner (spec 10 §3)."""
+"""The objects that a pod or workload names: its group of another API, and its owner (spec 10 §3).
+
+A user can write any uid into an owner reference. As for Kubernetes' garbage collector, an owner in another namespace is
+absent: look an owner up with `owner_in`, and key what is remembered about one by `scoped_uid`.
+"""
 
 from __future__ import annotations
 
@@ -57,10 +61,21 @@ def controller_uid(meta: ObjectMeta) -> str:
     return next((owner.uid for owner in meta.owner_references if owner.controller), "")
 
 
+def scoped_uid(namespace: str, uid: str) -> str:
+    """Return a key for the owner with this uid that the objects of another namespace cannot produce."""
+    return f"{namespace}/{uid}"
+
+
+def owner_in(namespace: str, uid: str, by_uid: Mapping[str, Workload]) -> Workload | None:
+    """Return the known workload with this uid, if it is in the namespace."""
+    found = by_uid.get(uid)
+    return found if found is not None and found.metadata.namespace == namespace else None
+
+
 def controllers_of(meta: ObjectMeta, by_uid: Mapping[str, Workload]) -> list[Workload]:
     """Return the known controller of an object and its controllers, nearest first."""
     chain: list[Workload] = []
-    while len(chain) < _DEEPEST and (owner := by_uid.get(controller_uid(meta))) is not None:
+    while len(chain) < _DEEPEST and (owner := owner_in(meta.namespace, controller_uid(meta), by_uid)) is not None:
         chain.append(owner)
         meta = owner.metadata
     return chain

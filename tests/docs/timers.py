@@ -86,7 +86,7 @@ ROWS = {
     "[Node failures](../tasks/node-failures.md)": {
         "cache.stranded.UNREACHABLE_S": "Time for which a node is unreachable before its pods are force-deleted",
         "cache.stranded.LARGE": "Part of the nodes whose outage stops all force deletions",
-        "cache.health.failures.REPEATED": "Failed pods in a row after which a node is tried last",
+        "cache.health.failures.REPEATED": "Different jobs whose pods fail in a row before a node is tried last",
         "cache.health.failures.MEMORY_S": "Time for which a failure counts against a node",
         "cache.health.failures._BACK_OFF": "Time for which a node that rejects pods is set aside",
         "model.maintenance.MARGIN_S": "Least time between a pod's end and the maintenance of its node",

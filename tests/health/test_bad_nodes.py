@@ -65,15 +65,33 @@ def test_a_pod_that_was_ended_says_nothing_about_its_node(status):
 )
 def test_failures_that_a_user_can_cause_only_lower_the_rank_of_a_node_until_a_pod_succeeds(status):
     world = Cluster(2)
-    assert world.start("sweep", pods=4, min_member=1, **ONE) == {"n-0"}
-    for number in range(4):
-        world.end(f"sweep-{number}", **status)
+    assert [world.start(name, **ONE) for name in "xyz"] == [{"n-0"}] * 3
+    for name in "xyz":
+        world.end(f"{name}-0", **status)
 
     assert [world.start(name, **WHOLE) for name in "ab"] == [{"n-1"}, {"n-0"}]
     assert "tried last: pods keep failing there" in world.explained("n-0")
     world.end("b-0", "Succeeded")
     world.after(1)
     assert "tried last" not in world.explained("n-0")
+
+
+@pytest.mark.parametrize("status", [{}, {"reason": "SysctlForbidden"}], ids=["crash", "rejection"])
+@pytest.mark.parametrize("has_owners", [False, True], ids=["one owner", "an owner for each pod"])
+def test_the_failures_of_two_jobs_do_not_mark_a_node_for_other_jobs(status, has_owners):
+    world = Cluster(2)
+    for name in ("sweep", "again"):
+        for pod in world.gang(name, pods=4, min_member=1, **ONE).pods:
+            owner = {"apiVersion": "batch/v1", "kind": "Job", "name": pod["metadata"]["name"], "uid": "part"}
+            pod["metadata"]["ownerReferences"] = [owner] * has_owners
+    world.after(0)
+    assert world.nodes_of("sweep") == world.nodes_of("again") == {"n-0"}
+    for number in range(4):
+        world.end(f"sweep-{number}", **status)
+        world.end(f"again-{number}", **status)
+
+    assert world.start("other", **WHOLE) == {"n-0"}
+    assert not world.cache.cluster_state.health.marked
 
 
 def test_a_pod_that_names_its_node_cannot_set_it_aside():

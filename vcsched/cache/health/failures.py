@@ -1,13 +1,15 @@
 """Where pods have failed lately, by node and by the pods' owner. It is not stored, so a new leader learns it again.
 
 Users control their programs and most reasons for which a kubelet rejects a pod, such as sysctls, AppArmor profiles and
-NUMA alignment. Those only count as failures. A node is paused only for rejections that point to the node.
+NUMA alignment. Those only count as failures, and say something about a node only if different jobs have them. A node is
+paused only for rejections that point to the node.
 """
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+from vcsched.model.job_names import called
 from vcsched.model.waiting.pause import NO_PAUSE, BackOff
 
 if TYPE_CHECKING:
@@ -28,11 +30,12 @@ Owner = tuple[str, str]
 
 
 class NodeFailures:
-    """`failed` pods since one succeeded, `unfit` of them for lack of resources. The record ends at `expires`.
+    """`failed` names the first `REPEATED` jobs whose pods have failed since one succeeded, and `unfit` counts the pods
+    that failed for lack of resources. The record ends at `expires`.
     `barred` owners were rejected in two attempts, and spend no further retry on finding out whether the node works."""
 
     def __init__(self) -> None:
-        self.failed = 0
+        self.failed: set[str] = set()
         self.unfit = 0
         self.pause = NO_PAUSE
         self.expires = 0.0
@@ -66,7 +69,8 @@ class PodFailures:
         if len(avoided) > _MOST_AVOIDED:
             del avoided[next(iter(avoided))]
         record = self.of_node.setdefault(name, NodeFailures())
-        record.failed += 1
+        if len(record.failed) < REPEATED:
+            record.failed.add("/".join(_owner(task)) if job is None else called(job))
         if is_rejected and task.came_unbound:
             is_unfit = reason.startswith(_OUT_OF)
             record.unfit += is_unfit
@@ -83,7 +87,7 @@ class PodFailures:
         record = self.of_node.get(task.node_name)
         if record is None or not record.failed:
             return False
-        record.failed = record.unfit = 0
+        record.failed, record.unfit = set(), 0
         return True
 
     def avoided_by(self, task: Task) -> frozenset[str]:

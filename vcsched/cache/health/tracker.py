@@ -158,7 +158,7 @@ class NodeHealth:
 
     def _mark(self, steady: float) -> list[tuple[Node, Health]]:
         nodes, records = self._state.nodes_by_name, self.failures.of_node
-        faults = {name: PODS_FAIL for name, record in records.items() if record.failed >= REPEATED}
+        faults = {name: PODS_FAIL for name, record in records.items() if len(record.failed) >= REPEATED}
         faults |= {name: REJECTS_PODS for name, record in records.items() if record.pause.times}
         faults |= self._conditions
         severe = [name for name in faults if name in self._conditions or records[name].pause.lasts(steady)]

@@ -7,6 +7,7 @@ is done for a namespace until one of its objects has the annotation.
 from __future__ import annotations
 
 from collections import deque
+from collections.abc import Sequence
 from graphlib import CycleError, TopologicalSorter
 from typing import TYPE_CHECKING, Any, Final
 
@@ -47,7 +48,7 @@ class Dependencies:
         self.outcomes = Outcomes(cache)
         self.waiting: dict[str, dict[Job, list[Dependency]]] = {}
         self._progress = ProgressStore(cache)
-        self._readers: dict[Name, dict[Job, None]] = {}
+        self._readers: dict[Name, dict[Job, list[Dependency]]] = {}  # the waiting jobs, with their entries for a name
         self._read: dict[Name, object] = {}  # the outcomes by which these were last judged
         self._changed: set[Name] = set()
         self._stale: dict[Job, None] = {}
@@ -264,7 +265,7 @@ class Dependencies:
                 self._read.pop(name, None)
         for each in unmet:
             waiting[job] = unmet
-            self._readers.setdefault((job.namespace, each.name), {})[job] = None
+            self._readers.setdefault((job.namespace, each.name), {}).setdefault(job, []).append(each)
 
     def _set_fault(self, job: Job, why: Why | None) -> None:
         faults = self._faults.setdefault(job.namespace, {})
@@ -301,31 +302,36 @@ class Dependencies:
 
     def _trace(self, namespace: str, causes: dict[Job, str]) -> dict[Job, tuple[Dependency, str]]:
         """Return the jobs that wait for those of `causes` over any steps, with the first step and the nearest cause."""
-        waiting = self.waiting[namespace]
         behind: dict[Job, tuple[Dependency, str]] = {}
+        followed: set[tuple[str, str]] = set()  # many jobs can share a name, as the steps of a workflow do
         stuck = deque(causes.items())
         while stuck:
             job, cause = stuck.popleft()
-            for kind, name in sorted(self.outcomes.names.get(job, ())):
-                for reader in self._readers.get((namespace, name), {}):
-                    named = [each for each in waiting[reader] if each.name == name and each.kind in ("", kind)]
-                    if named and reader not in causes and reader not in behind:
+            for kind, name in sorted(self.outcomes.names.get(job, set()) - followed):
+                followed.add((kind, name))
+                for reader, entries in self._readers.get((namespace, name), {}).items():
+                    if reader in causes or reader in behind:
+                        continue
+                    if named := [each for each in entries if each.kind in ("", kind)]:
                         behind[reader] = named[0], cause
                         stuck.append((reader, cause))
         return behind
 
     def _find_cycles(self, namespace: str) -> dict[Job, Why]:
-        graph = {
-            job: [other for each in unmet for other in self.outcomes.jobs((namespace, each.name), each.kind)]
-            for job, unmet in self.waiting[namespace].items()
-        }
+        """Return the jobs that wait for themselves. In the graph a job leads to its dependencies, and each of those to
+        the jobs of its name, so that jobs which share a name do not multiply the edges."""
+        waiting = self.waiting[namespace]
+        graph: dict[Job | Dependency, Sequence[Job | Dependency]] = dict(waiting.items())
+        for each in dict.fromkeys([each for unmet in waiting.values() for each in unmet]):
+            graph[each] = self.outcomes.jobs((namespace, each.name), each.kind)
         found: dict[Job, Why] = {}
         for _ in range(_MOST_CYCLES):
             try:
                 TopologicalSorter(graph).prepare()
                 break
             except CycleError as error:
-                cycle: list[Job] = error.args[1][::-1]
+                cycle: list[Job] = [each for each in error.args[1][:0:-1] if not isinstance(each, Dependency)]
+            cycle.append(cycle[0])
             names = [kind_and_name(job)[1] for job in cycle[:_MOST_NAMED]] + ["…"] * (len(cycle) > _MOST_NAMED)
             for job in cycle[1:]:
                 found[job] = messages.CIRCULAR(cycle=" after ".join(names))

@@ -51,13 +51,16 @@ spec:
               .map(k, k in w.spec && type(w.spec[k]) == list, w.spec[k])[?0].orValue([])
           + ['pytorch', 'tf', 'mpi', 'xgb', 'paddle', 'jax'].map(k, k + 'ReplicaSpecs')
               .map(k, k in w.spec, w.spec[k].map(role, w.spec[k][role]))[?0].orValue([])))
-    # Joined and split again, because Kubernetes 1.30 cannot flatten lists.
+    # Joined and split again, because Kubernetes 1.30 cannot flatten lists. A line end within a name is spelled out first,
+    # or that name would pass as its lines.
     - name: names
       expression: >-
         variables.parts.map(all, all.map(parts, parts.map(p, type(p) == map && size(p) > 0,
           [p, p.?metadata.orValue({}), p.?template.?metadata.orValue({})].map(m, type(m) == map,
-            (has(m.annotations) && type(m.annotations) == map ? string(m.annotations[?'vcsched.io/user'].orValue('')) : '')
-            + '\n' + (has(m.labels) && type(m.labels) == map ? string(m.labels[?'vcsched.io/user'].orValue('')) : '')
+            (has(m.annotations) && type(m.annotations) == map
+              ? string(m.annotations[?'vcsched.io/user'].orValue('')).replace('\n', '<line end>') : '')
+            + '\n' + (has(m.labels) && type(m.labels) == map
+              ? string(m.labels[?'vcsched.io/user'].orValue('')).replace('\n', '<line end>') : '')
           ).join('\n')).join('\n')).join('\n').split('\n').filter(name, name != ''))
     - name: others
       expression: >-

@@ -101,6 +101,13 @@ def test_people_write_only_their_own_name(people, ann):
         assert f"{USER} is bob, but you are {ANN}" in people.tries(ann, *each), each
 
 
+@pytest.mark.parametrize("name", [f"{ANN}\n", f"\n{ANN}", f"{ANN}\n{ANN}", "\n", f"{ANN} ", f"{ANN}\r"], ids=repr)
+def test_line_ends_and_spaces_give_a_person_no_second_name(people, ann, name):
+    in_labels = [each for each in workloads(name, "labels") if each[0] is ANY]  # Kubernetes refuses the others
+    for each in [*workloads(name), *in_labels]:
+        assert f"{USER} is " in people.tries(ann, *each), each
+
+
 def test_large_workloads_and_those_of_other_forms_are_accepted(people, ann):
     template = {"metadata": {"annotations": {USER: ANN}}}
     specs = [

@@ -29,14 +29,14 @@ shipped:
     'useless: neither it nor another job started in 11 minutes': 0
   Reasons in explain:
     names the cause, %: 100.0
-    and its numbers are right, %: 100.0
+    and its facts are right, %: 100.0
     and it does not mislead, %: 100.0
-    has numbers that the judge checks, %: 87.1
+    has only facts that the judge checks, %: 100.0
   Reasons on pods:
     names the cause, %: 100.0
-    and its numbers are right, %: 100.0
+    and its facts are right, %: 100.0
     and it does not mislead, %: 100.0
-    has numbers that the judge checks, %: 47.9
+    has only facts that the judge checks, %: 100.0
   Advice in helps:
     starts the job: 9
     does not start it: 0
@@ -75,14 +75,14 @@ sharing:
     'useless: neither it nor another job started in 11 minutes': 0
   Reasons in explain:
     names the cause, %: 100.0
-    and its numbers are right, %: 100.0
+    and its facts are right, %: 100.0
     and it does not mislead, %: 100.0
-    has numbers that the judge checks, %: 88.2
+    has only facts that the judge checks, %: 100.0
   Reasons on pods:
     names the cause, %: 100.0
-    and its numbers are right, %: 100.0
+    and its facts are right, %: 100.0
     and it does not mislead, %: 100.0
-    has numbers that the judge checks, %: 55.7
+    has only facts that the judge checks, %: 100.0
   Advice in helps:
     starts the job: 5
     does not start it: 0

@@ -10,12 +10,15 @@ from pathlib import Path
 import pytest
 
 from tests.week.clock import HOUR, MINUTE
+from tests.week.cluster.answers import Answers
 from tests.week.cluster.scheduler import Replica
-from tests.week.judge import advice, evictions, reasons
+from tests.week.judge import advice, evictions, facts, reasons
 from tests.week.judge.judge import Judge
-from tests.week.judge.sentences import CAUSE, MISLEADS, NUMBER, faults_of
+from tests.week.judge.sentences import CAUSE, FACT, MISLEADS, faults_of, written
+from tests.week.judge.situation import Situation
 from tests.week.judge.view import Amounts, View
-from tests.week.objects import GPU
+from tests.week.objects import GPU, MODEL
+from vcsched.model.waiting import messages
 
 
 @pytest.fixture
@@ -59,6 +62,7 @@ def test_a_needed_reclaim_has_no_flaw(cluster_of):
     cluster.submit("owner", "b", gpus=8)
     cluster.run(59 * MINUTE)
 
+    assert sums.pop("checked") == {"binds": 3, "evictions": 1}
     assert sums == {"GPU-hours": pytest.approx({"in service": 16, "working": 16}), "evictions": {evictions.EVICTED: 1}}
 
 
@@ -186,35 +190,53 @@ def busy(cluster_of):
     return cluster
 
 
+def told(name, **changes):
+    """Return a cause with the facts that are true for a job of 8 H100s in the `busy` cluster, but for some changes."""
+    true = {"resource": GPU, "unit": "GPU", "units": "GPUs", "free": "0", "total": "8", "who": "this pod", "needs": "8"}
+    true |= {"where": " on the only node that it can use", "users": "", "each": "this pod", "most": "0", "queue": "a"}
+    true |= {"usage": f"{GPU} 8", "limits": f"{GPU} 8", "missing": f"{GPU} 8", "alone": " on its own"}
+    message = getattr(messages, name)
+    return {"name": name, "code": message.code, "sentence": message.sentence, "facts": true | changes}
+
+
+GANG = {"who": "this gang", "needs": "16"}
+CPUS = {"resource": "cpu", "unit": "CPU", "units": "CPUs", "free": "94", "total": "96", "needs": "95"}
+HELD = {"holder": "a job of queue b", "purpose": "which has a reservation", "until": ""}
+
+
 @pytest.mark.parametrize(
-    ("options", "sentence", "fault"),
+    ("options", "causes", "faults"),
     [
-        ({}, "no GPU is free", None),
-        ({}, "", CAUSE),
-        ({}, "it has completed", CAUSE),
-        ({}, "8 of 16 GPUs free", MISLEADS),
-        ({}, "3 of 16 GPUs free", NUMBER),
-        ({}, "2 nodes: 2 Insufficient cpu", MISLEADS),
-        ({}, "no GPU is free: 17.5 of 16 used or promised", MISLEADS),
-        ({}, "the nodes that it can use lack free CPUs", MISLEADS),
-        ({}, "0 of 8 GPUs free, but at most 2 on one node", NUMBER),
-        ({}, "its capability is too low; also, no GPU is free", CAUSE),
-        ({"model": "a100"}, "1 node is reserved for it", CAUSE),
-        ({"model": "a100"}, "idle resources of node h0 are held for b/full", MISLEADS),
-        ({"size": 2}, f"queue a has a capability of {GPU} 4", NUMBER),
-        ({}, "expected to be free at 00:30 UTC", NUMBER),
-        ({}, "expected to be free at 01:30 UTC", None),
-        ({"model": "H100"}, "no GPU is free", CAUSE),
-        ({"model": "H100"}, "no node matches its selector", None),
-        ({"tolerates": False}, "no GPU is free", CAUSE),
-        ({"size": 2}, f"queue a may use {GPU} 8; raise its capability", None),
-        ({"size": 2}, f"queue a may use {GPU} 8 (4 taken); raise its capability", NUMBER),
+        ({}, [told("NONE_FREE")], []),
+        ({}, [], [CAUSE]),
+        ({}, [{"name": "", "code": "completed", "sentence": "it has completed", "facts": {}}], [CAUSE]),
+        ({}, [told("TOO_FEW_FREE", free="8", total="16", where="")], [FACT]),
+        ({}, [told("TOO_FEW_FREE", free="3")], [FACT]),
+        ({"cpu": 95}, [told("TOO_FEW_FREE", **CPUS)], [MISLEADS]),
+        ({}, [told("NONE_FREE", users=": 1 job uses 17.5 of 16")], [FACT]),
+        ({}, [told("NONE_FREE", **CPUS)], [FACT, MISLEADS]),
+        ({}, [told("SCATTERED")], []),
+        ({}, [told("SCATTERED", most="2")], [FACT]),
+        ({}, [told("OVER_CAPABILITY"), told("NONE_FREE")], [CAUSE, FACT]),
+        ({"model": "a100"}, [told("RESERVED", nodes="1 node is", time="01:30 UTC")], [CAUSE, FACT]),
+        ({"model": "a100"}, [told("NODE_HELD", node="h0", **HELD)], [FACT]),
+        ({"size": 2}, [told("OVER_CAPABILITY", usage=f"{GPU} 4", **GANG)], [FACT]),
+        ({}, [told("RESERVED", nodes="1 node is", time="00:30 UTC")], [FACT]),
+        ({"model": "H100"}, [told("NONE_FREE")], [CAUSE, FACT]),
+        ({"model": "H100"}, [told("NO_MATCH", rule=f"node selector {MODEL}=H100")], []),
+        ({"tolerates": False}, [told("NONE_FREE")], [CAUSE, FACT]),
+        ({"size": 2}, [told("RAISE_CAPABILITY", **GANG)], []),
+        ({"size": 2}, [told("RAISE_CAPABILITY", usage=f"{GPU} 8 (4 taken)", **GANG)], [FACT]),
     ],
 )
-def test_a_reason_is_compared_with_the_cluster(busy, options, sentence, fault):
+def test_a_reason_is_compared_with_the_cluster(busy, options, causes, faults):
     job = busy.submit("job", "a", **{"gpus": 8, "model": "h100"} | options)
+    answer = {"scopes": [], "causes": causes, "notes": []}
 
-    assert {kind for kind, _ in faults_of(View(busy), job, sentence)} == {fault} - {None}
+    found = {kind for kind, _ in faults_of(View(busy), job, written(answer), answer)}
+    verdicts = facts.check_parts(Situation(busy.api, busy.clock.now, Answers(busy)), "a/job", answer)
+
+    assert found | {FACT for each in verdicts if each.result == facts.WRONG} == set(faults)
 
 
 @pytest.mark.parametrize(

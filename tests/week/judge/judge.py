@@ -1,11 +1,15 @@
 """When the judge looks at what."""
 
 from tests.week.clock import HOUR, MINUTE, stamp
+from tests.week.cluster.answers import Answers
 from tests.week.judge.advice import Advice
 from tests.week.judge.evictions import Evictions
 from tests.week.judge.findings import SAMPLE_H, SAMPLE_S, Episodes, Findings
+from tests.week.judge.fragmentation import Fragmentation
 from tests.week.judge.gangs import BrokenGangs, Releases
 from tests.week.judge.idle import IdleGpus
+from tests.week.judge.limits import Limits
+from tests.week.judge.order import Order
 from tests.week.judge.reasons import Reasons
 from tests.week.judge.shares import BorrowedShares
 from tests.week.judge.view import View
@@ -14,34 +18,39 @@ _ADVICE_S = 7 * HOUR
 
 
 class Judge:
-    """Watches a cluster: each eviction, its state every five minutes, reasons hourly, and advice every seven hours."""
+    """Watches each bind and eviction, the state every five minutes, reasons hourly, and advice every seven hours."""
 
     def __init__(self, cluster, seed=0):
         self.findings = findings = Findings()
         self._cluster, self._seed = cluster, seed
-        self._samplers = [kind(cluster, findings) for kind in (IdleGpus, BrokenGangs, BorrowedShares)]
+        self._samplers = [kind(cluster, findings) for kind in (IdleGpus, Fragmentation, BrokenGangs, BorrowedShares)]
+        answers = Answers(cluster)
+        self._limits, self._order = Limits(cluster, findings), Order(cluster, findings, answers)
         self._waits = Episodes(findings.hours["waits"])
         self._evictions = Evictions(cluster, findings)
         self._releases = Releases(cluster, findings)
-        self._reasons = Reasons(cluster, findings)
+        self._reasons = Reasons(cluster, findings, answers)
         self._advice = Advice(cluster, findings, seed)
         cluster.on_session = self._after_session
 
     def _after_session(self, evicted, nominated):
         cluster, clock = self._cluster, self._cluster.clock
         self.findings.where = f"seed {self._seed} at {stamp(clock.now)}"
+        self._limits.check()
+        self._order.check()
         if victims := self._releases.judge(evicted):
             self._evictions.judge(victims, nominated)
         if clock.now % SAMPLE_S == 0:
-            self._sample(View(cluster))
-        if clock.now % HOUR == 0:
-            self._reasons.read_first(View(cluster))
-            clock.after(MINUTE, self._read_again)
+            self._sample(view := View(cluster))
+            if clock.now % HOUR == 0:
+                self._reasons.read_first(view)
+                clock.after(MINUTE, self._read_again)
 
     def _read_again(self):
         view = View(self._cluster)
         self._reasons.read_again(view)
         if view.now % _ADVICE_S == MINUTE:
+            self._reasons.read_ahead(view)
             self._advice.sample(view)
 
     def _sample(self, view):

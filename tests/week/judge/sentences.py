@@ -1,86 +1,63 @@
-"""The rules by which a reason is read: whether it names the cause, has the right numbers, and does not mislead."""
+"""Whether the text of a reason says what its facts say, and whether its first cause is why the job waits."""
 
 import re
 
-from tests.week.clock import MINUTE, stamp
-from tests.week.objects import GPU
+CAUSE, FACT, MISLEADS = "wrong cause", "wrong fact", "misleads"
+DISAGREES = "the text disagrees with its facts"
 
-CAUSE, NUMBER, MISLEADS = "wrong cause", "wrong number", "misleads"
-
-_HOLD = r"kept for|held for"
-_OWN = r"reserved for it|pods are nominated"
+_NO_FACTS = {"scopes": [], "causes": [], "notes": []}
+_OWN = {"RESERVED", "RESERVED_OVERDUE", "NOMINATED"}
+_SHORTAGES = {"NONE_FREE", "TOO_FEW_FREE", "SCATTERED", "PARTLY_SCATTERED", "NOT_TOGETHER"}
+_DOMAINS = {"NO_DOMAIN", "DOMAINS_REFUSE", "OWN_DOMAIN_FULL", "OWN_DOMAIN_REFUSES", "OWN_DOMAIN_TOO_SMALL"}
 _NAMES = {
-    "selector": r"selector|affinity|no node matches",
-    "taint": r"taint",
-    "capability": r"capability",
-    "protection": r"remove the protection",
-    "too few nodes in service": r"unschedulable|cordon|unreachable|not ready|add nodes|never|even",
-    "rack": rf"rack|{_OWN}",
-    "resources": rf"free|Insufficient|rack|{_OWN}",
-    "fits": rf"{_HOLD}|pods are nominated",
+    "selector": {"NO_MATCH"},
+    "taint": {"TAINTED"},
+    "capability": {"OVER_CAPABILITY", "RAISE_CAPABILITY"},
+    "protection": {"OVER_PROTECTED_SHARE", "OVER_PROTECTED_TYPES"},
+    "too few nodes in service": {"OUT_OF_SERVICE", "TOO_FEW_NODES", "CLUSTER_TOO_SMALL", "OWN_DOMAIN_TOO_SMALL"},
+    "rack": _DOMAINS | _OWN,
+    "resources": _SHORTAGES | _DOMAINS | _OWN,
+    "fits": {"NODE_HELD", "DOMAIN_HELD", "QUEUE_HELD", "CLUSTER_HELD", "NOMINATED"},
 }
-"""A cause of `View.causes` -> the sentences that name it."""
-_TOLD = {
-    "its reservation": "reserved for it",
-    "capability": "capability",
-    "a hold": _HOLD,
-    "resources": ".",
-    "nothing": "",
-}
-"""Labels for a sentence that names the wrong cause; the first match counts."""
-
-_USED = re.compile(r"([\d.]+) of (\d+) used or promised")
-_FREE_AT = re.compile(r"(?:expected to (?:be free|start) at|until about) (\d\d:\d\d) UTC(?: on ([\d-]+))?")
-_FREE_GPUS = re.compile(r"no GPU is free|(\d+) of \d+ GPUs free")
-_CAPABILITY = re.compile(rf"may use {GPU} (\d+)(?: \((\d+) taken\))?;")
-_LIMIT = re.compile(rf"has a capability of {GPU} (\d+)")
-_MOST = re.compile(r"GPUs free[^;]*, but at most (\d+) on one node")
-_BLAMES_OTHERS = re.compile(r"nodes?: \d+ Insufficient (cpu|memory)|lack free (CPUs|memory)|(CPUs?|memory)( is)? free")
+"""A cause of `View.causes` -> the messages that name it."""
 
 
-def faults_of(view, job, sentence):
-    """Return the faults of a reason, as pairs of `CAUSE`, `NUMBER` or `MISLEADS` and a description."""
-    causes = view.causes(job)
-    return {*_faults_of_cause(view, job, sentence, causes), *_faults_of_numbers(view, job, sentence, causes)}
+def written(answer, form="sentence"):
+    """Return the text that the facts of an answer give: its "sentence", or the "brief" one for pods."""
+
+    def texts(role):
+        return [text for part in answer[role] if (text := _text_of(part, form))]
+
+    if not answer["causes"]:
+        return ""
+    return "; ".join([": ".join([*texts("scopes"), "; also, ".join(texts("causes"))]), *texts("notes")])
 
 
-def has_checked_numbers(sentence):
-    """Return whether a rule reads a number in the sentence. A reworded message would otherwise pass unread."""
-    return any(pattern.search(sentence) for pattern in (_USED, _FREE_AT, _FREE_GPUS, _CAPABILITY, _LIMIT))
+def with_pod_note(answer, text):
+    """Return an answer with the note that only pods get, if a pod's text ends with that. Its facts are read from it."""
+    note = answer["podNote"]
+    pattern = re.sub(r"\\{(\w+)\\}", r"(?P<\1>\\S+)", re.escape(note["brief"]))
+    found = re.search(f"; {pattern}$", text)
+    return answer | {"notes": [*answer["notes"], note | {"facts": found.groupdict()}]} if found else answer
 
 
-def _faults_of_cause(view, job, sentence, causes):
-    first = sentence.partition("; also, ")[0]
-    if not any(re.search(_NAMES[cause], first) for cause in causes):
-        told = next(label for label, pattern in _TOLD.items() if re.search(pattern, sentence))
-        yield CAUSE, "told that it has completed" if "completed" in sentence else f"{causes[0]}, told of {told}"
-    elif causes == ["resources"] and job.gpus and _BLAMES_OTHERS.search(sentence):
+def faults_of(view, job, text, answer=_NO_FACTS, form="sentence"):
+    """Return the faults of a text, as pairs of `CAUSE`, `FACT` or `MISLEADS` and a description.
+
+    `answer` has the facts that the text must be made of. `facts.py` checks those.
+    """
+    causes, faults = view.causes(job), set() if text == written(answer, form) else {(FACT, DISAGREES)}
+    first = next((part for part in answer["causes"][:1] if _text_of(part, form) in text), None)
+    if first is None:
+        faults.add((CAUSE, f"{causes[0]}, told of {'something else than its facts' if text else 'nothing'}"))
+    elif not any(first["name"] in _NAMES[cause] for cause in causes):
+        faults.add((CAUSE, f"{causes[0]}, told of {first['name'] or first['code']}"))
+    elif causes == ["resources"] and job.gpus and first["facts"].get("resource") in ("cpu", "memory"):
         ample = {node: free._replace(cpu=10**4, memory_gi=10**6) for node, free in view.free.items()}
         if not view.fit(job, ample):
-            yield MISLEADS, "blames CPUs or memory, and no amount would help"
-    if (held := re.search(r"idle resources of node (\S+) are held", sentence)) and not view.allows(job, held[1]):
-        yield MISLEADS, "a hold on a node that it cannot use"
+            faults.add((MISLEADS, "blames CPUs or memory, and no amount would help"))
+    return faults
 
 
-def _faults_of_numbers(view, job, sentence, causes):
-    if (said := _USED.search(sentence)) and float(said[1]) > int(said[2]):
-        yield MISLEADS, "more is used or promised than exists"
-    if said := _FREE_AT.search(sentence):
-        day = said[2] or stamp(view.now)[:10]
-        if f"{day}T{said[1]}" < stamp(view.now - 15 * MINUTE):
-            yield NUMBER, "the expected time has passed"
-    if said := _FREE_GPUS.search(sentence):
-        count, usable = int(said[1] or 0), view.usable_gpus(job)
-        if count not in (sum(max(0, free.gpus) for free in view.free.values()), usable):
-            yield NUMBER, "free GPUs"
-        elif count != usable and causes[0] == "resources":
-            yield MISLEADS, "counts free GPUs that it cannot use"
-    most = max((free.gpus for node, free in view.free.items() if view.allows(job, node)), default=0)
-    if (said := _MOST.search(sentence)) and int(said[1]) != most:
-        yield NUMBER, "free GPUs of one node"
-    if (said := _LIMIT.search(sentence)) and int(said[1]) != view.capability(job.team):
-        yield NUMBER, "capability or GPUs taken"
-    if said := _CAPABILITY.search(sentence):
-        capability, taken = int(said[1]), int(said[2] or 0)
-        if capability != view.capability(job.team) or taken != view.held[job.team]:
-            yield NUMBER, "capability or GPUs taken"
+def _text_of(part, form):
+    return part[form].format_map(part["facts"])

@@ -29,7 +29,7 @@ from vcsched.cache.eviction_terms import EvictionTerms
 from vcsched.cache.forms import Forms, ShapeKey, Shapes
 from vcsched.cache.gpu_types.charges import GpuTypes
 from vcsched.cache.groups import Groups
-from vcsched.cache.handlers import HANDLERS, loads, pods
+from vcsched.cache.handlers import HANDLERS, loads, pods, queues
 from vcsched.cache.held.registry import HELD_KINDS
 from vcsched.cache.held.resources import HeldResources
 from vcsched.cache.lingering import LingeringPods
@@ -37,6 +37,7 @@ from vcsched.cache.namespace_queues import NamespaceQueues
 from vcsched.cache.options import CacheOptions
 from vcsched.cache.queue_access import QueueAccess
 from vcsched.cache.released import Holdings, IdleResourceHolds
+from vcsched.cache.resource_names import free_unused_columns
 from vcsched.cache.shards import Shards
 from vcsched.cache.sharing.ledger import SharedDevices
 from vcsched.cache.sharing.sources import Sources
@@ -73,7 +74,6 @@ from vcsched.kube.link import (
 from vcsched.kube.objects import KINDS, Object, Pod, key_of
 from vcsched.model.job import Job
 from vcsched.model.node import Node
-from vcsched.model.queue import Queue
 from vcsched.model.task import Task
 from vcsched.model.work import TERMS
 
@@ -311,6 +311,7 @@ class SchedulerCache:
         """Bring what queues reserve for their jobs up to date for the jobs that changed; drop the rows of deleted
         nodes, old entries of the change logs, and pod counters that are no longer read."""
         cluster_state = self.cluster_state
+        free_unused_columns(self)
         self.rollouts.refresh()
         self.placeholders.expire()
         self.derived.settle()
@@ -374,16 +375,14 @@ class SchedulerCache:
         return True
 
     def resources_came(self) -> None:
-        """Nodes offer resources that none did before: what could not be read for them may be readable."""
+        """Nodes offer resources that none did before, or columns were freed: read again what had got no column."""
         pods.read_again(self, [task for task in self.cluster_state.tasks.values() if task.flaw])
         for kind, key in list(self.refused):
-            holder: Job | Queue | None = None
-            if kind == "PodGroup":
-                holder = self.cluster_state.jobs.get(key)
-            elif kind == "Queue":
-                holder = self.cluster_state.queues.get(key)
-            if holder is not None and holder.obj is not None:
-                self._upsert(holder.obj)
+            job, queue = self.cluster_state.jobs.get(key), self.cluster_state.queues.get(key)
+            if kind == "PodGroup" and job is not None and job.obj is not None:
+                self._upsert(job.obj)
+            elif queue is not None and kind == queues.kind_of(key) and not queue.fault:
+                self.judge(kind, key, queues.read_limits(self, queue))
 
     def _tell(self, about: Reference, flaw: str) -> None:
         self.outbox.send(Event(about=about, type="Warning", reason=REASON_INVALID, message=flaw))

@@ -96,6 +96,13 @@ class Forms:
             )
         return found
 
+    def forget(self, resources: set[str]) -> None:
+        """Drop the requests that name resources which have lost their columns. A cache may still keep them alive."""
+        for table in (self._read, self._requests):
+            for key, request in list(table.items()):
+                if not resources.isdisjoint(request.as_demand().by_name.keys() | request.by_name.keys()):
+                    del table[key]
+
     def with_claims(self, request: Request) -> Request:
         """Return the request of a pod with resource claims. Such a pod is never best effort: its gang waits for it, and
         its queue's limits apply."""

@@ -1,8 +1,9 @@
 """The resource space: which resource has which column, and in which order resources are named.
 
 Columns 0, 1, 2 are always cpu, memory and pods; further resources get the next free column when they
-are first seen, and keep it for the life of the process. Tables that hold amounts register here and grow
-with the space (docs/design.md#tables).
+are first seen. One that a node has offered keeps it for the life of the process, and the others lose it when
+`cache.resource_names` finds them unused. Tables that hold amounts register here and grow with the space
+(docs/design.md#tables).
 """
 
 from __future__ import annotations
@@ -23,35 +24,63 @@ MOST_OF_ONE = 100
 
 
 class Space:
-    """Resource name -> column. `names[c]` is the name of column c; `width` the number of columns."""
+    """Resource name -> column. `names[c]` is the name of column c; `width` the number of columns.
+
+    `version` grows whenever `names` changes. `unoffered` has the names with a column that no node has offered.
+    """
 
     def __init__(self) -> None:
         self.names: list[str] = list(FIRST)
         self.index: dict[str, int] = {name: column for column, name in enumerate(FIRST)}
-        self._unoffered: set[str] = set()
+        self.version = 1
+        self.unoffered: set[str] = set()
+        self._freed: list[int] = []
+        self._has_refused = False  # since columns were last freed
         self._grow: list[Callable[[int], None]] = []
 
     @property
     def width(self) -> int:
         return len(self.names)
 
+    @property
+    def is_full(self) -> bool:
+        """Whether an object has got no column, or the next one would not."""
+        return self._has_refused or len(self.unoffered) >= MOST_UNOFFERED
+
     def offer(self, names: Iterable[str]) -> bool:
         """A node offers these resources. True if none did before."""
         new = self._add(names)
-        first = new or not self._unoffered.isdisjoint(names)
-        self._unoffered.difference_update(names)
+        first = new or not self.unoffered.isdisjoint(names)
+        self.unoffered.difference_update(names)
         return first
 
-    def ask(self, names: Collection[str]) -> str:
-        """An object asks for these resources, so each needs a column. Gives "", or why they get none."""
+    def ask(self, names: Collection[str], *, is_of_admin: bool = False) -> str:
+        """An object asks for these resources, so each needs a column. Gives "", or why they get none. `MOST_UNOFFERED`
+        does not apply to an object that only administrators can write."""
         if len(names) > MOST_OF_ONE:
             return f"{len(names)} kinds of resources are named; at most {MOST_OF_ONE} are read"
         new = [name for name in names if name not in self.index]
-        if len(self._unoffered) + len(new) > MOST_UNOFFERED:
+        if new and not is_of_admin and len(self.unoffered) + len(new) > MOST_UNOFFERED:
+            self._has_refused = True
             return f"{new[-1]} is offered by no node, and too many other resources are asked for already"
-        self._unoffered.update(new)
+        self.unoffered.update(new)
+        for name in new[: len(self._freed)]:
+            self._rename(self._freed.pop(), name)
         self._add(new)
         return ""
+
+    def free(self, names: Collection[str]) -> None:
+        """Take the columns from unoffered resources that nothing refers to any more, and keep them for `ask`."""
+        for column in sorted([self.index[name] for name in names], reverse=True):
+            self._rename(column, f"(free column {column})")  # no resource can have this name
+            self._freed.append(column)
+        self.unoffered.difference_update(names)
+        self._has_refused = False
+
+    def _rename(self, column: int, name: str) -> None:
+        del self.index[self.names[column]]
+        self.names[column], self.index[name] = name, column
+        self.version += 1
 
     def _add(self, names: Iterable[str]) -> bool:
         """Make the columns that are missing, in one step: each step copies all tables."""
@@ -59,6 +88,7 @@ class Space:
         if new:
             self.index.update(zip(new, count(self.width), strict=False))
             self.names += new
+            self.version += 1
             for grow in self._grow:
                 grow(self.width)
         return bool(new)

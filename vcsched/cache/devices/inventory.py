@@ -79,7 +79,7 @@ class Inventory:
         self._outdated_pools: dict[Pool, None] = {}
         self._outdated_nodes: set[str] = set()
         self._outdated_classes: set[str] = set()
-        self._width = 0
+        self._space_version = 0
         self._signature: object = None  # of `offers`
         self._clock = 0
         self._versions: IntArray = np.zeros(0, dtype=np.int64)
@@ -192,10 +192,11 @@ class Inventory:
     def settle(self) -> list[Node]:
         """Read the outdated pools and classes. Returns the nodes whose offer has to be written to the node table."""
         state = self._cluster_state
-        is_wider = bool(self.classes) and self._width != state.space.width  # a pod or queue may name a new resource
-        if not (self._outdated_pools or self._outdated_nodes or self._outdated_classes or is_wider):
+        # A pod or queue may name a new resource.
+        has_new_names = bool(self.classes) and self._space_version != state.space.version
+        if not (self._outdated_pools or self._outdated_nodes or self._outdated_classes or has_new_names):
             return []
-        self._width = state.space.width
+        self._space_version = state.space.version
         for name in self._outdated_nodes:
             for pool in self._parts:
                 self._link(pool, name)

@@ -198,7 +198,7 @@ class GpuTypes:
         return bool(self._changed) or self._seen != self._version()
 
     def _version(self) -> tuple[int, int, int]:
-        return self._space.width, len(self._sets), self._state.global_version if self.columns.typed else 0
+        return self._space.version, len(self._sets), self._state.global_version if self.columns.typed else 0
 
     def _minimum(self, job: Job) -> Amounts | None:
         """Return the types of a job's `minResources` before admission, from its pods or its annotation."""

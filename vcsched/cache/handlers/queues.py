@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING
 
 from vcsched.columns.space import MEMORY
 from vcsched.model.amounts import resources
-from vcsched.model.amounts.quantity import QuantityError
 from vcsched.model.queue import Queue
 
 if TYPE_CHECKING:
@@ -21,19 +20,22 @@ def upsert(cache: SchedulerCache, obj: QueueObject) -> str:
     queue = cluster_state.queues.get(obj.metadata.name)
     if queue is None:
         queue = cluster_state.queues[obj.metadata.name] = Queue(obj, cluster_state.queue_table.new_row())
-        flaw = _read(cache, queue)
+        flaw = read_limits(cache, queue)
         cache.groups.queue_came(queue)
-    else:
-        if _read_of(queue.obj) == _read_of(obj):
-            queue.obj = obj
-            if queue.status_sent is None or queue.status_sent != obj.status.allocated:
-                cluster_state.touched_queues[queue.name] = queue
-            return cache.refused.get(("Queue", queue.name), "")  # not read, so what was wrong still is
-        queue.replace(obj)
-        flaw = _read(cache, queue)
-    cluster_state.global_version += 1
-    cluster_state.touched_queues[queue.name] = queue
-    return flaw
+        return flaw
+    if _read_of(queue.obj) == _read_of(obj):
+        queue.obj = obj
+        if queue.status_sent is None or queue.status_sent != obj.status.allocated:
+            cluster_state.touched_queues[queue.name] = queue
+        # Not read, so what was wrong still is. A NamespaceQueue with a fault has no limits.
+        return "" if queue.fault else cache.refused.get((kind_of(queue.name), queue.name), "")
+    queue.replace(obj)
+    return read_limits(cache, queue)
+
+
+def kind_of(name: str) -> str:
+    """Return the kind of the object that defines the queue of this name."""
+    return "NamespaceQueue" if "/" in name else "Queue"
 
 
 def _read_of(obj: QueueObject) -> tuple[object, ...]:
@@ -55,24 +57,26 @@ def delete(cache: SchedulerCache, key: str, uid: str) -> None:
 
 
 def limits_of(obj: QueueObject, space: Space) -> dict[str, tuple[resources.Amounts, str]]:
-    """The limits of a queue's spec by the name of their column: (amounts, what is wrong with them or "")."""
+    """The limits of a queue's spec by the name of their column: (amounts, what is wrong with them or "").
+
+    An entry that cannot be read lifts no other. If a list gets no columns, its limits on offered resources still hold.
+    """
     found: dict[str, tuple[resources.Amounts, str]] = {}
     spec = obj.spec
     for field, listed in (
         ("capability", spec.capability), ("guarantee", spec.guarantee.resource), ("deserved", spec.deserved),
     ):  # fmt: skip
-        try:
-            amounts = resources.amounts(listed)
-            unread = space.ask(amounts)
-            flaw = f"spec.{field}: {unread}; ignored until changed" if unread else ""
-            found[field] = {} if unread else amounts, flaw
-        except QuantityError as error:
-            found[field] = {}, f"spec.{field}: {error}; ignored until changed"
+        amounts, errors = resources.readable_amounts(listed)
+        flaws = [f"spec.{field}: {error}; that entry is ignored" for error in errors[:1]]
+        if unread := space.ask(amounts, is_of_admin=kind_of(obj.metadata.name) == "Queue"):
+            amounts = {name: amounts[name] for name in amounts if name in space.index and name not in space.unoffered}
+            flaws.append(f"spec.{field}: {unread}; only the entries for resources that nodes offer apply")
+        found[field] = amounts, "; ".join(flaws)
     return found
 
 
-def _read(cache: SchedulerCache, queue: Queue) -> str:
-    """Limits of the spec into the queue table; a list that cannot be read counts as not given. Gives what is wrong."""
+def read_limits(cache: SchedulerCache, queue: Queue) -> str:
+    """Write the limits of a queue's spec into the queue table, and return what is wrong with them."""
     limits = limits_of(queue.obj, cache.cluster_state.space)
     table, index, row = cache.cluster_state.queue_table, cache.cluster_state.space.index, queue.row
     table.alive[row] = True
@@ -86,4 +90,6 @@ def _read(cache: SchedulerCache, queue: Queue) -> str:
             cells[index[name]][row] = amount
     always = table.capability[: MEMORY + 1, row]
     always[always <= 0] = math.inf  # 0 CPUs or bytes means no limit
+    cache.cluster_state.global_version += 1
+    cache.cluster_state.touched_queues[queue.name] = queue
     return "; ".join(flaw for _, flaw in limits.values() if flaw)

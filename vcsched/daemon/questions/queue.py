@@ -72,7 +72,7 @@ def usage(
     held = {name: amount for name, amount in zip(space, scheduler.queue_statuses.held(queue), strict=False) if amount}
     for name, amount in charged_devices(cache.cluster_state, queue).items():
         held[name] = held.get(name, 0.0) + amount
-    limit, due = resources.amounts(queue.obj.spec.capability or {}), deserved(scheduler, queue)
+    limit, due = resources.readable_amounts(queue.obj.spec.capability)[0], deserved(scheduler, queue)
     names = resources.in_order({"cpu", "memory", *held, *due} - {"pods"} | {*limit})
     rows = [
         Usage(
@@ -90,7 +90,7 @@ def deserved(scheduler: Scheduler, queue: Queue) -> dict[str, float]:
     """What the plugin that shares the cluster gives the queue; without one, what its spec says."""
     dealt = _dealt(scheduler, queue)
     if dealt is None:
-        return resources.amounts(queue.obj.spec.deserved or {})
+        return resources.readable_amounts(queue.obj.spec.deserved)[0]
     space = scheduler.cache.cluster_state.space.names
     return {name: due for name, due in zip(space, dealt.tolist(), strict=False) if 0 < due < math.inf}
 
@@ -101,7 +101,7 @@ def deserved_of(scheduler: Scheduler, queue: Queue, name: str) -> float | None:
     dealt, column = _dealt(scheduler, queue), state.space.index[name]
     if dealt is None:
         of_types = float(state.queue_table.deserved[offered_types(state, column), queue.row].sum())
-        stated = resources.amounts(queue.obj.spec.deserved or {}).get(name)
+        stated = resources.readable_amounts(queue.obj.spec.deserved)[0].get(name)
         return of_types if of_types > (stated or 0.0) else stated
     due = float(dealt[column]) if column < len(dealt) else 0.0
     base = state.gpu_types.columns.base_of(column)

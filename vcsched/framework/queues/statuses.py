@@ -84,7 +84,7 @@ class QueueStatuses:
         """Bring the sums up to date, and return the rows in which they may have changed."""
         table, cluster_state = ssn.queue_table, ssn.cluster_state
         changed = self._cursor.take(cluster_state.queue_log)
-        made_for = (cluster_state.global_version, table.n, ssn.space.width)
+        made_for = (cluster_state.global_version, table.n, ssn.space.version)
         if made_for == self._made_for:
             return list(self._sums.update(rows_of_queues(ssn, changed), table.cells.alloc))
         self._made_for = made_for

@@ -108,6 +108,18 @@ def amounts(quantities: Mapping[str, Quantity]) -> Amounts:
     return dict(_amounts(tuple(quantities.items())))
 
 
+def readable_amounts(quantities: Mapping[str, Quantity]) -> tuple[Amounts, list[str]]:
+    """Return the entries of a resource list that can be read, and the errors of the others."""
+    found: Amounts = {}
+    errors: list[str] = []
+    for name in in_order(quantities):
+        try:
+            found.update(_amounts(((name, quantities[name]),)))
+        except QuantityError as error:
+            errors.append(str(error))
+    return found, errors
+
+
 # pods of one template have the same lists, so most calls are a look-up
 @lru_cache(maxsize=8192)
 def _amounts(listed: tuple[tuple[str, Quantity], ...]) -> Amounts:

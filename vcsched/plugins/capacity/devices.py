@@ -6,6 +6,7 @@ They take no part in admission, so a job above its quota is admitted and then wa
 
 from __future__ import annotations
 
+from contextlib import suppress
 from functools import partial
 from typing import TYPE_CHECKING
 
@@ -119,7 +120,9 @@ def _limit(quota: dict[str, int], name: str, is_count: bool) -> float:
 
 
 def _quota_of(queue: Queue) -> dict[str, int]:
-    try:
-        return {name: amounts.amount(v) for name, v in queue.obj.spec.capability.items() if amounts.class_of(name)}
-    except QuantityError:
-        return {}  # the queue's handler reports it, and ignores the capability too
+    quota: dict[str, int] = {}
+    for name, value in queue.obj.spec.capability.items():
+        if amounts.class_of(name):
+            with suppress(QuantityError):  # the queue's handler reports it, and ignores that entry too
+                quota[name] = amounts.amount(value)
+    return quota

@@ -155,7 +155,7 @@ class Capacity(Plugin):
     def _renew(self, ssn: Session) -> None:
         """Compute tree and limits again, if something they depend on has changed."""
         table, queues, is_tree = ssn.queue_table, ssn.queues, ssn.configuration.is_hierarchical(self.name)
-        grown_for = (table.n, ssn.space.width, ssn.cluster.global_version)
+        grown_for = (table.n, ssn.space.version, ssn.cluster.global_version)
         ssn.usable.refresh()
         lost = np.where(table.guarantee[:, : table.n].any(axis=1), ssn.usable.out_of_service, 0.0)
         seen = ([*ssn.total.tolist(), *lost.tolist()], grown_for)

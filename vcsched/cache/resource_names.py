@@ -1,0 +1,49 @@
+"""Frees the columns of resources that no node offers and no object names any more, between sessions.
+
+Only so many of those columns exist (`columns.space`), and deleted jobs must not keep them from others. They are freed
+only when they run out, so a cluster whose users name existing resources never pays for the search.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.cache.cluster_state import ClusterState
+
+
+def free_unused_columns(cache: SchedulerCache) -> None:
+    """Free the unused columns if the space is full, and read again what had got none. No session may be open."""
+    state = cache.cluster_state
+    if state.space.is_full and (unused := _unused(state)):
+        state.space.free(unused)
+        cache.forms.forget(unused)
+        state.global_version += 1
+        cache.resources_came()
+
+
+def _unused(state: ClusterState) -> set[str]:
+    """Return the resources that no node offers, and that no queue, job or pod names."""
+    unused = set(state.space.unoffered)
+    for queue in state.queues.values():
+        spec = queue.obj.spec
+        unused.difference_update(spec.capability, spec.deserved, spec.guarantee.resource)
+    unused = {name for name in unused if not _has_amounts(state, state.space.index[name])}
+    if not unused:
+        return unused
+    # An amount of 0 is in no sum, but needs its column.
+    for job in state.jobs.values():
+        unused.difference_update(job.min_resources or {}, job.min_types or {})
+    requests = {task.request for task in state.tasks.values()}
+    requests.update([task.form.as_asked().request for task in state.tasks.values()])
+    requests.update([each.request for each in state.foreign_nominations.values()])
+    for request in requests:
+        unused.difference_update(request.with_type_names(), request.as_demand().with_type_names())
+    return unused
+
+
+def _has_amounts(state: ClusterState, column: int) -> bool:
+    """Return whether a node or a job has an amount in a column. Nodes have those of GPU types without offering them."""
+    tables = state.job_table, state.nodes
+    return any(getattr(table, name)[column, : table.n].any() for table in tables for name in table.AMOUNTS)

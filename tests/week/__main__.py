@@ -9,10 +9,16 @@ from functools import partial
 
 from tests.week import report
 from tests.week.cluster.scheduler import CONFIGURATIONS
+from tests.week.company import configurations
+from tests.week.company.figures import company_figures
+from tests.week.company.play import play_company
 from tests.week.figures import figures, scaling_figures
 from tests.week.judge.findings import Findings
 from tests.week.play import play, play_scaling
 from tests.week.scaling.cluster import AUTOSCALERS
+
+_SCENARIOS = {"teams": (CONFIGURATIONS, "shipped,sharing"), "company": (configurations.CONFIGURATIONS, "plain,gang")}
+"""The configurations of each scenario, and those that are played by default."""
 
 
 def _seeds(text):
@@ -21,31 +27,46 @@ def _seeds(text):
     return list(dict.fromkeys(map(int, text.split(","))))
 
 
-def _confs(text):
-    if not CONFIGURATIONS.keys() >= set(text.split(",")):
-        raise argparse.ArgumentTypeError(f"{text!r} is not a list of {', '.join(CONFIGURATIONS)}")
-    return list(dict.fromkeys(text.split(",")))
-
-
 def _days(text):
     if not (text.isdecimal() and int(text)):
         raise argparse.ArgumentTypeError(f"{text!r} is not a whole number of 1 or more")
     return int(text)
 
 
-def main(arguments=None):
+def _parse(arguments):
     parser = argparse.ArgumentParser(prog="python -m tests.week", description=__doc__)
+    parser.add_argument("--scenario", choices=_SCENARIOS, default="teams", help="default: %(default)s")
     parser.add_argument("--seeds", type=_seeds, default=random.sample(range(10**6), 2), help="default: two new ones")
-    parser.add_argument("--conf", type=_confs, default="shipped,sharing", help="default: %(default)s; also impatient")
+    parser.add_argument("--conf", help="default: shipped,sharing; also impatient. For the company: plain,gang")
     parser.add_argument("--days", type=_days, default=7, help="default: %(default)s")
     parser.add_argument("--examples", action="store_true", help="also show the largest cases of each finding")
     parser.add_argument("--autoscaler", choices=AUTOSCALERS, help="buy the H100s on demand; default: a fixed cluster")
     asked = parser.parse_args(arguments)
-    command = f"make week SEEDS={','.join(map(str, asked.seeds))} CONF={','.join(asked.conf)} DAYS={asked.days}"
-    print(f"{command} ARGS=--autoscaler={asked.autoscaler}" if asked.autoscaler else command, flush=True)
-    run, figures_of = (
-        (partial(play_scaling, asked.autoscaler), scaling_figures) if asked.autoscaler else (play, figures)
-    )
+    known, default = _SCENARIOS[asked.scenario]
+    text = default if asked.conf is None else asked.conf
+    asked.conf = list(dict.fromkeys(text.split(",")))
+    if not known.keys() >= set(asked.conf):
+        parser.error(f"argument --conf: {text!r} is not a list of {', '.join(known)}")
+    if asked.autoscaler and asked.scenario == "company":
+        parser.error("argument --autoscaler: the company has no node pools; leave out --scenario")
+    return asked
+
+
+def _play_company(conf, seed, days):
+    return play_company(seed, 24 * days, conf)
+
+
+def main(arguments=None):
+    asked = _parse(arguments)
+    if asked.scenario == "company":
+        run, figures_of, option = _play_company, company_figures, " ARGS=--scenario=company"
+    elif asked.autoscaler:
+        run, figures_of = partial(play_scaling, asked.autoscaler), scaling_figures
+        option = f" ARGS=--autoscaler={asked.autoscaler}"
+    else:
+        run, figures_of, option = play, figures, ""
+    seeds, confs = ",".join(map(str, asked.seeds)), ",".join(asked.conf)
+    print(f"make week SEEDS={seeds} CONF={confs} DAYS={asked.days}{option}", flush=True)
     totals = {conf: Findings() for conf in asked.conf}
     with ProcessPoolExecutor() as pool:
         weeks = {week: pool.submit(run, *week, asked.days) for week in itertools.product(asked.conf, asked.seeds)}

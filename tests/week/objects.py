@@ -20,7 +20,10 @@ PRIORITIES = {"low": 10, "normal": 100, "high": 1000}
 
 @dataclass(eq=False)
 class Job:
-    """An Indexed Job, or one task of an array. It works only while all pods run, and saves a checkpoint every hour."""
+    """An Indexed Job, one task of an array, or a workload of another `kind`.
+
+    It works only while all pods run, and saves a checkpoint every hour.
+    """
 
     name: str
     team: str  # the name of its namespace and its queue
@@ -47,9 +50,11 @@ class Job:
     is_protected: bool = False  # not preemptable
     min_runtime_s: int = 0
     annotations: dict[str, str] = field(default_factory=dict)  # further ones of its pods
-    array: str = ""  # the name of the Job whose task this is
+    array: str = ""  # the name of the Job whose task this is, or of the ReplicaSet whose replica
     is_deferred: bool = False  # it waits without pods until it is admitted, as those of `submit`
     after: str = ""  # the name of a Job that must complete before a deferred one
+    kind: str = "Job"  # or vcjob, or the kind of the owner of a single pod: ReplicaSet or StatefulSet
+    loads_s: int = 0  # from the start of a pod until it is ready
 
     # Set by the Job controller.
     uid: str = ""

@@ -1,12 +1,12 @@
 """A cluster without a scheduler, in which a test writes the binds and evictions itself."""
 
-from tests.week.clock import Clock, stamp
+from tests.week.clock import Clock
 from tests.week.cluster import manifests
 from tests.week.cluster.api import Api
 from tests.week.cluster.job_controller import JobController
 from tests.week.cluster.kubelets import Kubelets
 from tests.week.cluster.nodes import Nodes
-from tests.week.objects import EVICTED_FOR, MAINTENANCE, PRIORITIES, Job
+from tests.week.objects import EVICTED_FOR, PRIORITIES, Job
 
 
 class PlantedCluster:
@@ -22,27 +22,27 @@ class PlantedCluster:
         self._controller = controller = JobController(self.api, self.clock)
         self.nodes = Nodes(self.api, self.clock, Kubelets(self.api, self.clock, controller), controller.jobs)
         self.api.create(manifests.namespace("kube-system"))
-        self.api.create(manifests.priority_class("normal", PRIORITIES["normal"]))
+        for name, value in PRIORITIES.items():
+            self.api.create(manifests.priority_class(name, value))
         for name, model, rack in ("h0", "h100", "0"), ("h1", "h100", "0"), ("h2", "h100", "1"), ("a0", "a100", "2"):
             self.nodes.add(name, model, rack)
         self.nodes.add("c0")
         parents = {"research": "root", "product": "root", "a": "research", "b": "research", "c": "product"}
         for name, parent in parents.items():
-            self.api.create(manifests.tree_queue(name, parent, {}, **queues.get(name, {})))
+            self.api.create(manifests.tree_queue(name, parent, **{"deserved": {}} | queues.get(name, {})))
             self.api.create(manifests.namespace(name, queue=name))
 
     def submit(self, team, *nodes, **options):
         """Submit a Job, and bind its first pods to these nodes."""
         job = Job(f"job-{len(self._controller.jobs)}", team, **{"size": len(nodes) or 1} | options)
         self._controller.submit([job])
-        for pod, node in zip(job.pods, nodes, strict=False):
-            self.api.registry.bind(team, pod.obj["metadata"]["name"], {"target": {"name": node}})
+        self.bind(job, *nodes)
         return job
 
-    def evict(self, pod):
-        self.api.set_status(pod.obj, {EVICTED_FOR: "True"})
-        self.api.delete(pod.obj)
+    def bind(self, job, *nodes):
+        for pod, node in zip(job.pods, nodes, strict=False):
+            self.api.registry.bind(job.team, pod.obj["metadata"]["name"], {"target": {"name": node}})
 
-    def announce_maintenance(self, node, start_in_s, end_in_s):
-        window = f"{stamp(self.clock.now + start_in_s)}/{stamp(self.clock.now + end_in_s)}"
-        self.api.patch(self.nodes.list()[node], {"metadata": {"annotations": {MAINTENANCE: window}}})
+    def evict(self, pod, action="reclaim"):
+        self.api.set_status(pod.obj, {EVICTED_FOR: "True"}, action)
+        self.api.delete(pod.obj)

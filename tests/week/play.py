@@ -16,7 +16,7 @@ def play(conf, seed, days):
     with closing(Cluster(conf, seed)) as cluster:
         scenario.set_up(cluster, seed, days)
         findings = Judge(cluster, seed).findings
-        with _counting_errors(findings):
+        with counting_errors(findings):
             cluster.run(days * DAY)
     return findings
 
@@ -26,14 +26,14 @@ def play_scaling(autoscaler, conf, seed, days):
     with closing(ScalingCluster(conf, autoscaler, scenario.POOLS, seed=seed)) as cluster:
         scenario.set_up_scaling(cluster, seed, days)
         judge = ScalingJudge(cluster, seed)
-        with _counting_errors(judge.findings):
+        with counting_errors(judge.findings):
             cluster.run(days * DAY)
         judge.finish()
     return judge.findings
 
 
 @contextmanager
-def _counting_errors(findings):
+def counting_errors(findings):
     """The scheduler and the controllers survive an exception, so only their log shows it."""
 
     class Counting(logging.StreamHandler):

@@ -76,7 +76,7 @@ def test_a_bind_against_a_selector_a_taint_or_a_cordon_is_found(node, options, k
 )
 def test_a_bind_that_runs_into_a_maintenance_of_an_hour_is_found(start_in_s, estimate_s, is_right):
     broken = watch(cluster := PlantedCluster())
-    cluster.announce_maintenance("h0", start_in_s, start_in_s + HOUR)
+    cluster.nodes.announce_maintenance("h0", start_in_s, HOUR)
 
     cluster.submit("a", "h0", gpus=1, estimate_s=estimate_s)
 

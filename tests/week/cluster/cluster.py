@@ -23,15 +23,16 @@ class Cluster:
     """
 
     _SESSION_AT_EVERY_TIMER = True
+    _LOOP, _JOB_CONTROLLER = VirtualLoop, JobController
 
     def __init__(self, conf="shipped", seed=0, period_s=5 * MINUTE):
         self.clock, self.period_s = Clock(), period_s
         self.evicted = []  # a job for each eviction of some of its pods
         self.on_session = None
         self._conf, self._seed, self._due = conf, seed, set()
-        self._api, self._loop = Api(self.clock, seed), VirtualLoop(self.clock)
+        self._api, self._loop = Api(self.clock, seed), self._LOOP(self.clock)
         self._client = MemoryClient(self._api.registry)
-        self._job_controller = controller = JobController(self._api, self.clock)
+        self._job_controller = controller = self._JOB_CONTROLLER(self._api, self.clock)
         self.jobs = controller.jobs
         self.cancel, self.suspend, self.resume = controller.delete, controller.suspend, controller.resume
         self.nodes = Nodes(self._api, self.clock, Kubelets(self._api, self.clock, controller), self.jobs)
@@ -117,6 +118,9 @@ class Cluster:
     def when(self, job):
         return self._scheduler.when(job)
 
+    def estimate(self, job):
+        return self._scheduler.estimate(job)
+
     def listed(self, job):
         return self._scheduler.listed(job)
 
@@ -157,8 +161,9 @@ class Cluster:
         return self.run(within_s, lambda: job.starts > before)
 
     def _session(self):
-        pods = dict(self._job_controller.pods)
+        pods = self._pods()
         writes = self._scheduler.session()
+        pods |= self._pods()
         of_jobs = [write for write in writes if isinstance(write, Evict | PodStatus) and write.uid in pods]
         evicted = [pods[write.uid] for write in of_jobs if isinstance(write, Evict)]
         nominated = [pods[write.uid] for write in of_jobs if isinstance(write, PodStatus) and write.nominated]
@@ -167,6 +172,9 @@ class Cluster:
             self._follow_up()
         if self.on_session:
             self.on_session(evicted, nominated)
+
+    def _pods(self):
+        return dict(self._job_controller.pods)
 
     def _start_controllers(self):
         self._loop.spawn(run_controllers(self._client))

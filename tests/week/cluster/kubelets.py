@@ -22,7 +22,10 @@ class Kubelets:
 
     def _pod_changed(self, pod, old):
         if pod.node != old["spec"].get("nodeName") and pod.node not in self.silent:
-            self._api.set_status(pod.obj, {"Ready": "True"}, phase="Running", startTime=stamp(self._clock.now))
+            ready = {"Ready": str(not pod.job.loads_s)}
+            self._api.set_status(pod.obj, ready, phase="Running", startTime=stamp(self._clock.now))
+            if pod.job.loads_s:
+                self._clock.after(pod.job.loads_s, self._become_ready, pod)
         if pod.is_terminating and "deletionTimestamp" not in old["metadata"]:
             self._clock.after(_SHUTDOWN_S, self.end, pod, "Failed")
         job = pod.job
@@ -31,6 +34,10 @@ class Kubelets:
             self._start(job)
         elif job.is_running and not is_whole:
             self._interrupt(job)
+
+    def _become_ready(self, pod):
+        if pod.node not in self.silent and pod in pod.job.placed:
+            self._api.set_status(pod.obj, {"Ready": "True"})
 
     def _start(self, job):
         job.starts += 1

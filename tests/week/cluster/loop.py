@@ -2,6 +2,7 @@
 
 import asyncio
 import selectors
+import time
 
 _AHEAD_S = 0.5
 
@@ -52,3 +53,16 @@ class VirtualLoop(asyncio.SelectorEventLoop):
             self.stop()
         else:
             self._time = self.time() + timeout_s
+
+
+class VirtualWallClockLoop(VirtualLoop):
+    """Also replaces the clocks of the module `time` while it runs. The controllers of vcjobs and of deferred Jobs read
+    them, and would otherwise decide differently in each run."""
+
+    def settle(self):
+        real = time.time, time.monotonic
+        time.time, time.monotonic = self._clock, self.time
+        try:
+            super().settle()
+        finally:
+            time.time, time.monotonic = real

@@ -1,8 +1,8 @@
 """What administrators and failures do to nodes, with the reactions of Kubernetes' node controller."""
 
-from tests.week.clock import MINUTE
+from tests.week.clock import MINUTE, stamp
 from tests.week.cluster import manifests
-from tests.week.objects import CORDONED, GPU, UNREACHABLE
+from tests.week.objects import CORDONED, GPU, MAINTENANCE, UNREACHABLE
 
 _TOLERATION_S = 5 * MINUTE
 
@@ -33,8 +33,16 @@ class Nodes:
                 self._api.set_status(pod, {"DisruptionTarget": "True"}, "DeletionByPodGC")
                 self._api.delete(pod, gracePeriodSeconds=0)
 
-    def drain(self, name):
+    def announce_maintenance(self, name, in_s, for_s):
+        start = self._clock.now + in_s
+        annotations = {MAINTENANCE: f"{stamp(start)}/{stamp(start + for_s)}"}
+        self._api.patch(self._node(name), {"metadata": {"annotations": annotations}})
+
+    def cordon(self, name):
         self.set_taint(name, CORDONED, ["NoSchedule"], unschedulable=True)
+
+    def drain(self, name):
+        self.cordon(name)
         self._evict(name, "EvictionByEvictionAPI")
 
     def uncordon(self, name):

@@ -45,7 +45,10 @@ CONFIGURATIONS = {
 
 
 class Replica:
-    """One life of the scheduler's pod. It starts from the API server's lists."""
+    """One life of the scheduler's pod. It starts from the API server's lists.
+
+    `conf` is a name in `CONFIGURATIONS`, or the text of a configuration.
+    """
 
     def __init__(self, conf, seed, clock, loop, client):
         options, _ = parse_options(list(_FLAGS))
@@ -53,7 +56,7 @@ class Replica:
         cache_options = settings.for_server(settings.cache_options_of(options), gates)
         self._clock, self._loop = clock, loop
         self._cache = SchedulerCache(options=cache_options, clock=clock, steady=clock)
-        self._scheduler = Scheduler(self._cache, parse(CONFIGURATIONS[conf]), seed=seed)
+        self._scheduler = Scheduler(self._cache, parse(CONFIGURATIONS.get(conf, conf)), seed=seed)
         ungrouped = UngroupedPods(self._cache.link.put)
         ungrouped.has_controller = True
         reflectors = _reflectors(client, settings.kinds_of(options, gates), self._cache.link.put, ungrouped)
@@ -87,8 +90,8 @@ class Replica:
 
     def explain(self, job):
         """Return the answer to `kubectl vcsched explain job/NAME`, without its advice."""
-        key = f"{job.team}/{job.array or job.name}"
-        return explain(self._cache, self._scheduler, {"kind": "job", "key": key, "owner": "Job"})
+        key, owner = f"{job.team}/{job.array or job.name}", "Job" if job.kind == "vcjob" else job.kind
+        return explain(self._cache, self._scheduler, {"kind": "job", "key": key, "owner": owner})
 
     def capacity(self):
         """Return the answer to `kubectl vcsched nodes`."""
@@ -106,12 +109,12 @@ class Replica:
 
     def when(self, job):
         """Return the output of `kubectl vcsched when job/NAME`."""
+        return "\n".join(when_command._lines(self.estimate(job), wide=False))
 
-        def ask():
-            branch = Estimates().ask(self._cache, self._scheduler, {"key": self.explain(job).pod_group})
-            return "\n".join(when_command._lines(branch.answer(600.0), wide=False))
-
-        return in_a_fork(ask)
+    def estimate(self, job):
+        """Return the answer to `kubectl vcsched when job/NAME` as data."""
+        key = {"key": self.explain(job).pod_group}
+        return in_a_fork(lambda: Estimates().ask(self._cache, self._scheduler, key).answer(600.0))
 
     def listed(self, job):
         """Return a job's row in the answer to `kubectl vcsched when -A`."""

@@ -1,0 +1,1 @@
+"""The second scenario: a company with a tree of queues, preemption, model servers, notebooks, quotas and vcjobs."""

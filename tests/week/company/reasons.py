@@ -1,0 +1,52 @@
+"""Samples of the facts in `explain`, for every kind of workload that waits."""
+
+from tests.week.judge import facts
+from tests.week.judge.situation import Situation
+
+
+class Reasons:
+    """A wrong fact counts only if two readings show it, so that a reason may lag behind a change.
+
+    The findings get the topics of the week's reasons: "explain" with its "facts", "unchecked" and "faults".
+    """
+
+    def __init__(self, cluster, findings, answers):
+        self._cluster, self._findings, self._answers = cluster, findings, answers
+        self._suspects = {}
+
+    def read_first(self):
+        now, add = self._situation(), self._findings.add
+        for key in filter(lambda key: _waits(now.jobs[key]), now.jobs):
+            sentence, verdicts = self._read(now, key)
+            add("explain", "samples")
+            for verdict in verdicts:
+                add("explain facts", verdict.result)
+                if verdict.result == facts.UNCHECKED:
+                    add("explain unchecked", str(verdict), 1, now.jobs[key], sentence)
+            if wrong := _wrong(verdicts):
+                self._suspects[key] = wrong
+
+    def read_again(self):
+        suspects, self._suspects = self._suspects, {}
+        now = suspects and self._situation()
+        for key, earlier in suspects.items():
+            if key in now.jobs and _waits(now.jobs[key]):
+                sentence, verdicts = self._read(now, key)
+                for fact in sorted(earlier & _wrong(verdicts)):
+                    self._findings.add("explain faults", fact, 1, now.jobs[key], sentence)
+
+    def _situation(self):
+        return Situation(self._cluster.api, self._cluster.clock.now, self._answers)
+
+    def _read(self, now, key):
+        answer = self._answers.explain(key)
+        return answer["why"] and answer["why"]["sentence"], facts.check_answer(now, key, answer)
+
+
+def _waits(job):
+    """Return whether a job has pending pods, or a PodGroup that waits for its pods."""
+    return bool(job.pending or (job.group and not (job.placed or job.leaving or job.succeeded) and job.owner))
+
+
+def _wrong(verdicts):
+    return {str(each) for each in verdicts if each.result == facts.WRONG}

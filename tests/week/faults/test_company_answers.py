@@ -1,0 +1,48 @@
+"""An answer gives the owner of a waiting job a next step."""
+
+import re
+
+import pytest
+
+from tests.week.clock import HOUR, MINUTE
+from tests.week.faults.marks import faulty, known_fault, require
+
+pytestmark = pytest.mark.slow
+
+
+@known_fault("helps takes a notebook for a job that ends")
+def test_helps_does_not_advise_waiting_for_a_notebook_to_end(company_of):
+    cluster = company_of(1, a=8)
+    require(cluster.starts(cluster.add_notebook("notebook", "a", gpus=8), MINUTE), "the notebook runs")
+    job = cluster.submit("job", "a", gpus=4)
+    cluster.run(MINUTE)
+
+    helps = cluster.helps(job)
+
+    require(helps, "there is advice")
+    assert not any(re.search("wait.*notebook", line) for line in helps), helps
+
+
+@pytest.mark.parametrize("model", ["h100", faulty("", id="any", reason="the reason names no limit and no number")])
+def test_a_job_that_the_capability_of_a_gpu_type_stops_is_told_that_limit(company_of, model):
+    cluster = company_of(2, b=8)
+    cluster.nodes.add("a0", "a100")
+    cluster.add_queue("a", {"a100": 8, "": 8}, capability={"h100": 5})
+    require(cluster.starts(cluster.submit("first", "a", gpus=8, model="a100"), MINUTE), "the A100s are taken")
+
+    job = cluster.submit("job", "a", gpus=8, model=model)
+    cluster.run(10 * MINUTE)
+
+    assert {"h100", "5"} <= set(re.findall(r"\w+", cluster.why(job))), cluster.why(job)
+
+
+@pytest.mark.parametrize("kind", ["Job", faulty("vcjob", reason="when has no estimate for a job without pods")])
+def test_when_estimates_the_start_of_a_job_behind_one_with_a_stated_time(company_of, kind):
+    cluster = company_of(1, a=8)
+    require(cluster.starts(cluster.submit("first", "a", gpus=8, estimate_s=HOUR), MINUTE), "the node is taken")
+    job = {"Job": cluster.submit, "vcjob": cluster.submit_vcjob}[kind]("job", "a", gpus=8)
+    cluster.run(2 * MINUTE)
+
+    estimate = cluster.estimate(job)
+
+    assert estimate["seconds"] == pytest.approx(HOUR, abs=5 * MINUTE), estimate["why"]

@@ -1,0 +1,49 @@
+"""Preemption inside a queue and reclaim between queues do not work against each other."""
+
+import pytest
+
+from tests.week.clock import HOUR, MINUTE
+from tests.week.faults.marks import known_fault, require
+
+pytestmark = pytest.mark.slow
+
+
+def let_jobs_work(cluster, hours):
+    """Let hours pass in which no timer of the scheduler matters, with one session an hour."""
+    period_s, cluster.period_s = cluster.period_s, HOUR
+    cluster.run(hours * HOUR)
+    cluster.period_s = period_s
+
+
+@known_fault("reclaim waits to spare 16 GPU-hours of the borrower, and preempt destroys 64 of the owner instead")
+def test_a_queue_below_its_share_does_not_preempt_its_own_long_job_while_reclaim_waits(company_of):
+    cluster = company_of(2, a=12, b=4)
+    long = cluster.submit("long", "a", gpus=4, priority="low")
+    let_jobs_work(cluster, 12)
+    works = {"b0": 99, "b1": 99, "short": 1, "b2": 99}
+    borrowers = [cluster.submit(name, "b", gpus=4, work_s=hours * HOUR) for name, hours in works.items()]
+    let_jobs_work(cluster, 4)
+    require(long.is_running and sum(job.is_running for job in borrowers) == 3, "b has borrowed 8 GPUs")
+
+    cluster.submit("new", "a", gpus=4)
+    cluster.run(HOUR)
+
+    assert long not in cluster.evicted, cluster.why(long)
+
+
+@known_fault("preempt frees a node for a job beyond its queue's share, and the waiting owner reclaims it at once")
+def test_no_job_is_preempted_for_one_that_a_waiting_owner_reclaims_at_its_start(company_of):
+    cluster = company_of(3, a=16, b=8)
+    for name in "big-0", "big-1":
+        cluster.submit(name, "a", gpus=8)
+    small = cluster.submit("small", "a", gpus=1, priority="low")
+    cluster.submit("short", "a", gpus=1, work_s=HOUR)
+    let_jobs_work(cluster, 10)
+    owner = cluster.submit("owner", "b", gpus=8, priority="low")
+    cluster.run(5 * MINUTE)
+    require(small.is_running and owner.is_waiting, "the owner waits, to spare the small job")
+
+    new = cluster.submit("new", "a", gpus=8)
+    cluster.run(HOUR)
+
+    assert new not in cluster.evicted, f"evicted: {[job.name for job in cluster.evicted]}"

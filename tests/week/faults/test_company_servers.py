@@ -1,0 +1,94 @@
+"""Model servers beside batch jobs: they get their replicas, keep their budgets, and leave whole nodes to others."""
+
+import pytest
+
+from tests.week.clock import HOUR, MINUTE
+from tests.week.company.configurations import CONFIGURATIONS
+from tests.week.company.scenario import gpus
+from tests.week.faults.marks import faulty, require
+
+pytestmark = pytest.mark.slow
+
+PLAIN = CONFIGURATIONS["plain"]
+
+
+@pytest.mark.parametrize(
+    "conf",
+    [
+        faulty(PLAIN, id="plain", reason="a group that has its minimum of one pod never preempts for further pods"),
+        pytest.param(PLAIN.replace("name: gang,", "name: gang, enableJobStarving: false,"), id="no JobStarving"),
+    ],
+)
+def test_a_server_that_scales_up_preempts_jobs_of_lower_priority(company_of, conf):
+    cluster = company_of(1, conf, a=8)
+    server = cluster.add_server("chat", "a", 1, gpus=1)
+    jobs = [cluster.submit(f"batch-{number}", "a", gpus=1, priority="low") for number in range(7)]
+    cluster.run(10 * MINUTE)
+    require(server.running and all(job.is_running for job in jobs), "the node is full")
+
+    server.scale(4)
+
+    assert cluster.run(HOUR, lambda: len(server.running) == 4), cluster.why(server.pending[0])
+    assert len(cluster.evicted) == 3
+
+
+@pytest.mark.parametrize(
+    "conf",
+    [
+        faulty(PLAIN, id="plain", reason="the default spreading of replicas outweighs bin packing"),
+        pytest.param(
+            PLAIN.replace("- name: nodeorder", "- {name: nodeorder, arguments: {podtopologyspread.weight: 0}}"),
+            id="no spreading",
+        ),
+    ],
+)
+def test_replicas_that_ask_for_no_spreading_leave_a_whole_node_for_a_job(company_of, conf):
+    cluster = company_of(4, conf, a=32)
+    server = cluster.add_server("chat", "a", 4, gpus=1, cpu=6, memory_gi=48)
+    cluster.run(5 * MINUTE)
+    require(len(server.running) == 4, "the replicas run")
+
+    job = cluster.submit("train", "a", gpus=8)
+
+    assert cluster.starts(job, HOUR), f"the replicas are on {[pod.node for pod in server.pods]}"
+
+
+@pytest.mark.parametrize(
+    "is_announced", [False, faulty(True, reason="no replica starts until the maintenance has ended")]
+)
+def test_a_rolling_update_finishes_although_a_maintenance_is_36_hours_away(company_of, is_announced):
+    cluster = company_of(2, a=16)
+    server = cluster.add_server("chat", "a", 4, {"maxUnavailable": 1}, gpus=2)
+    cluster.run(5 * MINUTE)
+    require(len(old := server.running) == 4, "the replicas run")
+    for node in ["h0", "h1"] * is_announced:
+        cluster.nodes.announce_maintenance(node, 36 * HOUR, 4 * HOUR)
+
+    server.roll()
+    cluster.run(HOUR)
+
+    assert not server.pending, cluster.why(server.pending[0])
+    assert len(set(server.running) - set(old)) == 4
+
+
+@pytest.mark.parametrize("limits_protections", [False, faulty(True, reason="two replicas are evicted at once")])
+def test_reclaim_keeps_the_disruption_budget_of_a_server_while_a_node_is_cordoned(company_of, limits_protections):
+    cluster = company_of(2, "gang")
+    for node in "a0", "a1":
+        cluster.nodes.add(node, "a100")
+    for team, deserved in {"serving": gpus(h100=8, a100=8), "llm": gpus(h100=8), "labs": gpus(a100=8)}.items():
+        cluster.add_queue(team, deserved, limits_protections=limits_protections)
+    cluster.nodes.cordon("h1")
+    chat = cluster.add_server("chat", "serving", 8, {"maxUnavailable": 1}, gpus=1, model="h100")
+    cluster.add_server("big", "serving", 1, {"minAvailable": 1}, gpus=8, model="a100")
+    cluster.run(5 * MINUTE)
+    cluster.submit("labs-old", "labs", gpus=4, model="a100")
+    cluster.submit("llm-old", "llm", gpus=4)
+    cluster.run(5 * MINUTE)
+    cluster.submit("llm-waits", "llm", gpus=8, model="h100")
+    cluster.run(5 * MINUTE)
+    require(len(chat.running) == 8, "all replicas run")
+
+    cluster.submit("labs-new", "labs", gpus=2, priority="low")
+
+    assert not cluster.run(30 * MINUTE, lambda: len(chat.running) < 7), f"evicted: {list(map(str, cluster.evicted))}"

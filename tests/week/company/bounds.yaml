@@ -28,7 +28,7 @@ plain:
     jobs passed by one of a lower priority: 0
     jobs passed by one that is behind them at the same priority: 0
   Reasons in explain:
-    facts without a check: 193
-    faults: 20
+    facts without a check: 0
+    faults: 0
   Log:
     errors: 0

@@ -1,29 +1,22 @@
 """The figures of the company, computed from its judge's findings."""
 
 from tests.week.company import events, evictions
-from tests.week.figures import HIGHER, LOWER, Figure, _durations, _facts, _percent, _total
-from tests.week.judge import limits, order
+from tests.week.figures import HIGHER, LOWER, Figure, _durations, _facts, _percent, _total, figures
 
 
 def company_figures(findings):
     """Return the figures of each section of the table."""
-    sums = findings.sums
+    sums, shared = findings.sums, figures(findings)
     evicted = evictions.PREEMPTED, evictions.RECLAIMED, evictions.RELEASED, *evictions.FLAWS
     return {
         "Events": [Figure(kind, sums["events"][kind]) for kind in events.KINDS],
         "GPUs": _gpus(sums),
         "Waiting": _waiting(sums, findings.hours),
         "Evictions": [Figure(kind, sums["evictions"][kind], LOWER) for kind in evicted],
-        "Limits": [
-            *(Figure(f"{kind} checked", sums["checked"][kind]) for kind in (limits.BINDS, limits.EVICTIONS)),
-            _total("limits broken", sums["limits"], LOWER),
-        ],
-        "Order of starts": [
-            Figure(order.CONTESTED, sums["order"][order.CONTESTED]),
-            *(Figure(kind, sums["order"][kind], LOWER) for kind in (order.BY_PRIORITY, order.BY_AGE)),
-        ],
+        "Limits": shared["Limits"],
+        "Order of starts": shared["Order of starts"],
         "Reasons in explain": [Figure("samples", sums["explain"]["samples"]), *_facts(sums, "explain")],
-        "Log": [_total("errors", sums["errors"], LOWER)],
+        "Log": shared["Log"],
     }
 
 

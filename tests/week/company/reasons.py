@@ -45,7 +45,8 @@ class Reasons:
 
 def _waits(job):
     """Return whether a job has pending pods, or a PodGroup that waits for its pods."""
-    return bool(job.pending or (job.group and not (job.placed or job.leaving or job.succeeded) and job.owner))
+    has_no_pods = not (job.placed or job.leaving or job.succeeded)
+    return bool(job.pending or (job.owner and job.group and has_no_pods))
 
 
 def _wrong(verdicts):

@@ -157,8 +157,8 @@ class Server(Service):
 
 def _surplus(pods, size):
     """Return the pods that a ReplicaSet deletes: pending before running, unready before ready, crowded, then newest."""
-    on_node = Counter(pod.node for pod in pods)
-    order = sorted(pods[::-1], key=lambda pod: (bool(pod.node), is_ready(pod.obj), -on_node[pod.node]))
+    on_node, newest_first = Counter(pod.node for pod in pods), pods[::-1]
+    order = sorted(newest_first, key=lambda pod: (bool(pod.node), is_ready(pod.obj), -on_node[pod.node]))
     return order[: max(0, len(pods) - size)]
 
 

@@ -28,6 +28,7 @@ def test_the_short_run_meets_every_situation_and_no_figure_is_worse_than_its_bou
     assert sums["evictions"][evictions.PREEMPTED] > 0
     assert sums["evictions"][evictions.RECLAIMED] > 0
     assert sums["quota"]["hours"] > 0
+    assert all(sums[topic].total() for topic in ("checked", "order", "explain facts"))
     assert sums["limits"] == {}
     assert BOUNDS.violations(findings, BOUNDS.recorded()[CONF]) == []
 

@@ -1,9 +1,11 @@
-"""The company's judge finds each flaw of an eviction, and none in a right one. Each test plants the eviction."""
+"""The company's judge finds planted evictions and facts that are wrong, and no flaw in right ones."""
 
 import pytest
 
 from tests.week.clock import MINUTE
+from tests.week.cluster.answers import Answers
 from tests.week.company import evictions
+from tests.week.company.judge import CompanyJudge
 from tests.week.judge.findings import Findings
 from tests.week.planted import PlantedCluster
 
@@ -47,3 +49,25 @@ def test_an_eviction_for_a_job_that_does_not_start_is_found():
     victim, preemptor = cluster.submit("a", "h0", gpus=8), cluster.submit("b", gpus=8)
 
     assert judged(cluster, "reclaim", victim, preemptor, starts=False) == {evictions.RECLAIMED, evictions.USELESS}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("added", "faults"), [(0, {}), (1, {"answer.gang.needs": 3})])
+def test_a_false_fact_is_found_for_a_vcjob_a_notebook_and_a_server(company_of, monkeypatch, added, faults):
+    cluster, findings, explain = company_of(1, a=8), Findings(), Answers.explain
+    cluster.add_server("first", "a", 1, gpus=8)
+    cluster.run(29 * MINUTE)
+    cluster.submit_vcjob("vcjob", "a", gpus=1)
+    cluster.add_notebook("notebook", "a", gpus=1)
+    cluster.add_server("server", "a", 1, gpus=1)
+
+    def falsified(answers, key):
+        answer = explain(answers, key)
+        answer["gang"]["needs"] += added
+        return answer
+
+    monkeypatch.setattr(Answers, "explain", falsified)
+    CompanyJudge(cluster, findings)
+    cluster.run(6 * MINUTE)
+
+    assert (findings.sums["explain"]["samples"], findings.sums["explain faults"]) == (3, faults)

@@ -87,7 +87,13 @@ def has_controllers() -> bool:
 
 
 @pytest.fixture
-def daemon(installed: ControlPlane, cluster: Cluster, has_controllers: bool) -> Iterator[StartDaemon]:
+def is_forked() -> bool:
+    """Whether `daemon` forks its processes from a loaded one; tests of how they start and end override it."""
+    return True
+
+
+@pytest.fixture
+def daemon(installed: ControlPlane, cluster: Cluster, has_controllers: bool, is_forked: bool) -> Iterator[StartDaemon]:
     """Starts a scheduler with each call, and the controllers with the first; each runs under its own role.
 
     `daemon("--default-queue=a", account=REFERENCE_ACCOUNT, ready="/healthz")`. Depends on `cluster`, so that the
@@ -104,7 +110,7 @@ def daemon(installed: ControlPlane, cluster: Cluster, has_controllers: bool) -> 
 
     controllers = kubeconfig(process.ACCOUNT) if has_controllers else None
     try:
-        with closing(Installation(kubeconfig(OUR_ACCOUNT), controllers)) as installation:
+        with closing(Installation(kubeconfig(OUR_ACCOUNT), controllers, is_forked)) as installation:
             yield start
     finally:
         cluster.forget_installation()

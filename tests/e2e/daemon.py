@@ -9,8 +9,6 @@ from __future__ import annotations
 
 import shutil
 import signal
-import subprocess
-import sys
 import tempfile
 import time
 import urllib.error
@@ -19,6 +17,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from types import MappingProxyType
 
+from tests import forked
 from tests.controlplane.launch import ports_of, reserve_ports
 from vcsched.cli import shipped
 
@@ -38,6 +37,7 @@ class Daemon:
         *flags: str,
         configuration: str = CONFIGURATION,
         environment: Mapping[str, str] = MappingProxyType({}),
+        is_forked: bool = False,
     ) -> None:
         # Not pytest's folder: the path of the log-level socket may have 107 characters at most.
         self.folder = Path(tempfile.mkdtemp(prefix="vcsched-e2e-"))
@@ -52,8 +52,7 @@ class Daemon:
         self.healthz = f"http://127.0.0.1:{healthz}"
         self._metrics = f"http://127.0.0.1:{metrics}/metrics"
         self._log = self.folder / "log"
-        command = [
-            str(Path(sys.executable).with_name("vc-scheduler")),
+        arguments = [
             *(each for each in shipped.scheduler_flags() if "--gangs-from=" not in flags or "--gangs-from" not in each),
             f"--kubeconfig={kubeconfig}",
             f"--scheduler-conf={self._mount / name}",
@@ -65,13 +64,10 @@ class Daemon:
             *flags,
             "2>&1",  # the stock manifests pass this as an argument
         ]
-        with self._log.open("wb") as log:
-            self._process = subprocess.Popen(
-                command,
-                stdout=log,
-                stderr=subprocess.STDOUT,
-                env={**ENVIRONMENT, "DEBUG_SOCKET_DIR": str(self.folder), **environment},
-            )
+        environment = {**ENVIRONMENT, "DEBUG_SOCKET_DIR": str(self.folder), **environment}
+        self._process = forked.start(
+            "vc-scheduler", *arguments, log=self._log, is_forked=is_forked, environment=environment
+        )
 
     @property
     def pid(self) -> int:

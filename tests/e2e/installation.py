@@ -27,10 +27,12 @@ WITH_AND_WITHOUT_CONTROLLERS = pytest.mark.parametrize(
 class Installation:
     """The processes of one test. The controllers start before the first scheduler, unless they have no kubeconfig.
 
+    They are forks of a loaded process, unless `is_forked` is false.
     `close` ends all of them and prints their logs, which pytest shows if the test has failed.
     """
 
-    def __init__(self, scheduler_kubeconfig: Path, controllers_kubeconfig: Path | None) -> None:
+    def __init__(self, scheduler_kubeconfig: Path, controllers_kubeconfig: Path | None, is_forked: bool = True) -> None:
+        self._is_forked = is_forked
         self._scheduler_kubeconfig = scheduler_kubeconfig
         self._controllers_kubeconfig = controllers_kubeconfig
         self._controllers: Controllers | None = None
@@ -45,7 +47,7 @@ class Installation:
         if self._controllers is None and self._controllers_kubeconfig is not None:
             self._start_controllers()
         scheduler = self._running.enter_context(
-            closing(Daemon(kubeconfig or self._scheduler_kubeconfig, *flags, **options))
+            closing(Daemon(kubeconfig or self._scheduler_kubeconfig, *flags, is_forked=self._is_forked, **options))
         )
         self._running.callback(_print_log, f"scheduler {scheduler.pid}", scheduler)
         scheduler.wait_until(ready)
@@ -70,7 +72,7 @@ class Installation:
     def _start_controllers(self) -> None:
         folder = Path(self._running.enter_context(tempfile.TemporaryDirectory(prefix="vcsched-controllers-")))
         self._controllers = self._running.enter_context(
-            closing(Controllers(self._controllers_kubeconfig, folder / "log"))
+            closing(Controllers(self._controllers_kubeconfig, folder / "log", is_forked=self._is_forked))
         )
         self._running.callback(_print_log, "the controllers", self._controllers)
         self._controllers.start()

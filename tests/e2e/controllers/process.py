@@ -1,10 +1,9 @@
 """`vcsched controllers` as a child process."""
 
-import subprocess
-import sys
 import time
 import urllib.request
 
+from tests import forked
 from tests.controlplane.kubectl import DEPLOY, kubectl, wait_for_crds
 from tests.controlplane.launch import ports_of, reserve_ports
 from vcsched.cli import shipped
@@ -33,7 +32,8 @@ def wait(condition, expected=None):
 class Controllers:
     """One replica with the chart's flags. Its output of all starts is in `log_file`."""
 
-    def __init__(self, kubeconfig, log_file, *flags):
+    def __init__(self, kubeconfig, log_file, *flags, is_forked=False):
+        self._is_forked = is_forked
         self._reserved = reserve_ports(1)
         self._address = f"127.0.0.1:{ports_of(self._reserved)[0]}"
         addresses = f"--healthz-address={self._address}", "--listen-address="
@@ -48,10 +48,9 @@ class Controllers:
         return self._log_file.read_bytes()[self._offset :].decode()
 
     def start(self, *flags, until="controllers started"):
-        with self._log_file.open("ab") as log:
-            self._offset = log.tell()
-            command = [sys.executable, "-m", "vcsched", "controllers", *self._flags, *flags]
-            self.process = subprocess.Popen(command, stdout=log, stderr=subprocess.STDOUT)
+        self._offset = self._log_file.stat().st_size if self._log_file.exists() else 0
+        arguments = "controllers", *self._flags, *flags
+        self.process = forked.start("vcsched", *arguments, log=self._log_file, is_forked=self._is_forked)
         wait(lambda: self.process.poll() is not None or until in self.log)
         assert until in self.log, self.log
 

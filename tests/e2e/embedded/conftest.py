@@ -46,9 +46,9 @@ def cluster(kubeconfig: Path) -> Iterator[Cluster]:
 
 
 @pytest.fixture
-def daemon(kubeconfig: Path, cluster: Cluster, has_controllers: bool) -> Iterator[StartDaemon]:
+def daemon(kubeconfig: Path, cluster: Cluster, has_controllers: bool, is_forked: bool) -> Iterator[StartDaemon]:
     """Starts a scheduler with each call, and the controllers with the first."""
-    with closing(Installation(kubeconfig, kubeconfig if has_controllers else None)) as installation:
+    with closing(Installation(kubeconfig, kubeconfig if has_controllers else None, is_forked)) as installation:
         yield installation.start
 
 

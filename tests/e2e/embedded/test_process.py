@@ -27,6 +27,11 @@ READS = ("get", "list", "watch")
 RENEWAL = "update leases.coordination.k8s.io"
 
 
+@pytest.fixture
+def is_forked() -> bool:
+    return False
+
+
 def sessions(scheduler: Daemon) -> float:
     """How many sessions have ended."""
     found = re.search(r"^volcano_e2e_scheduling_latency_milliseconds_count (\S+)$", scheduler.metrics(), re.M)

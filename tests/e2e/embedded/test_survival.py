@@ -28,6 +28,11 @@ __all__ = [
 ]
 
 
+@pytest.fixture
+def is_forked() -> bool:
+    return False
+
+
 def burst(cluster: Cluster, server: ApiServer, answered: int | None = None) -> dict[str, str]:
     """50 gangs of 20 pods, room for 30 of them, and binds that take a while; the pods' uids by name.
 

@@ -3,6 +3,7 @@ shipped:
   GPUs:
     working, %: 64.2
     idle beside a job that fits, %: 1.3
+    lost to fragmentation, %: 3.5
     GPU-hours held by broken gangs: 1
     longest time that a gang was broken, h: 0.0
   Waiting:
@@ -17,6 +18,11 @@ shipped:
     longest wait for a share, h: 5.2
     team-hours of those waits: 17
     further team-hours, with shares by GPU type: 0
+  Limits:
+    limits broken: 0
+  Order of starts:
+    jobs passed by one of a lower priority: 0
+    jobs passed by one that is behind them at the same priority: 0
   Evictions:
     jobs evicted: 0
     'needless: the preemptor fitted without it': 0
@@ -32,11 +38,18 @@ shipped:
     and its facts are right, %: 100.0
     and it does not mislead, %: 100.0
     has only facts that the judge checks, %: 100.0
+    facts without a check: 0
+    faults: 0
   Reasons on pods:
     names the cause, %: 100.0
     and its facts are right, %: 100.0
     and it does not mislead, %: 100.0
     has only facts that the judge checks, %: 100.0
+    facts without a check: 0
+    faults: 0
+  Jobs ahead in explain:
+    facts without a check: 0
+    faults: 0
   Advice in helps:
     starts the job: 9
     does not start it: 0
@@ -49,6 +62,7 @@ sharing:
   GPUs:
     working, %: 63.5
     idle beside a job that fits, %: 0.8
+    lost to fragmentation, %: 3.2
     GPU-hours held by broken gangs: 1
     longest time that a gang was broken, h: 0.0
   Waiting:
@@ -63,6 +77,11 @@ sharing:
     longest wait for a share, h: 2.6
     team-hours of those waits: 9
     further team-hours, with shares by GPU type: 1
+  Limits:
+    limits broken: 0
+  Order of starts:
+    jobs passed by one of a lower priority: 0
+    jobs passed by one that is behind them at the same priority: 0
   Evictions:
     jobs evicted: 11
     'needless: the preemptor fitted without it': 0
@@ -78,11 +97,18 @@ sharing:
     and its facts are right, %: 100.0
     and it does not mislead, %: 100.0
     has only facts that the judge checks, %: 100.0
+    facts without a check: 0
+    faults: 0
   Reasons on pods:
     names the cause, %: 100.0
     and its facts are right, %: 100.0
     and it does not mislead, %: 100.0
     has only facts that the judge checks, %: 100.0
+    facts without a check: 0
+    faults: 0
+  Jobs ahead in explain:
+    facts without a check: 0
+    faults: 0
   Advice in helps:
     starts the job: 5
     does not start it: 0

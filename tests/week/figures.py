@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from tests.week.judge import advice, evictions, gangs, reasons, scaling
+from tests.week.judge import advice, evictions, facts, gangs, limits, order, reasons, scaling
 
 LOWER, HIGHER = "at most", "at least"
 
@@ -23,6 +23,14 @@ def figures(findings):
     return {
         "GPUs": _gpus(sums, hours),
         "Waiting": _waiting(sums, hours),
+        "Limits": [
+            *(Figure(f"{kind} checked", sums["checked"][kind]) for kind in (limits.BINDS, limits.EVICTIONS)),
+            _total("limits broken", sums["limits"], LOWER),
+        ],
+        "Order of starts": [
+            Figure(order.CONTESTED, sums["order"][order.CONTESTED]),
+            *(Figure(kind, sums["order"][kind], LOWER) for kind in (order.BY_PRIORITY, order.BY_AGE)),
+        ],
         "Evictions": [Figure(kind, sums["evictions"][kind], LOWER) for kind in (evictions.EVICTED, *evictions.FLAWS)],
         "Broken gangs": [
             Figure(gangs.RELEASED, sums["releases"][gangs.RELEASED]),
@@ -30,6 +38,7 @@ def figures(findings):
         ],
         "Reasons in explain": _reasons(sums, "explain"),
         "Reasons on pods": _reasons(sums, "pod"),
+        "Jobs ahead in explain": _facts(sums, "ahead"),
         "Advice in helps": _advice(sums["helps"]),
         "Advice to raise a capability": _advice(sums["raise"]),
         "Log": [_total("errors", sums["errors"], LOWER)],
@@ -66,6 +75,8 @@ def _gpus(sums, hours):
         Figure("working, %", _percent(sums["GPU-hours"]["working"], in_service), HIGHER),
         Figure("idle beside a job that fits, %", _percent(sums["idle"].total(), in_service), LOWER),
         _total("the same in GPU-hours", sums["idle"]),
+        Figure("lost to fragmentation, %", _percent(sums["fragmentation"].total(), in_service), LOWER),
+        _total("GPU-hours lost to fragmentation", sums["fragmentation"]),
         _total("GPU-hours held by broken gangs", sums["broken"], LOWER),
         Figure("longest time that a gang was broken, h", _quantile(hours["broken"], 1), LOWER),
     ]
@@ -95,7 +106,17 @@ def _reasons(sums, topic):
     return [
         Figure("samples", samples),
         *(Figure(f"{kind}, %", _percent(sums[topic][kind], samples), HIGHER) for kind in kinds),
-        _total("faults", sums[f"{topic} faults"]),
+        *_facts(sums, topic),
+    ]
+
+
+def _facts(sums, topic):
+    results = sums[f"{topic} facts"]
+    return [
+        Figure("facts", results.total()),
+        Figure("of those, only found plausible", results[facts.PLAUSIBLE]),
+        _total("facts without a check", sums[f"{topic} unchecked"], LOWER),
+        _total("faults", sums[f"{topic} faults"], LOWER),
     ]
 
 

@@ -5,14 +5,14 @@ A scene is a generator. Each time that it yields a job, that job is told the nex
 
 from tests.week.clock import DAY, HOUR, MINUTE
 from tests.week.cluster.api import VOLCANO
-from tests.week.cluster.manifests import api_object
+from tests.week.cluster.manifests import api_object, priority_class
 from tests.week.objects import GPU
 
 SCENES = []
 
 
 def scene(*messages, conf="shipped", **nodes):
-    """Register a scene with the arguments of the fixture `cluster_of`."""
+    """Register a scene with the arguments of the fixture `cluster_of`, or with `conf="company"` of `company_of`."""
 
     def register(function):
         SCENES.append((function, messages, conf, nodes))
@@ -197,3 +197,40 @@ def maintenance(cluster):
     yield (endless := settled(cluster, "endless", "a", size=2, gpus=8))
     yield endless
     yield settled(cluster, "long", "a", size=2, gpus=8, estimate_s=3 * HOUR)
+
+
+@scene("WAITS", "quota", "QUOTA_FULL", "PODS_OVER_QUOTA", "no pods", conf="company", nodes=3, a=24)
+def quota_and_dependency(cluster):
+    cluster.add_quota("a", 12)
+    settled(cluster, "first", "a", 5, gpus=6)
+    yield settled(cluster, "next", "a", 5, gpus=1, is_deferred=True, after="first")
+    yield settled(cluster, "deferred", "a", MINUTE, gpus=8, is_deferred=True)
+    vcjob = cluster.submit_vcjob("vcjob", "a", gpus=8)
+    cluster.run(5)
+    yield vcjob
+    yield settled(cluster, "half", "a", MINUTE, size=2, gpus=4)
+    cluster.api.create(priority_class("zero", 0))
+    yield settled(cluster, "refused", "a", MINUTE, gpus=4, priority="zero")
+
+
+@scene("PODS_DELETED", "PODS_MISSING", "NOT_RELEASED", "RELEASED", "PAUSED", h100=2)
+def lost_pods(cluster):
+    gang = settled(cluster, "gang", "a", 5, size=2, gpus=8)
+    settled(cluster, "waits", "b", gpus=8)
+    gang.failures = 10  # the Job controller then replaces a pod only after ten minutes
+    cluster.nodes.drain("h0")
+    cluster.run(1)
+    yield gang
+    cluster.run(6 * MINUTE)
+    yield gang
+    yield gang
+    cluster.run(10 * MINUTE, lambda: not gang.placed)
+    yield gang
+    yield gang
+
+
+@scene("EVICTED", conf="impatient", h100=2)
+def evicted_pods(cluster):
+    borrower = settled(cluster, "borrower", "a", 5, size=2, gpus=8)
+    settled(cluster, "owner", "b", 5, gpus=8)
+    yield borrower

@@ -7,6 +7,9 @@ from tests.week.figures import figures
 _EXAMPLES = 4
 _TITLES = {
     "idle": "GPU-hours idle beside a job that fits",
+    "fragmentation": "GPU-hours lost to fragmentation",
+    "limits": "binds and evictions that broke a limit",
+    "order": "order of starts",
     "broken": "GPU-hours held by broken gangs",
     "owed": "team-hours of waits for a borrowed share",
     "owed of type": "further team-hours, with shares by GPU type",
@@ -17,6 +20,10 @@ _TITLES = {
     "releases": "broken gangs",
     "explain faults": "samples of reasons in explain",
     "pod faults": "samples of reasons on pods",
+    "ahead faults": "samples of the jobs ahead",
+    "explain unchecked": "facts in explain without a check",
+    "pod unchecked": "facts on pods without a check",
+    "ahead unchecked": "facts about the jobs ahead without a check",
     "helps": "trials of advice in helps",
     "raise": "trials of advice to raise a capability",
 }

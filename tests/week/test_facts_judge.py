@@ -6,6 +6,7 @@ import pytest
 
 from tests.week.clock import HOUR, MINUTE
 from tests.week.cluster.answers import Answers
+from tests.week.company.conftest import company_of
 from tests.week.figures import figures
 from tests.week.judge import facts, reasons
 from tests.week.judge.judge import Judge
@@ -16,8 +17,11 @@ from tests.week.judge.view import View
 from tests.week.reason_scenes import SCENES, settled
 from vcsched.model.waiting import messages
 
+__all__ = ["company_of"]
+
 _NUMBER = re.compile(r"(?<![\w.:-])\d+(?:\.\d+)?(?![\d:-])")
-_NAME = re.compile(r"(?<=queue )[\w-]+|(?<=node )[a-z]\d|^[ab]/[\w-]+|(?<=^: )[a-z]+(?= uses)|(?<=rack )\S+$")
+_BEFORE_NAMES = "queue ", "rack ", "job/", "Quota ", "^a/"
+_NAME = re.compile("|".join([*(rf"(?<={each})[\w-]+" for each in _BEFORE_NAMES), r"\b[ah]\d\b", r"\w{4,}(?= uses)"]))
 
 
 def asked(cluster, job):
@@ -64,14 +68,14 @@ def accepted_falsehoods(now, key, answer, part):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("scene", "names", "conf", "nodes"), SCENES, ids=[each[0].__name__ for each in SCENES])
-def test_true_facts_are_accepted_and_each_falsified_one_is_found(cluster_of, scene, names, conf, nodes):
-    cluster = cluster_of(conf, **nodes)
+def test_true_facts_are_accepted_and_each_falsified_one_is_found(cluster_of, company_of, scene, names, conf, nodes):
+    cluster = company_of(**nodes) if conf == "company" else cluster_of(conf, **nodes)
     other = cluster_of("sharing", h100=2)
     elsewhere = asked(other, settled(other, "runs", "a", gpus=1))[:2]
 
     for job, name in zip(scene(cluster), names, strict=True):
         now, key, answer = asked(cluster, job)
-        on_pod = with_pod_note(answer, cluster.pod_reason(job))
+        on_pod = with_pod_note(answer, cluster.pod_reason(job) if job.pending else "")
         parts = {part["name"]: part for part in on_pod["causes"] + on_pod["notes"]}
 
         assert name in parts, written(answer)

@@ -209,7 +209,7 @@ HELD = {"holder": "a job of queue b", "purpose": "which has a reservation", "unt
     [
         ({}, [told("NONE_FREE")], []),
         ({}, [], [CAUSE]),
-        ({}, [{"name": "", "code": "completed", "sentence": "it has completed", "facts": {}}], [CAUSE]),
+        ({}, [{"name": "completed", "code": "completed", "sentence": "it has completed", "facts": {}}], [CAUSE]),
         ({}, [told("TOO_FEW_FREE", free="8", total="16", where="")], [FACT]),
         ({}, [told("TOO_FEW_FREE", free="3")], [FACT]),
         ({"cpu": 95}, [told("TOO_FEW_FREE", **CPUS)], [MISLEADS]),

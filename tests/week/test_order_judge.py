@@ -10,7 +10,7 @@ from tests.week.cluster.api import VOLCANO
 from tests.week.judge.findings import Findings
 from tests.week.judge.judge import Judge
 from tests.week.judge.order import BY_AGE, BY_PRIORITY, CONTESTED, Order
-from tests.week.objects import PRIORITIES
+from tests.week.objects import GPU
 from tests.week.planted import PlantedCluster
 from vcsched.plugins import priority
 from vcsched.plugins.reservation import order as size_order
@@ -23,14 +23,14 @@ def hold(job, *nodes, is_reservation=True):
 
 
 class Scene:
-    """Of the H100 nodes only h2 is free. `holds` are what the scheduler would state."""
+    """Of the H100 nodes only h2 is free. `holds` and `shares` are what the scheduler would state."""
 
     def __init__(self, **queues):
         self.cluster, self.holds, self._findings = PlantedCluster(**queues), [], Findings()
-        for name in "low", "high":
-            self.cluster.api.create(manifests.priority_class(name, PRIORITIES[name]))
         self.submit("h0", "h1", team="c")
-        self._order = Order(self.cluster, self._findings, SimpleNamespace(holds=lambda: self.holds))
+        self.shares = {}
+        answers = SimpleNamespace(holds=lambda: self.holds, shares=lambda: self.shares)
+        self._order = Order(self.cluster, self._findings, answers)
 
     def submit(self, *nodes, team="a", then_s=MINUTE, **options):
         job = self.cluster.submit(team, *nodes, **{"gpus": 8, "model": "h100"} | options)
@@ -103,6 +103,17 @@ def test_a_job_keeps_its_hold_and_only_a_higher_priority_takes_a_reservation(wai
     scene.holds = [hold(job, "h2", is_reservation=is_reservation)]
 
     assert scene.faults_of_start(job) == faults
+
+
+@pytest.mark.parametrize(
+    ("share", "faults"), [(8, [BY_PRIORITY]), (4, []), (2, [BY_PRIORITY])], ids=["both within", "one", "both borrow"]
+)
+def test_only_a_job_within_the_share_of_its_queue_may_pass_one_that_would_borrow(share, faults):
+    scene = Scene()
+    scene.shares = {"a": {GPU: 32, f"{GPU}:h100": share}}
+    scene.submit(**HIGH)
+
+    assert scene.faults_of_start(scene.submit(gpus=4)) == faults
 
 
 def test_a_job_keeps_the_node_that_was_freed_for_it():

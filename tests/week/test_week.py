@@ -6,6 +6,7 @@ import pytest
 
 from tests.week import bounds, report
 from tests.week.__main__ import main
+from tests.week.bounds import BOUNDS
 from tests.week.judge.findings import Findings
 from tests.week.play import play
 
@@ -24,7 +25,7 @@ def test_no_figure_of_the_short_week_is_worse_than_its_bound(conf):
     findings = play(conf, bounds.SEED, bounds.DAYS)
 
     print(report.table({conf: findings}))
-    assert bounds.violations(findings, bounds.recorded()[conf]) == []
+    assert BOUNDS.violations(findings, BOUNDS.recorded()[conf]) == []
 
 
 @pytest.mark.parametrize("conf", bounds.CONFS)
@@ -32,14 +33,14 @@ def test_every_figure_with_a_direction_has_a_bound(conf):
     def names(sections):
         return {(section, name) for section, rows in sections.items() for name in rows}
 
-    assert names(bounds.recorded()[conf]) == names(bounds.bounds_of(Findings()))
+    assert names(BOUNDS.recorded()[conf]) == names(BOUNDS.bounds_of(Findings()))
 
 
 def test_only_a_worse_figure_violates_its_bound():
-    recorded = bounds.bounds_of(findings_of(working=70, idle=5))
+    recorded = BOUNDS.bounds_of(findings_of(working=70, idle=5))
 
-    assert bounds.violations(findings_of(working=71, idle=4), recorded) == []
-    assert bounds.violations(findings_of(working=69, idle=6), recorded) == [
+    assert BOUNDS.violations(findings_of(working=71, idle=4), recorded) == []
+    assert BOUNDS.violations(findings_of(working=69, idle=6), recorded) == [
         "GPUs: working, % is 69.0; it must be at least 70.0",
         "GPUs: idle beside a job that fits, % is 6.0; it must be at most 5.0",
     ]

@@ -21,8 +21,8 @@ class Answers:
         """Return the output of `explain -o json`, or None, with the `scopes`, `causes` and `notes` of its sentence.
 
         Each of those parts has the `name` of its message, a `code`, its `facts`, and the formats `sentence` and
-        `brief`. A part that is not built from a message has no name and no facts. `podNote` is the note that only
-        pods get, without facts.
+        `brief`. A part that is not built from a message is named by its code, and its only fact is its `text`.
+        `podNote` is the note that only pods get, without facts.
         """
         from vcsched.daemon.questions import podgroup
         from vcsched.daemon.questions.job import job
@@ -65,12 +65,13 @@ class Answers:
         ]
 
     def shares(self):
-        """Return the current shares that the scheduler has computed, by queue and resource, in its own units."""
+        """Return the current shares that the scheduler has computed, by queue and resource."""
         cache, scheduler = self._asked()
         state, borrowers = cache.cluster_state, scheduler.diagnoser.borrowers
         columns = {name: borrowers._shares_of(name) for name in state.space.names} if borrowers else {}
+        units = {name: 1 if name in ("memory", "pods") else 1000 for name in columns if columns[name] is not None}
         return {
-            queue.name: {name: float(column[queue.row]) for name, column in columns.items() if column is not None}
+            queue.name: {name: float(columns[name][queue.row]) / unit for name, unit in units.items()}
             for queue in state.queues.values()
         }
 
@@ -101,8 +102,8 @@ def _recorded(module, name):
 
 def _part(why):
     if why.message is None:
-        text = why.sentence.replace("{", "{{").replace("}", "}}")
-        return {"name": "", "code": why.stage, "facts": {}, "sentence": text, "brief": text}
+        formats = {"sentence": "{text}", "brief": "{text}"}
+        return {"name": why.stage, "code": why.stage, "facts": {"text": why.sentence}, **formats}
     facts = {name: str(value) for name, value in why.facts.items()}
     return _described(why.message) | {"code": why.stage, "facts": facts}
 

@@ -12,13 +12,13 @@ from functools import cache
 from string import Formatter
 from typing import NamedTuple
 
-from tests.week.judge import hold_facts, node_facts, queue_facts
+from tests.week.judge import hold_facts, job_facts, node_facts, queue_facts
 from tests.week.judge.order import Line
 from tests.week.judge.phrases import Plausible, name_for, number, says
 from tests.week.judge.sentences import written
 
 RIGHT, PLAUSIBLE, WRONG, UNCHECKED = "right", "plausible", "wrong", "unchecked"
-CHECKS = node_facts.CHECKS | queue_facts.CHECKS | hold_facts.CHECKS
+CHECKS = node_facts.CHECKS | queue_facts.CHECKS | hold_facts.CHECKS | job_facts.CHECKS
 
 
 class Verdict(NamedTuple):
@@ -50,9 +50,10 @@ def check_ahead(now, key, ahead):
     """Return the verdicts on an entry of `Answers.ahead`. Counts are exact unless the order of some jobs is open."""
     job, line = now.jobs[key], Line(now, now.holds)
     others = [other for other in line.of(job.queue) if other is not job]
-    before = [other for other in others if line.is_ahead(other, job)]
+    sure = [other for other in others if other.pending]
+    before = [other for other in sure if line.is_ahead(other, job)]
     maybe = [other for other in others if not line.is_ahead(job, other)]
-    first = [other for other in maybe if not any(line.is_ahead(each, other) for each in others)]
+    first = [other for other in maybe if not any(line.is_ahead(each, other) for each in sure)]
     running = [other for other in now.running if other.queue == job.queue and other.has_minimum]
     younger = [other for other in running if other.priority <= job.priority and other.queued > job.submitted]
     passed = [other for other in younger if other.submitted > job.queued]
@@ -77,7 +78,7 @@ def _names_one(text, job, others):
 
 
 def _fields(now, job, answer):
-    gang, placed = answer["gang"], len(job.placed) + job.succeeded
+    gang, placed, usage = answer["gang"], len(job.placed) + job.succeeded, answer["queueUsage"] or {"resources": []}
     return {
         "name": answer["name"] == job.key,
         "queue": answer["queue"] == job.queue,
@@ -87,7 +88,7 @@ def _fields(now, job, answer):
         "gang.created": gang["created"] == placed + len(job.pending),
         "gang.placed": gang["placed"] == placed,
         "reservation": _reservation_is_right(now, job, answer["reservation"]),
-        "queueUsage": all(_usage_is_right(now, job.queue, row) for row in answer["queueUsage"]["resources"]),
+        "queueUsage": all(_usage_is_right(now, job.queue, row) for row in usage["resources"]),
     }
 
 
@@ -118,7 +119,7 @@ def _shown(form):
 def _check_part(now, job, part, shown):
     name, facts = part["name"], part["facts"]
     if name not in CHECKS:
-        return [Verdict(name or part["code"] or "note", fact, UNCHECKED) for fact in shown or ["claim"]]
+        return [Verdict(name or "note", fact, UNCHECKED) for fact in shown or ["claim"]]
     try:
         expected = CHECKS[name](now, job, facts)
     except (LookupError, ValueError):  # a fact names something that does not exist, or lacks its number

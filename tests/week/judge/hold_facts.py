@@ -1,4 +1,4 @@
-"""Checks of the facts about reservations, other holds and nominations.
+"""Checks of the facts about reservations, other holds, nominations and broken gangs.
 
 No API object shows a hold, so the scheduler's list of holds must agree with the reason, and with the API objects.
 `facts.py` says what a check gets and returns.
@@ -8,8 +8,8 @@ import math
 
 from tests.week.clock import DAY, MINUTE
 from tests.week.judge.manifests import is_terminating, node_of
-from tests.week.judge.phrases import Plausible, has_name, is_minute_of, minute_in, name_for, says
-from tests.week.judge.situation import duration_s, unix_time
+from tests.week.judge.phrases import Plausible, has_name, is_minute_of, minute_in, name_for, number, says
+from tests.week.judge.situation import MIN_RUNTIME, duration_s, started, unix_time
 from tests.week.objects import ESTIMATE
 
 _STARVING_S = DAY
@@ -32,7 +32,7 @@ def _known_ends(now):
     for job in now.jobs.values():
         yield from (unix_time(pod["metadata"]["deletionTimestamp"]) for pod in job.leaving)
         if job.placed and (estimate := job.needs.annotations.get(ESTIMATE)):
-            yield from (unix_time(pod["status"]["startTime"]) + duration_s(estimate) for pod in job.placed)
+            yield from (started(pod) + duration_s(estimate) for pod in job.placed)
 
 
 def _time_is_right(now, hold, text):
@@ -62,15 +62,19 @@ def _reserved_overdue(now, job, facts):
 
 def _purpose_is_right(now, hold, text):
     holder = now.jobs[hold["holder"]]
-    is_admitted = bool(holder.group) and holder.group.get("status", {}).get("phase") in ("Inqueue", "Running")
     conditions = {
         "reservation": hold["is_reservation"],
         "turn": now.now - holder.submitted >= _STARVING_S,
         "terminate": any(is_terminating(pod) and node_of(pod) in hold["nodes"] for pod in now.snapshot.pods),
         "replacement": not hold["is_reservation"] and len(holder.placed) < holder.minimum,
-        "admitted": is_admitted,
-        "lacks pods": len(holder.pending) + len(holder.placed) < holder.minimum,
+        "admitted": holder.is_admitted,
+        "lacks pods": holder.lacks_pods,
     }
+    return _all_named(text, conditions)
+
+
+def _all_named(text, conditions):
+    """Return whether all those conditions are true whose words a text has, or None if it has none."""
     named = [is_true for word, is_true in conditions.items() if has_name(text, word)]
     return all(named) if named else None
 
@@ -86,6 +90,10 @@ def _held(now, job, facts, holds):
     def is_named(holder):
         return says(facts["holder"], holder.key if holder.namespace == job.namespace else name_for(job, holder))
 
+    if facts["holder"] == "other jobs":
+        others = [other for other in now.jobs.values() if other is not job and not other.has_minimum]
+        is_right = has_name(facts["purpose"], "admitted") and any(other.is_admitted for other in others)
+        return {"holder": Plausible(is_right), "purpose": Plausible(is_right), "until": ""}
     possible = [hold for hold in holds if hold["holder"] != job.key and _is_possible(now, hold)]
     results = [compared(hold) for hold in possible if is_named(now.jobs[hold["holder"]])]
     return min(results, key=_count_of_wrong, default={"holder": False})
@@ -133,6 +141,23 @@ def _may_be_released(now, job, facts):
     return {"claim": 0 < len(job.placed) < job.minimum, "when": Plausible(is_soon)}
 
 
+def _not_released(now, job, facts):
+    conditions = {
+        "preemptable": job.is_protected,
+        "minimum run time": MIN_RUNTIME in job.needs.annotations,
+        "nothing has replaced": job.lacks_pods,
+    }
+    return {"claim": 0 < len(job.placed) < job.minimum, "cause": _all_named(facts["cause"], conditions)}
+
+
+def _paused(now, job, facts):
+    """Only the pause of a gang that has released its nodes for another job is known."""
+    if not has_name(facts["cause"], "turn first"):
+        return {}
+    wait_s = number(facts["wait"]) * (MINUTE if has_name(facts["wait"], "minutes") else 1)
+    return {"claim": not job.has_minimum, "cause": job.minimum > 1, "wait": Plausible(wait_s <= MINUTE)}
+
+
 CHECKS = {
     "RESERVED": _reserved,
     "RESERVED_OVERDUE": _reserved_overdue,
@@ -142,4 +167,6 @@ CHECKS = {
     "CLUSTER_HELD": _cluster_held,
     "NOMINATED": _nominated,
     "MAY_BE_RELEASED": _may_be_released,
+    "PAUSED": _paused,
+    "NOT_RELEASED": _not_released,
 }

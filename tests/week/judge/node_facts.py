@@ -21,8 +21,9 @@ def who(job):
 
 def resource_called(units):
     """Return the resource for a plural such as "h100 GPUs"."""
-    *model, word = units.split()
-    return ":".join([{plural: name for name, (_, plural) in _UNITS.items()}[word], *model])
+    *models, word = units.split()
+    plain = {plural: name for name, (_, plural) in _UNITS.items()}[word]
+    return f"{plain}:{'|'.join(models)}" if models else plain
 
 
 # -- free resources

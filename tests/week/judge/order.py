@@ -7,11 +7,12 @@ queue, and `BY_PRIORITY` and `BY_AGE` the jobs that were wrongly passed, with ex
 
 import math
 from collections import defaultdict
+from contextlib import contextmanager
 
 from tests.week.clock import DAY
 from tests.week.judge.manifests import node_of
 from tests.week.judge.situation import Situation, key_of, unix_time
-from tests.week.objects import TOPOLOGY
+from tests.week.objects import AUTO_RESUME, GPU, TOPOLOGY
 
 CONTESTED = "starts while another job of the queue waits"
 BY_PRIORITY = "jobs passed by one of a lower priority"
@@ -28,7 +29,7 @@ class Line:
     The higher priority goes first. Then come gangs that have lost pods, jobs that have not started, and running jobs
     with further pods. Among the unstarted jobs of one user, those with a reservation go first. The others queue by
     age, each as if it were younger by up to a day, in proportion to the part of a node that it needs. The order of
-    different users is open, because fair share may decide it.
+    different users is open, because fair share may decide it, and so is that of jobs whose pods do not all exist.
     """
 
     def __init__(self, now, holds):
@@ -40,7 +41,7 @@ class Line:
                 self._largest[resource] = max(self._largest[resource], amount)
 
     def of(self, queue):
-        """Return the jobs of a queue that wait for their start, with their pods or for admission."""
+        """Return the jobs of a queue that wait for their start. Those without pods may wait for something else."""
         waiting = [job for job in self._now.jobs.values() if job.pending or _awaits_pods(job)]
         return [job for job in waiting if job.queue == queue and not (job.has_minimum and job.placed)]
 
@@ -48,6 +49,8 @@ class Line:
         """Return whether a job is sure to come before another one of its queue."""
         if job.priority != other.priority:
             return job.priority > other.priority
+        if job.lacks_pods or other.lacks_pods:
+            return False
         if {_stage(job), _stage(other)} != {_UNSTARTED}:
             return _stage(job) < _stage(other)
         if _user(job) != _user(other):
@@ -66,8 +69,9 @@ class Order:
 
     It would not have fitted on nodes or within a capability that are held for a third job, unless that is a
     reservation of its own queue with a lower priority. A job keeps what was held for it or freed for it by an
-    eviction; only a higher priority takes a reservation. Jobs without their pods are not judged, nor are protected
-    ones under a protection limit, whose share may stop them.
+    eviction; only a higher priority takes a reservation. A job within its queue's share may pass one that would
+    borrow. Jobs without their pods are not judged, nor are protected ones under a protection limit, whose share may
+    stop them.
     """
 
     def __init__(self, cluster, findings, answers):
@@ -89,24 +93,27 @@ class Order:
     def _judge(self, now, bound, earlier):
         started = _undo(now, {pod["metadata"]["uid"] for pod in bound})
         nominated = {key_of(pod) for pod in bound if pod["status"].get("nominatedNodeName")}
-        holds, line = earlier + self._holds, Line(now, earlier + self._holds)
+        line = Line(now, holds := earlier + self._holds)
         waiting = [job for job in now.jobs.values() if job.pending and job not in started and _is_judged(now, job)]
         queues = {job.queue for job in waiting}
         if contested := sum(other.queue in queues for other in started):
             self._findings.add("order", CONTESTED, contested)
         for job in waiting:
-            kept = {hold["holder"] for hold in holds if _binds(now, job, hold)} | nominated
+            respected = [hold for hold in holds if _binds(now, job, hold)]
+            entitled = {hold["holder"] for hold in respected} | nominated
             behind = [other for other in started if other.queue == job.queue and line.is_ahead(job, other)]
-            passing = {other: started[other] for other in behind if other.key not in kept}
-            if passing and _fits_instead(now, job, passing, [hold for hold in holds if _binds(now, job, hold)]):
+            passing = {other: started[other] for other in behind if other.key not in entitled}
+            if passing and _borrows(now, job, passing):
+                passing = {other: nodes for other, nodes in passing.items() if _borrows(now, other, started)}
+            if passing and _fits_instead(now, job, passing, respected):
                 kind = BY_PRIORITY if any(other.priority < job.priority for other in passing) else BY_AGE
                 self._findings.add("order", kind, 1, job, f"passed by {', '.join(map(str, passing))}")
 
 
 def _awaits_pods(job):
-    if not job.group or job.succeeded or job.failed or (job.owner and job.owner["spec"].get("suspend")):
-        return False
-    return job.group.get("status", {}).get("phase") in (None, "Pending", "Inqueue")
+    owner = job.owner or {"spec": {}}
+    is_suspended = owner["spec"].get("suspend") and AUTO_RESUME not in owner["metadata"].get("labels", {})
+    return not (job.has_minimum or is_suspended)
 
 
 def _stage(job):
@@ -124,6 +131,7 @@ def _undo(now, uids):
         if new := [pod for pod in job.placed if pod["metadata"]["uid"] in uids]:
             started[job] = [node_of(pod) for pod in new]
             job.placed = [pod for pod in job.placed if pod["metadata"]["uid"] not in uids]
+            job.pending += new
     return started
 
 
@@ -142,23 +150,41 @@ def _binds(now, job, hold):
     return not (hold["is_reservation"] and holder.queue == job.queue and holder.priority < job.priority)
 
 
-def _fits_instead(now, job, passing, holds):
-    snapshot = now.snapshot
-    changes = [(other.needs, node, -1) for other, nodes in passing.items() for node in nodes]
-    for key, nodes in {hold["holder"]: hold["nodes"] for hold in holds}.items():
-        holder = now.jobs[key]
-        if not holder.has_minimum or holder.pending:
-            changes += [(holder.needs, node, holder.missing) for node in (nodes or holder.tolerated)[:1]]
+@contextmanager
+def _changed(snapshot, changes):
+    """Add pods to a snapshot for a while. Each change has the arguments of `Snapshot.add`."""
     for change in changes:
         snapshot.add(*change)
+    yield
+    for needs, node, count in changes:
+        snapshot.add(needs, node, -count)
+
+
+def _removals(started):
+    return [(job.needs, node, -1) for job, nodes in started.items() for node in nodes]
+
+
+def _borrows(now, job, started):
+    """Return whether a job would exceed its queue's share without some starts. A job with GPUs is judged by those."""
+    shares = now.shares.get(job.queue, {})
+    shared = [resource for resource in job.charged if resource in shares and resource != "pods"]
+    main = [resource for resource in shared if GPU in resource][-1:] or shared
+    with _changed(now.snapshot, _removals(started)):
+        return any(now.held(job.queue, each) + job.missing * job.asks(each) > shares[each] + 0.001 for each in main)
+
+
+def _fits_instead(now, job, passing, holds):
+    changes = _removals(passing)
+    for key, nodes in {hold["holder"]: hold["nodes"] for hold in holds}.items():
+        holder = now.jobs[key]  # it counts for its queue on any one node, because all its nodes are closed
+        if not holder.has_minimum or holder.pending:
+            changes += [(holder.needs, node, holder.missing) for node in (nodes or holder.tolerated)[:1]]
     closed = {node for hold in holds for node in hold["nodes"]}
     label = job.needs.annotations.get(TOPOLOGY)
     own = {now.label(node_of(pod), label) for pod in job.placed}
     domains = [nodes for domain, nodes in job.domains.items() if own <= {domain}]
-    fits = any(_fits(snapshot, job, [node for node in nodes if node not in closed]) for nodes in domains)
-    for needs, node, count in changes:
-        snapshot.add(needs, node, -count)
-    return fits
+    with _changed(now.snapshot, changes):
+        return any(_fits(now.snapshot, job, [node for node in nodes if node not in closed]) for nodes in domains)
 
 
 def _fits(snapshot, job, nodes):

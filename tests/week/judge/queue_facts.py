@@ -10,27 +10,20 @@ from tests.week.clock import DAY, HOUR
 from tests.week.judge.manifests import node_of, quantities
 from tests.week.judge.node_facts import resource_called, who
 from tests.week.judge.phrases import Plausible, has_name, is_minute_of, minute_in, name_for, number, numbers, says
-from tests.week.judge.situation import duration_s, unix_time
-from tests.week.objects import GPU, MODEL, PREEMPTABLE
+from tests.week.judge.situation import MIN_RUNTIME, duration_s, started
+from tests.week.objects import GPU, PREEMPTABLE
 
 _PROTECTION = f'{PREEMPTABLE}: "false"'
 _PATIENCE_S = DAY
-_MIN_RUNTIME = "vcsched.io/min-runtime"
 _NAMED_BORROWERS = 2
 
 # -- capabilities
 
 
-def _confined_to(now, job):
-    """Return the resources that a job is sure to be charged: those that it requests, and its only GPU type."""
-    models = {now.label(node, MODEL) for node in now.offering(GPU, job.selected)} if job.needs.gpus else ()
-    return [*job.needs.amounts, *(f"{GPU}:{model}" for model in models if len(models) == 1)]
-
-
 def _over_capability(now, job, facts):
     queue = facts["queue"].split()[0]
     limits, usage, stated, needs, missing, is_alone = now.capability(queue), [], [], [], [], False
-    for resource in sorted(limits.keys() & _confined_to(now, job), key=facts["limits"].find):
+    for resource in sorted(limits.keys() & set(job.charged), key=facts["limits"].find):
         limit, taken, asked = limits[resource], now.held(queue, resource), job.missing * job.asks(resource)
         if taken + asked > limit:
             usage += [resource, limit, *[taken] * (taken > 0)]
@@ -75,7 +68,7 @@ def _own_share_at_least(now, queue, resource):
 
 def _share(now, queue, resource):
     """Return the current share that the scheduler states. Raises `ValueError` if no division could give it."""
-    share = now.shares[queue][resource] / (1 if resource == "memory" else 1000)
+    share = now.shares[queue][resource]
     least = min(now.held(queue, resource), _own_share_at_least(now, queue, resource)) if GPU in resource else 0
     if not least - 0.01 <= share <= now.size(resource):
         raise ValueError(f"queue {queue} cannot have a share of {share} {resource}")
@@ -90,7 +83,7 @@ def _beyond_shares(now, resource):
 
 
 def _shared(now, job):
-    return [resource for resource in _confined_to(now, job) if resource != "pods" and resource in now.shares[job.queue]]
+    return [resource for resource in job.charged if resource != "pods" and resource in now.shares[job.queue]]
 
 
 def _is_within_share(now, job, resource):
@@ -116,7 +109,7 @@ def _would_borrow(now, job, facts):
     return {
         "claim": not _is_within_share(now, job, resource),
         "queue": job.queue,
-        "units": resource in _confined_to(now, job),
+        "units": resource in job.charged,
         "used": now.held(job.queue, resource),
         "share": Plausible(says(facts["share"], _share(now, job.queue, resource))),
     }
@@ -148,7 +141,7 @@ def _over_protected_share(now, job, facts):
     if on_some_nodes:
         return _under_protection_limit(now, job) | {"resource": needs > 0, "needs": needs}
     return _under_protection_limit(now, job) | {
-        "resource": resource in _confined_to(now, job),
+        "resource": resource in job.charged,
         "share": Plausible(share < used + needs and _is_own_share(now, job, resource, share)),
         "used": used,
         "needs": needs,
@@ -156,7 +149,7 @@ def _over_protected_share(now, job, facts):
 
 
 def _over_protected_types(now, job, facts):
-    types = sorted({f"{GPU}:{now.label(node, MODEL)}" for node in now.offering(GPU, job.selected)})
+    types = [f"{GPU}:{model}" for model in job.models]
     left = dict(zip(types, (amount for amount, _ in numbers(facts["left"])), strict=True))
     is_right = says(facts["left"], *types, *left.values()) and all(
         _is_own_share(now, job, each, amount + _protected_use(now, job, each)) for each, amount in left.items()
@@ -219,16 +212,12 @@ def _cannot_evict(now, job, facts):
     return {"victim": bool(others), "protection": _any_is_protected(now, job, others, facts["protection"])}
 
 
-def _started(pod):
-    return unix_time(pod["status"]["startTime"]) if "startTime" in pod["status"] else math.inf
-
-
 def _too_young(now, job, facts):
     minute = minute_in(facts["time"], now.now)
     ends = [
-        _started(pod) + min(duration_s(other.needs.annotations[_MIN_RUNTIME]), now.protection_limit_s(other.queue))
+        started(pod) + min(duration_s(other.needs.annotations[MIN_RUNTIME]), now.protection_limit_s(other.queue))
         for other in now.running
-        if _MIN_RUNTIME in other.needs.annotations
+        if MIN_RUNTIME in other.needs.annotations
         for pod in other.placed
     ]
     return {"time": any(end >= now.now and is_minute_of(minute, end) for end in ends)}
@@ -238,7 +227,7 @@ def _lost_work(now, job, text):
     """The victims are not named, so they lose at most what the pods of all other queues have done since their start."""
     resource = GPU if has_name(text, "GPU-hours") else "cpu"
     others = [other for other in now.running if other.queue != job.queue]
-    most = sum(each.asks(resource) * max(0, now.now - _started(pod)) for each in others for pod in each.placed) / HOUR
+    most = sum(each.asks(resource) * max(0, now.now - started(pod)) for each in others for pod in each.placed) / HOUR
     return Plausible(most > 0 if text == "work" else 0 < number(text) <= most + 0.05)
 
 

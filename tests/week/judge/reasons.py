@@ -3,7 +3,7 @@
 from typing import NamedTuple
 
 from tests.week.judge import facts
-from tests.week.judge.sentences import CAUSE, FACT, MISLEADS, faults_of, with_pod_note
+from tests.week.judge.sentences import CAUSE, FACT, MISLEADS, NO_ANSWER, faults_of, with_pod_note
 from tests.week.judge.situation import Situation
 
 NAMES_CAUSE = "names the cause"
@@ -56,7 +56,7 @@ class Reasons:
         for job in jobs:
             if (key := _key_of(job)) not in known:  # the tasks of an array have one answer
                 answer = self._answers.explain(key)
-                known[key] = answer, facts.check_answer(now, key, answer)
+                known[key] = (answer, facts.check_answer(now, key, answer)) if answer else (NO_ANSWER, [])
             answer, verdicts = known[key]
             text = answer["why"]["sentence"] if answer["why"] else ""
             yield (job, "explain"), _Reading(text, faults_of(view, job, text, answer) | _wrong(verdicts), verdicts)

@@ -4,8 +4,8 @@ import re
 
 CAUSE, FACT, MISLEADS = "wrong cause", "wrong fact", "misleads"
 DISAGREES = "the text disagrees with its facts"
+NO_ANSWER = {"why": None, "scopes": [], "causes": [], "notes": [], "podNote": None}
 
-_NO_FACTS = {"scopes": [], "causes": [], "notes": []}
 _OWN = {"RESERVED", "RESERVED_OVERDUE", "NOMINATED"}
 _SHORTAGES = {"NONE_FREE", "TOO_FEW_FREE", "SCATTERED", "PARTLY_SCATTERED", "NOT_TOGETHER"}
 _DOMAINS = {"NO_DOMAIN", "DOMAINS_REFUSE", "OWN_DOMAIN_FULL", "OWN_DOMAIN_REFUSES", "OWN_DOMAIN_TOO_SMALL"}
@@ -35,13 +35,14 @@ def written(answer, form="sentence"):
 
 def with_pod_note(answer, text):
     """Return an answer with the note that only pods get, if a pod's text ends with that. Its facts are read from it."""
-    note = answer["podNote"]
+    if not (note := answer["podNote"]):
+        return answer
     pattern = re.sub(r"\\{(\w+)\\}", r"(?P<\1>\\S+)", re.escape(note["brief"]))
     found = re.search(f"; {pattern}$", text)
     return answer | {"notes": [*answer["notes"], note | {"facts": found.groupdict()}]} if found else answer
 
 
-def faults_of(view, job, text, answer=_NO_FACTS, form="sentence"):
+def faults_of(view, job, text, answer=NO_ANSWER, form="sentence"):
     """Return the faults of a text, as pairs of `CAUSE`, `FACT` or `MISLEADS` and a description.
 
     `answer` has the facts that the text must be made of. `facts.py` checks those.
@@ -51,7 +52,7 @@ def faults_of(view, job, text, answer=_NO_FACTS, form="sentence"):
     if first is None:
         faults.add((CAUSE, f"{causes[0]}, told of {'something else than its facts' if text else 'nothing'}"))
     elif not any(first["name"] in _NAMES[cause] for cause in causes):
-        faults.add((CAUSE, f"{causes[0]}, told of {first['name'] or first['code']}"))
+        faults.add((CAUSE, f"{causes[0]}, told of {first['name']}"))
     elif causes == ["resources"] and job.gpus and first["facts"].get("resource") in ("cpu", "memory"):
         ample = {node: free._replace(cpu=10**4, memory_gi=10**6) for node, free in view.free.items()}
         if not view.fit(job, ample):

@@ -9,8 +9,9 @@ from tests.week.judge import manifests
 from tests.week.judge.manifests import Needs, annotations_of, has_ended, is_terminating, node_of, owner_of, quantities
 from tests.week.judge.snapshot import Snapshot
 from tests.week.judge.workloads import jobs_of, minimum_of
-from tests.week.objects import MODEL, PREEMPTABLE, PROTECTION_LIMIT, TOPOLOGY
+from tests.week.objects import GPU, MODEL, PREEMPTABLE, PROTECTION_LIMIT, TOPOLOGY
 
+MIN_RUNTIME = "vcsched.io/min-runtime"
 _UNITS_S = {"s": 1, "m": 60, "h": 3600}
 
 
@@ -21,6 +22,11 @@ def unix_time(text):
 def duration_s(text):
     """Return the seconds of a duration with one unit, such as "1h"."""
     return float(text[:-1]) * _UNITS_S[text[-1]]
+
+
+def started(pod):
+    """Return when a bound pod has started, or infinity if its kubelet has not reported that."""
+    return unix_time(pod["status"]["startTime"]) if "startTime" in pod["status"] else math.inf
 
 
 def key_of(obj):
@@ -64,15 +70,15 @@ class Situation:
         return [job for job in self.jobs.values() if job.placed]
 
     def size(self, resource, nodes=None):
-        """Return what some nodes, or all, have of a resource. The name of a GPU resource may end with ":type"."""
+        """Return what some nodes, or all, have of a resource. Its name may end with types: ":a100|h100"."""
         plain = resource.partition(":")[0]
         return sum(self.snapshot.size[node].get(plain, 0) for node in self.offering(resource, nodes))
 
     def offering(self, resource, nodes=None):
         """Return those of some nodes, or of all, that have a resource."""
-        plain, _, model = resource.partition(":")
+        plain, _, models = resource.partition(":")
         having = [node for node in (self.nodes if nodes is None else nodes) if self.snapshot.size[node].get(plain)]
-        return [node for node in having if not model or self.label(node, MODEL) == model]
+        return [node for node in having if not models or self.label(node, MODEL) in models.split("|")]
 
     def free(self, resource, node):
         return max(0, self.snapshot.free[node][resource])
@@ -81,7 +87,8 @@ class Situation:
         return self.nodes[node]["metadata"]["labels"].get(name)
 
     def held(self, queue, resource):
-        return self.snapshot.held[queue][resource]
+        plain, colon, models = resource.partition(":")
+        return sum(self.snapshot.held[queue][f"{plain}{colon}{model}"] for model in models.split("|"))
 
     def capability(self, queue):
         return quantities(self.queues[queue]["spec"].get("capability"))
@@ -147,9 +154,18 @@ class Workload:
         return len(self.placed) + self.succeeded >= self.minimum
 
     @property
+    def lacks_pods(self):
+        return len(self.pending) + len(self.placed) + self.succeeded < self.minimum
+
+    @property
     def missing(self):
         """The number of pods that it needs to start, or else one more."""
         return max(1, self.minimum - len(self.placed) - self.succeeded)
+
+    @property
+    def is_admitted(self):
+        """Whether its PodGroup does not say otherwise."""
+        return not self.group or self.group.get("status", {}).get("phase", "Pending") != "Pending"
 
     @property
     def is_protected(self):
@@ -185,6 +201,17 @@ class Workload:
         for node in self.allowed:
             domains[self._situation.label(node, label)].append(node)
         return dict(domains)
+
+    @cached_property
+    def models(self):
+        """The GPU types of the selected nodes that are large enough for one of its pods."""
+        nodes = [node for node in self.selected if self.needs.gpus and self.slots([node], when_empty=True)]
+        return sorted({self._situation.label(node, MODEL) for node in nodes})
+
+    @cached_property
+    def charged(self):
+        """The resources that its queue is sure to be charged: those that it requests, and last its set of GPU types."""
+        return [*self.needs.amounts, f"{GPU}:{'|'.join(self.models)}"] if self.models else list(self.needs.amounts)
 
     def slots(self, nodes, resources=None, when_empty=False):
         """Return how many of its pods fit some nodes, judged by some resources or by all that it requests."""

@@ -1,0 +1,47 @@
+"""Facts in `explain` that the judge has found to be false."""
+
+import pytest
+
+from tests.week.clock import MINUTE
+from tests.week.cluster.answers import Answers
+from tests.week.company.scenario import gpus
+from tests.week.faults.marks import faulty, require
+from tests.week.judge import facts
+from tests.week.judge.situation import Situation
+
+pytestmark = pytest.mark.slow
+
+
+def wrong_facts(cluster, job):
+    answers, key = Answers(cluster), f"{job.team}/{job.name}"
+    verdicts = facts.check_answer(Situation(cluster.api, cluster.clock.now, answers), key, answers.explain(key))
+    return [str(each) for each in verdicts if each.result == facts.WRONG]
+
+
+@pytest.mark.parametrize("quota", [16, faulty(8, reason="a Job without pods and PodGroup is said to have priority 0")])
+def test_a_job_is_told_its_priority_also_while_a_quota_refuses_its_pods(company_of, quota):
+    cluster = company_of(1, a=8)
+    cluster.add_quota("a", quota)
+    cluster.submit("first", "a", gpus=8)
+    cluster.run(MINUTE)
+    job = cluster.submit("job", "a", gpus=8, priority="low")
+
+    cluster.run(MINUTE)
+
+    require(not job.starts, "the job waits")
+    assert wrong_facts(cluster, job) == []
+
+
+@pytest.mark.parametrize("kind", ["Job", faulty("vcjob", reason="before admission, its node selector is not known")])
+def test_a_gang_is_told_only_of_the_free_gpus_of_the_type_that_it_selects(company_of, kind):
+    cluster = company_of(2)
+    cluster.nodes.add("a0", "a100")
+    cluster.add_queue("a", gpus(h100=16, a100=8))
+    cluster.submit("first", "a", size=2, gpus=8, model="h100")
+    cluster.run(MINUTE)
+    gang = (cluster.submit if kind == "Job" else cluster.submit_vcjob)("gang", "a", size=2, gpus=8, model="h100")
+
+    cluster.run(MINUTE)
+
+    require(cluster.explain(gang).why.stage == "no room", "the gang lacks GPUs")
+    assert wrong_facts(cluster, gang) == []

@@ -13,7 +13,7 @@ from typing import Any
 import msgspec
 import pytest
 from axe_playwright_python.sync_playwright import Axe
-from playwright.sync_api import Page, Route, expect, sync_playwright
+from playwright.sync_api import Browser, Page, Route, expect, sync_playwright
 
 from tests.cli.test_past import ODD, records
 from tests.controlplane.launch import ports_of, reserve_ports
@@ -84,17 +84,22 @@ def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
         one.close()
 
 
-@pytest.fixture
-def page(address: str) -> Iterator[Page]:
-    """A tab in which any error fails the test."""
-    errors: list[str] = []
+@pytest.fixture(scope="module")
+def browser() -> Iterator[Browser]:
     with sync_playwright() as playwright:
-        browser = playwright.chromium.launch(executable_path=program("chromium"), args=["--no-sandbox"])
-        tab = browser.new_page()
+        yield (launched := playwright.chromium.launch(executable_path=program("chromium"), args=["--no-sandbox"]))
+        launched.close()
+
+
+@pytest.fixture
+def page(address: str, browser: Browser) -> Iterator[Page]:
+    """A tab with its own storage, in which any error fails the test."""
+    errors: list[str] = []
+    with browser.new_context() as context:
+        tab = context.new_page()
         tab.on("pageerror", lambda error: errors.append(str(error)))
         tab.on("console", lambda message: errors.append(message.text) if message.type == "error" else None)
         yield tab
-        browser.close()
     assert [error for error in errors if "status of 401" not in error and "status of 404" not in error] == []
 
 

@@ -41,6 +41,7 @@ def test_quiet_sessions_judge_the_jobs_only_at_intervals(cluster):
     assert [judges_a_job(cluster, seconds) for seconds in (1, 1, MAX_AGE_S, 1)] == [False, False, True, False]
 
 
+@pytest.mark.slow
 def test_the_first_session_after_a_change_evicts(cluster):
     node = cluster.get("Node", "n-2")
     node["metadata"]["labels"]["pool"] = "x"

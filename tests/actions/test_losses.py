@@ -30,6 +30,7 @@ def test_room_is_kept_for_the_successor_of_a_pod_that_has_failed_and_stays() -> 
     assert world.placed("new") == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("restarts", [False, True])
 @pytest.mark.parametrize("conf", [BUILT_IN, *EVICTING])
 def test_room_elsewhere_is_kept_while_the_pod_is_still_leaving(conf: str, restarts: bool) -> None:
@@ -84,6 +85,7 @@ def test_after_a_restart_each_role_is_expected_to_ask_for_what_it_does() -> None
     assert (world.placed("new"), world.placed("large")) == (0, 0)
 
 
+@pytest.mark.slow
 def test_a_pod_that_never_ends_is_not_waited_for_longer_than_it_may_take() -> None:
     """The kubelet of a dead node does not say that its pods are gone."""
     world = patient(nodes=4)
@@ -187,6 +189,7 @@ def test_what_is_kept_for_those_who_have_waited_long_may_complete_a_gang() -> No
     assert world.placed("old") == 3
 
 
+@pytest.mark.slow
 def test_room_that_comes_bit_by_bit_is_gathered_for_a_gang_that_lost_several_pods() -> None:
     """There are always others who would take each bit."""
     world = LiveWorld(reserving("10m"))

@@ -89,6 +89,7 @@ def test_a_gang_that_does_not_make_it_evicts_nobody(conf: str) -> None:
     assert not any(world.nominated(f"too-big-{number}") for number in range(3))
 
 
+@pytest.mark.slow
 @BOTH
 def test_victims_that_ignore_their_deletion_are_not_joined_by_others_until_they_are_overdue(conf: str) -> None:
     world = cluster(conf, nodes=2, leave_after=None)
@@ -103,6 +104,7 @@ def test_victims_that_ignore_their_deletion_are_not_joined_by_others_until_they_
     assert world.placed("urgent") == 1
 
 
+@pytest.mark.slow
 @BOTH
 def test_a_port_that_its_victim_still_holds_is_worth_no_second_victim(conf: str) -> None:
     world = cluster(conf, cpu=4, nodes=2, leave_after=None)

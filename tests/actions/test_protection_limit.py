@@ -96,6 +96,7 @@ def test_a_protected_gang_beyond_the_share_keeps_no_nodes_from_the_owner(setup, 
     assert (world.placed("large"), world.placed("owner")) == (0, 2)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("restarts", [False, True])
 @pytest.mark.parametrize("protection", LASTING)
 def test_a_protection_is_named_without_a_limit_and_covers_only_the_share_with_one(setup, protection, restarts):
@@ -114,6 +115,7 @@ def test_a_protection_is_named_without_a_limit_and_covers_only_the_share_with_on
     assert [protection in event.message for event in world.events("ProtectionSuspended")] == [True]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protection", TIMED)
 def test_a_time_counts_up_to_the_limit(setup, protection):
     world = Teams(*setup)

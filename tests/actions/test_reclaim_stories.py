@@ -37,6 +37,7 @@ def test_a_queue_takes_back_its_share_and_no_more(conf: str) -> None:
     assert len(world.victims()) == 2
 
 
+@pytest.mark.slow
 def test_two_queues_do_not_reclaim_each_other_in_turn() -> None:
     world = cluster(cpu=3)
     world.queue("q1")
@@ -86,6 +87,7 @@ def test_a_queue_over_its_share_in_one_resource_keeps_what_it_deserves_of_the_ot
     assert world.victims() == []
 
 
+@pytest.mark.slow
 def test_queues_that_are_each_over_in_what_the_other_lacks_leave_it_at_that() -> None:
     world = cluster(CAPACITY, cpu=8)
     world.queue("q1", deserved={"cpu": 4, "memory": "16Gi"})
@@ -239,6 +241,7 @@ def test_who_gave_and_for_whom_is_in_the_ledger() -> None:
     assert 'volcano_eviction_transactions_total{action="reclaim"} 1.0' in world.scheduler.metrics.exposition().decode()
 
 
+@pytest.mark.slow
 def test_queues_that_nothing_weighs_do_not_reclaim_each_other_in_turn() -> None:
     world = cluster(UNWEIGHED, cpu=2)
     for number in (1, 2):

@@ -35,6 +35,7 @@ def asked_at(world: LiveWorld) -> list[int]:
     return [number for number, done in enumerate(world.rounds, 1) if done.evictions]
 
 
+@pytest.mark.slow
 @BOTH
 def test_the_same_victim_is_asked_for_again_with_growing_pauses(conf: str) -> None:
     world = cluster(conf)

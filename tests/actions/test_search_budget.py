@@ -16,6 +16,8 @@ from vcsched.eviction.best_case import MOST_REMOVED
 from vcsched.framework.search_budget import SearchBudget
 from vcsched.kube import keys
 
+pytestmark = pytest.mark.slow
+
 HOPELESS = 12
 PREEMPT = """
 actions: enqueue, allocate, preempt

@@ -188,6 +188,7 @@ def test_newcomers_of_the_queue_have_what_is_left_beside_them() -> None:
     assert world.placed("new") == 1
 
 
+@pytest.mark.slow
 def test_a_gang_that_waits_for_a_successor_is_taken_whole_or_not_at_all() -> None:
     world = cluster(EVICTING[0])
     world.gang("new", pods=1, cpu=1, queue="other")
@@ -200,6 +201,7 @@ def test_a_gang_that_waits_for_a_successor_is_taken_whole_or_not_at_all() -> Non
     assert world.placed("old") in (0, 3)
 
 
+@pytest.mark.slow
 def test_who_was_refused_the_room_of_a_pod_that_nobody_makes_gets_it() -> None:
     """Also with a plugin that cannot say what has to change."""
     world = LiveWorld(

@@ -65,6 +65,7 @@ def test_jobs_that_are_alike_are_tried_once_and_not_again_while_nothing_happens(
     assert tried(world) <= settled + 4
 
 
+@pytest.mark.slow
 def test_the_index_follows_an_eviction_that_is_undone() -> None:
     world = full(2)
     world.gang("urgent", cpu=2)

@@ -21,6 +21,7 @@ def checkout(tree: Path, figure: str) -> Path:
     return tree
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("can_pin", [check.CAN_PIN, False])
 @pytest.mark.parametrize(
     ("figure", "status", "message"),

@@ -25,6 +25,7 @@ def test_a_gang_that_opts_in_is_whole_on_the_spare_node_within_two_minutes_of_no
     assert NOT_READY_S < recovery_s <= NOT_READY_S + 120
 
 
+@pytest.mark.slow
 def test_another_gang_holds_its_node_until_the_repair_if_no_job_waits() -> None:
     outcome = played(GANG, opts_in=False)
 
@@ -32,6 +33,7 @@ def test_another_gang_holds_its_node_until_the_repair_if_no_job_waits() -> None:
     assert (outcome.held_gpu_h, outcome.waiting_gpu_h) == (pytest.approx(80, abs=0.1), 0)
 
 
+@pytest.mark.slow
 def test_it_holds_the_node_for_minutes_if_a_job_lacks_it() -> None:
     outcome = played(GANG, GANG._replace(at_s=120), opts_in=False)
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -178,6 +179,7 @@ class Labelled:
 PODS = st.lists(st.tuples(st.sampled_from(["ns1", "ns2"]), LABELS), max_size=6)
 
 
+@pytest.mark.slow
 @given(st.lists(SELECTOR, max_size=5), PODS, st.data())
 def test_an_index_finds_what_trying_all_finds(
     selectors: list[Selector], described: list[tuple[str, dict[str, str]]], data: st.DataObject

@@ -11,6 +11,7 @@ from tests.harness import SessionWorld
 from vcsched.kube.link import Bind, Outbound, Wrote
 
 
+@pytest.mark.slow
 def test_binds_leave_in_the_middle_of_a_session_and_no_gang_is_cut(world: SessionWorld) -> None:
     world.nodes(4, cpu=200)
     for number in range(12):

@@ -68,6 +68,7 @@ def test_gated_pods_take_nothing_from_the_queue(world: SessionWorld) -> None:
     assert sums(world)["admitted"] == 1000
 
 
+@pytest.mark.slow
 @examples(60)
 @given(st.dictionaries(st.sampled_from(["cpu", "memory", "pods"]), st.integers(0, 9)), st.integers(0, 3), st.booleans())
 def test_each_resource_lacks_or_is_elastic_by_itself(minimum: dict[str, int], placed: int, is_gated: bool) -> None:

@@ -15,6 +15,8 @@ from vcsched.daemon.recorder import Recorder
 from vcsched.daemon.trials.when import when
 from vcsched.model.amounts.charge import exactly
 
+pytestmark = pytest.mark.slow
+
 SEATS = "example.com/seats"
 
 

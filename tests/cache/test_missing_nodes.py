@@ -58,6 +58,7 @@ def test_a_pod_of_a_deleted_node_stays_charged_over_a_restart(status):
     assert after_an_hour(world) == ("1", True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("gpus", [16, 1000])
 @pytest.mark.parametrize("plugin", ["proportion", TREE])
 def test_a_pod_on_no_node_spends_neither_the_share_nor_the_capability_of_others(plugin, gpus):

@@ -169,6 +169,7 @@ def test_the_switch_lets_a_denied_job_start_after_a_reload():
     assert world.bound("job") == 1
 
 
+@pytest.mark.slow
 def test_plan_puts_a_vcjob_into_its_namespaces_queue_and_knows_the_list():
     world = cluster()
     world.namespace("default", annotations={QUEUE: "team"})

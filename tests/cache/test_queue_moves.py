@@ -136,6 +136,7 @@ ESCAPES = pytest.mark.parametrize(
 )
 
 
+@pytest.mark.slow
 @RESTARTS
 @ESCAPES
 def test_a_mover_stays_within_its_capability_and_leaves_the_owner_its_own(move, queue, restarts):
@@ -148,6 +149,7 @@ def test_a_mover_stays_within_its_capability_and_leaves_the_owner_its_own(move, 
     assert cpus(world) == {"ours": 2, "theirs": 2}
 
 
+@pytest.mark.slow
 @RESTARTS
 @ESCAPES
 def test_a_mover_can_be_reclaimed(move, queue, restarts):
@@ -186,6 +188,7 @@ def test_an_allowed_move_works_and_outlasts_a_narrowed_list(move, restarts):
     assert (cpus(world), world.evicted(), world.events("QueueDenied")) == ({"theirs": 2}, [], [])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", samples())
 def test_no_kind_of_workload_moves(kind):
     world, objects = teams(cpu=64), everything(samples()[kind][0])

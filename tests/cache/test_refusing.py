@@ -38,6 +38,7 @@ def play(world: SessionWorld, refuses: Policy, seconds: int) -> dict[str, str]:
     return standing
 
 
+@pytest.mark.slow
 def test_gangs_are_whole_though_a_policy_refuses_three_of_ten_nodes(world: SessionWorld) -> None:
     world.nodes(10, cpu=8)
     for number in range(12):

@@ -25,6 +25,7 @@ def defects() -> frozenset[str]:
     return frozenset(entry["case"] for entry in tomllib.loads((HERE / "defects.toml").read_text())["defect"])
 
 
+@pytest.mark.slow
 def test_cases_come_out_as_in_the_reference(chunk: Chunk, record_property: Any) -> None:
     failures = []
     for case in to_run(chunk.cases, record_property):

@@ -15,6 +15,8 @@ from vcsched.daemon.http.questions import question_routes
 from vcsched.daemon.http.server import Asked
 from vcsched.daemon.questions.answers import answers
 
+pytestmark = pytest.mark.slow
+
 ADVICE = "helps  one more node like n-0\n       wait for default/runs to end\n"
 
 

@@ -163,6 +163,7 @@ def seen(story: Story, bound: dict[str, int]) -> dict[str, Row]:
     return {row.name: row for row in audience.rows()}
 
 
+@pytest.mark.slow
 def test_what_is_shown_fits_80_columns_with_a_word_about_each_set_that_waits() -> None:
     reason = "queue capped at its limit: cpu 50 of 50 used or reserved, 25 asked; raise the capability of the queue"
     rows = [

@@ -64,6 +64,7 @@ def blames(request, monkeypatch):
     return name
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("indexes", "pods", "seconds", "code"),
     [
@@ -85,6 +86,7 @@ def test_all_commands_name_the_rank_that_failed_first(run, blames, indexes, pods
     assert "t-0" not in explained.output
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seconds", [(5.2, 5.201, 5.202), (5.5, 5.2, 0)], ids=["too close", "one is silent"])
 def test_ranks_that_cannot_be_ordered_are_said_to_have_failed_together(run, blames, seconds):
     step, log = (job(), failed(1), failed(1), failed(1)), logs_ending_at(*seconds)
@@ -114,6 +116,7 @@ def test_pods_without_ranks_follow_the_same_rule(run, blames):
     )
 
 
+@pytest.mark.slow
 def test_the_members_of_an_array_are_tasks_with_their_numbers(run, blames):
     step = job("1-2", {arrays.VARIABLE: "1-3"}, maxFailedIndexes=None), ended(0), failed(1), failed(1)
 
@@ -124,6 +127,7 @@ def test_the_members_of_an_array_are_tasks_with_their_numbers(run, blames):
     assert "rank" not in explained
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("code", "is_kept"), [(1, True), (126, False)])
 def test_output_is_not_said_to_be_kept_if_its_file_may_be_unwritable(run, code, is_kept):
     done = run("submit --image a --name t -f", (job("0", {progress.LOG_FILE: "/d/t.log"}), failed(code)))
@@ -141,6 +145,7 @@ def test_logs_doubts_the_controller_only_if_a_job_stays_suspended(run, monkeypat
     assert ("waits:" in done.stderr, "absent or older" in done.stderr) == (True, blames_controller)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("indexes", "tasks"), [("0,2-3", [2, 3, 9]), ("2", [2])])
 def test_all_commands_list_the_failed_tasks_as_submit_takes_them(run, blames, indexes, tasks):
     array = job(indexes, {arrays.VARIABLE: "9,1-3"}, maxFailedIndexes=None, completions=4)

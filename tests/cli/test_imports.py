@@ -5,17 +5,21 @@ from __future__ import annotations
 import subprocess
 import sys
 
+import pytest
+
 
 def imported_by(modules: str) -> set[str]:
     script = f"import sys, {modules}; print(*sys.modules)"
     return set(subprocess.check_output([sys.executable, "-c", script], text=True).split())
 
 
+@pytest.mark.slow
 def test_a_question_to_the_leader_needs_no_large_package() -> None:
     imported = imported_by("vcsched.cli.main, vcsched.cli.jobs, vcsched.cli.leader")
     assert not imported & {"aiohttp", "kubernetes", "numpy", "rich", "sqlalchemy"}
 
 
+@pytest.mark.slow
 def test_the_io_process_is_forked_with_what_watches_need_and_without_the_threads_of_numpy() -> None:
     imported = imported_by("vcsched.cli.run, vcsched.daemon.io_process")
     assert "vcsched.kube.http.streams" in imported

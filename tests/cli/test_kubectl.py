@@ -193,6 +193,7 @@ def test_explain_and_when_take_names_as_kubectl_writes_them(words, kind):
     assert target(words.split(), "team", "", is_listing=False)[:2] == (kind, "team/a")
 
 
+@pytest.mark.slow
 def test_submit_gives_torchrun_its_variables(stage):
     done = stage.run(
         "submit --image a/b:1 --name t --pods 3 --gpus 2 --rack rack --time 90m --dry-run sh -c", "echo $(id)"
@@ -214,6 +215,7 @@ def test_submit_gives_torchrun_its_variables(stage):
     assert {"action": "Ignore", "onPodConditions": disrupted} in job["spec"]["podFailurePolicy"]["rules"]
 
 
+@pytest.mark.slow
 def test_a_job_whose_service_is_refused_is_withdrawn(stage):
     stage.server.fault(verb="create", resource="services", code=403)
 
@@ -273,6 +275,7 @@ def test_a_job_of_kueue_is_suspended_and_resumed_through_its_workload(stage):
     assert stage.server.objects("TFJob", "kubeflow.org/v1")[0]["spec"] == {}
 
 
+@pytest.mark.slow
 def test_owners_of_one_name_are_told_apart_by_their_kind_whatever_their_podgroups_are_called(stage):
     for kind, minimum in (("RayJob", 3), ("RayCluster", 2)):
         owner = made("ray.io/v1", kind, "twin", {})
@@ -417,6 +420,7 @@ def test_a_queue_gets_and_loses_a_protection_limit(stage, limit):
     assert [each.get("annotations", {}).get("vcsched.io/protection-limit") for each in made] == ["1h", "1h", None]
 
 
+@pytest.mark.slow
 def test_kubectl_finds_the_plugin_and_its_completion():
     def run(program, *words):
         return subprocess.run([BIN / program, *words], capture_output=True, text=True, env=os.environ).stdout
@@ -425,6 +429,7 @@ def test_kubectl_finds_the_plugin_and_its_completion():
     assert run("kubectl_complete-vcsched", "su").split() == ["submit", "suspend", ":4"]
 
 
+@pytest.mark.slow
 def test_submit_warns_of_a_closed_queue_and_of_a_label_that_no_node_has(stage, has_controllers):
     without_scheduler = f"submit --image a --daemon {asking.LOCAL}"
     stage.run("queue create shut")

@@ -93,6 +93,7 @@ def test_logs_wait_for_the_start_and_name_the_rank_of_each_line(run):
     assert "its ranks are 0 to 1" in run("logs job/t --rank 2", ("", RUNS, RUNS)).stderr
 
 
+@pytest.mark.slow
 def test_a_stream_that_is_closed_early_is_resumed_and_no_line_comes_twice(run):
     def log(_, query):
         return "2026-01-01T00:00:01Z one\n" + "2026-01-01T00:00:02Z two\n" * ("sinceTime" in query)
@@ -140,6 +141,7 @@ def test_submit_follows_a_job_and_ends_with_its_status(run, last, status, said):
     assert "[0] from t-0" in done.stdout
 
 
+@pytest.mark.slow
 def test_a_progress_bar_is_printed_before_its_line_ends_and_is_resumed(run, monkeypatch):
     lines, batches = Client.lines, []
 
@@ -249,6 +251,7 @@ def test_a_node_that_dies_while_it_is_followed_is_named_and_a_silent_one_is_not(
     assert done.stderr == "Warning: waiting for the log of rank 1: its node n1 does not answer\n"
 
 
+@pytest.mark.slow
 def test_a_silent_pod_that_is_deleted_while_it_is_followed_has_lost_nothing(run):
     answers = iter([""])
 

@@ -16,6 +16,8 @@ from vcsched.daemon.trials.branch import Branch, UnusableError
 from vcsched.daemon.trials.workloads import CONTROLLERS
 from vcsched.kube.workloads.kinds import BY_KIND
 
+pytestmark = pytest.mark.slow
+
 FILES = Path(__file__).parent / "files"
 EXAMPLES = Path(__file__).parents[2] / "examples"
 

@@ -29,6 +29,7 @@ def test_the_demo_runs_without_the_calls_of_linux(tmp_path: Path) -> None:
     assert done.returncode == 0, done.stdout + done.stderr
 
 
+@pytest.mark.slow
 def test_the_client_commands_import_no_module_that_only_unix_has() -> None:
     blocked = "import sys; sys.modules.update(dict.fromkeys(('resource', 'fcntl', 'uvloop')))"
     commands = ", ".join(f"vcsched.cli.{name}" for name in ("explain", "plan", "queues", "record", "top", "ui", "when"))

@@ -28,6 +28,7 @@ def as_user(request, monkeypatch):
     return lambda line: Submitted(f"{request.param} {line}")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("line", ["t.sh", "sh ../home/t.sh"])
 @pytest.mark.parametrize("passwd", [None, "a:x:{uid}1:0::{image}:/bin/sh\n", "a:x:{uid}:0::/nonexistent:/bin/sh\n"])
 def test_a_user_without_a_home_in_the_image_gets_one_and_a_name(as_user, tmp_path, line, passwd):
@@ -70,6 +71,7 @@ def test_the_group_of_a_volume_changes_only_with_the_option_that_the_error_names
     }
 
 
+@pytest.mark.slow
 def test_a_script_can_write_where_it_starts_and_still_finds_the_files_of_the_image(as_user, tmp_path):
     write("t.sh", "#!/bin/sh\ncat 'a b/c' .d >result && cat result")
     write("../image/a b/c", "1")

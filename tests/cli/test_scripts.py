@@ -66,6 +66,7 @@ def test_a_missing_interpreter_is_named():
     assert "the image has no /bin/none to run stdin" in Submitted("-", "#!/bin/none -l\ntrue").run()[0]
 
 
+@pytest.mark.slow
 def test_files_keep_their_paths_and_contents_and_hidden_ones_stay_at_home():
     write("src/weights", random.Random(1).randbytes(250_000))
     write(

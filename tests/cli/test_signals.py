@@ -60,6 +60,7 @@ def stopped(script, line="t.sh", shell="sh", program=SAVES):
     return result
 
 
+@pytest.mark.slow
 @SHELLS
 @pytest.mark.parametrize(
     ("script", "code"),
@@ -105,6 +106,7 @@ def test_a_trap_that_forwards_sigterm_does_not_interrupt_the_checkpoint(shell, t
     assert stopped(script, shell=shell) == (code, "with its worker")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("script", "shell", "code"),
     [
@@ -123,6 +125,7 @@ def test_an_exit_trap_copies_the_checkpoint_that_is_saved_after_sigterm(script, 
     assert stopped(f"{copies}; {script}; echo next step", shell=shell) == (code, "with its worker")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("line", ["bash t.sh", "--volume d:{0} --log-dir {0} t.sh"])
 def test_that_holds_for_a_sent_file_and_with_kept_output(tmp_path, line):
     assert stopped("python3 saves.py; echo next step", line.format(tmp_path)) == (143, "with its worker")
@@ -133,6 +136,7 @@ def test_after_exec_the_program_stops_its_own_workers(shell):
     assert stopped("exec python3 saves.py", shell=shell) == (3, "with its worker")
 
 
+@pytest.mark.slow
 @SHELLS
 def test_a_program_in_sigwait_keeps_its_pipe(shell):
     assert stopped("python3 saves.py | tee log", shell=shell, program=SIGWAITS) == (143, "saved")

@@ -86,6 +86,7 @@ def test_pods_on_a_dead_node_may_be_ended_unless_the_user_forbids_it(stage, flag
     assert job_of(stage, flag)["template"]["metadata"]["annotations"][keys.SAFE_TO_FORCE_DELETE] == value
 
 
+@pytest.mark.slow
 def test_a_failed_index_ends_a_gang_but_not_an_array(stage):
     fields = "completions", "parallelism", "backoffLimitPerIndex", "maxFailedIndexes"
 
@@ -93,6 +94,7 @@ def test_a_failed_index_ends_a_gang_but_not_an_array(stage):
     assert list(map(job_of(stage, "--array 0-9%2").get, fields)) == [10, 2, 3, None]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("may_patch", [True, False])
 def test_a_shell_ends_with_the_status_of_its_session_and_leaves_no_job(stage, tmp_path, monkeypatch, may_patch):
     send, noted = Cluster.request, []
@@ -118,6 +120,7 @@ def test_a_shell_ends_with_the_status_of_its_session_and_leaves_no_job(stage, tm
     assert noted == ["5" if may_patch else None]
 
 
+@pytest.mark.slow
 def test_a_queue_is_changed_closed_and_deleted_once_it_is_empty(stage):
     assert (
         stage.run("queue create lab --capability cpu=1,amd.com/gpu=1,memory=1Gi --no-reclaimable --force").exit_code
@@ -410,6 +413,7 @@ def test_a_signed_time_changes_the_present_limit(stage):
     stage.run("cancel signed endless")
 
 
+@pytest.mark.slow
 def test_shell_reads_gpu_types_and_options_of_slurm_as_submit_does(stage, monkeypatch):
     def create(objects, _):
         raise click.ClickException(str(objects[0]["spec"]["template"]["spec"]["nodeSelector"]))

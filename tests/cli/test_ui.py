@@ -44,6 +44,7 @@ def test_a_page_that_cannot_be_reached_is_one_line(capsys: pytest.CaptureFixture
     assert capsys.readouterr().err == "the page cannot be reached: (0) Reason: Handshake status 404 Not Found\n"
 
 
+@pytest.mark.slow
 def test_what_either_end_says_is_passed_on() -> None:
     class Page(BaseHTTPRequestHandler):
         def do_GET(self) -> None:

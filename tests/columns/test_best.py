@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import numpy as np
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -13,6 +14,7 @@ value = st.sampled_from([NEVER, -1.0, 0.0, 1.0, 2.0])
 steps = st.lists(st.tuples(st.integers(0, 5), value, st.integers(0, 9)), max_size=40)
 
 
+@pytest.mark.slow
 @examples(150)
 @given(st.lists(value, min_size=6, max_size=6), steps)
 def test_every_row_of_the_highest_value_may_be_picked_and_no_other(

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import numpy as np
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -63,6 +64,7 @@ def test_the_later_change_has_the_higher_number() -> None:
 PARTITION = st.lists(st.integers(-1, 3), min_size=ROWS, max_size=ROWS).map(lambda of: domains(*of, -1, 3))
 
 
+@pytest.mark.slow
 @given(st.data(), st.lists(PARTITION, min_size=1, max_size=3))
 def test_kept_sums_equal_their_recomputation(data: st.DataObject, partitions: list[Domains]) -> None:
     tally = Tally(Clock())

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Generic
 
 import numpy as np
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -41,6 +42,7 @@ STEPS = st.lists(
 )
 
 
+@pytest.mark.slow
 @examples(60)
 @given(STEPS)
 def test_rows_look_alike_where_all_their_cells_are_equal(steps: list[tuple[str, int, int]]) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import numpy as np
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -12,6 +13,7 @@ from vcsched.columns.intern import InternColumn
 values = st.sampled_from(["a", "b", "c", "d", None])
 
 
+@pytest.mark.slow
 @examples(80)
 @given(st.lists(st.tuples(st.integers(0, 12), values), min_size=1), st.lists(st.integers(0, 12)))
 def test_rows_answer_as_their_last_values_do(writes: list[tuple[int, str | None]], asked: list[int]) -> None:

@@ -25,6 +25,7 @@ steps = st.lists(
 )
 
 
+@pytest.mark.slow
 @examples(100)
 @given(steps)
 def test_pops_follow_the_plain_heap_while_shares_drift(events: list[tuple[str, int, int]]) -> None:
@@ -72,6 +73,7 @@ def test_an_empty_queue_has_nothing_to_pop() -> None:
         queue.pop()
 
 
+@pytest.mark.slow
 @examples(100)
 @given(st.lists(st.one_of(st.integers(0, 99), st.none()), max_size=60))
 def test_a_keyed_queue_pops_the_smallest_key_whenever_it_was_pushed(events: list[int | None]) -> None:
@@ -91,6 +93,7 @@ def test_a_keyed_queue_pops_the_smallest_key_whenever_it_was_pushed(events: list
         queue.pop()
 
 
+@pytest.mark.slow
 @examples(100)
 @given(
     st.lists(st.sets(st.integers(0, 30), max_size=8), max_size=4), st.lists(st.one_of(st.none(), st.integers(31, 60)))
@@ -124,6 +127,7 @@ def test_a_joined_queue_pops_as_if_all_lines_had_been_pushed(lines: list[set[int
         queue.pop()
 
 
+@pytest.mark.slow
 @examples(100)
 @given(st.lists(st.tuples(st.sampled_from(["come", "go", "change", "look", "forget"]), st.integers(0, KEYS - 1))))
 def test_a_line_is_as_sorted_anew_whoever_comes_goes_or_changes(events: list[tuple[str, int]]) -> None:

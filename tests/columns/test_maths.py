@@ -20,6 +20,7 @@ number = st.one_of(
 pairs = st.lists(st.tuples(number, number), min_size=1, max_size=8)
 
 
+@pytest.mark.slow
 @pytest.mark.filterwarnings("ignore:invalid value encountered in divide")  # inf by inf is no number, on floats too
 @pytest.mark.parametrize("name", ["div", "minimum", "maximum"])
 @examples(60)
@@ -43,6 +44,7 @@ def test_negative_numbers_are_cut_towards_a_zero_without_sign(numbers: list[floa
     compare(ARRAYS.trunc(np.array([*numbers, -0.5])), [FLOATS.trunc(x) for x in [*numbers, -0.5]])
 
 
+@pytest.mark.slow
 @examples(50)
 @given(st.lists(st.tuples(st.booleans(), st.booleans(), number, number), min_size=1, max_size=8))
 def test_choices(rows: list[tuple[bool, bool, float, float]]) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -20,6 +21,7 @@ steps = st.lists(
 )
 
 
+@pytest.mark.slow
 @examples(150)
 @given(steps)
 def test_no_change_is_ever_missed(events: list[tuple[str, int]]) -> None:

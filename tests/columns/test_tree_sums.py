@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import numpy as np
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -15,6 +16,7 @@ changes = st.lists(
 )
 
 
+@pytest.mark.slow
 @examples(100)
 @given(st.lists(st.integers(0, ROWS - 1), min_size=ROWS, max_size=ROWS), changes)
 def test_they_are_as_added_up_anew_whatever_changes(

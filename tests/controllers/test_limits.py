@@ -14,6 +14,8 @@ from vcsched.controllers.job.plugins import plugins_of
 from vcsched.controllers.objects import at
 from vcsched.kube.nesting import KEPT_LEVELS
 
+pytestmark = pytest.mark.slow
+
 
 def containers(count, **fields):
     return [{"name": f"c{number}", "image": "i", **fields} for number in range(count)]

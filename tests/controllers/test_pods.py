@@ -75,6 +75,7 @@ def test_tensorflow_describes_the_cluster_unless_there_is_one_pod():
     assert "TF_CONFIG" not in env(build(read(plugins={"tensorflow": []}), "w"))
 
 
+@pytest.mark.slow
 def test_mpi_gives_the_master_the_workers_and_a_key_that_they_accept():
     one = read(task("master"), task("worker", 2), plugins={"mpi": [], "ssh": ["--ssh-port=2200"]})
     [secret] = next(plugin for plugin in plugins_of(one) if plugin.name == "ssh").companions()

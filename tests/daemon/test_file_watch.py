@@ -139,6 +139,7 @@ def test_plugins_are_watched_by_their_python_files(watched: Watched, tmp_path: P
     watched.noticed()
 
 
+@pytest.mark.slow
 def test_a_failing_reaction_does_not_end_the_watch(watched: Watched, file: Path) -> None:
     calls = itertools.count()
 

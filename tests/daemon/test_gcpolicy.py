@@ -47,6 +47,7 @@ def test_the_picture_is_frozen_once_complete(policy: GcPolicy) -> None:
     assert gc.get_freeze_count() >= len(cluster_state)
 
 
+@pytest.mark.slow
 def test_what_a_session_leaves_is_freed_in_the_pause(policy: GcPolicy) -> None:
     policy.synced()
     Cycle.freed = 0

@@ -26,6 +26,7 @@ def test_memory_that_is_in_use_is_moved() -> None:
     assert in_huge_pages() >= 8 * SIZE
 
 
+@pytest.mark.slow
 def test_the_kernel_is_asked_to_move_what_came_since() -> None:
     numbers = bytearray(64 * SIZE)
 

@@ -36,6 +36,7 @@ def exporter_history(now):
     return "\n".join([*lines, "# EOF\n"])
 
 
+@pytest.mark.slow
 def test_one_query_reads_all_nodes_from_a_real_prometheus(tmp_path):
     (tmp_path / "history").write_text(exporter_history(int(time.time())))
     (tmp_path / "prometheus.yml").write_text("{}")

@@ -129,6 +129,7 @@ ctypes.PyDLL(None).sleep(3600)
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("prepare", ["", "watchdog.hurry(8.0, 0.5)"], ids=["at work", "asked to end"])
 def test_code_that_lets_no_other_thread_run_ends_the_process(prepare: str) -> None:
     """No signal would: nobody can see it."""

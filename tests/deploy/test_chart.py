@@ -24,6 +24,8 @@ from vcsched.kube.watch import autoscalers
 from vcsched.kube.workloads.described import sources_in
 from vcsched.kube.workloads.kinds import SOURCES
 
+pytestmark = pytest.mark.slow
+
 SCHEDULER, THE_CONTROLLERS = "Deployment/vcsched-scheduler", "Deployment/vcsched-controllers"
 CONFIGURATION = (DEPLOY / "volcano-scheduler.conf").read_text()
 MONITORING = "--api-versions=monitoring.coreos.com/v1"

@@ -8,6 +8,8 @@ import pytest
 from benchmarks.releases import LAST_RELEASE
 from tests.deploy.rendering import VERSION, chart
 
+pytestmark = pytest.mark.slow
+
 HOOK = "Pod/vcsched-check-scheduler-image"
 
 

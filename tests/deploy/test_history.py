@@ -1,10 +1,13 @@
 """What the chart renders for the history. tests/e2e/test_history.py has what depends on the cluster."""
 
+import pytest
 import yaml
 
 from tests.deploy.rendering import CHART, chart, rights
 from tests.deploy.test_chart import container
 from vcsched.cli.history import history
+
+pytestmark = pytest.mark.slow
 
 HISTORY, CLAIM = "Deployment/vcsched-history", "PersistentVolumeClaim/vcsched-history"
 

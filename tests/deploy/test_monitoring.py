@@ -62,6 +62,7 @@ def dashboard_queries():
                 yield re.sub(r"\$\w+", lambda name: variables[name[0]], target["expr"])
 
 
+@pytest.mark.slow
 def test_every_alert_has_a_runbook_entry(rules):
     alerts = rules["groups"][0]["rules"]
     sections = re.findall(r"(?m)^## (Vcsched\w+)", (DEPLOY.parent / "docs/reference/runbook.md").read_text())

@@ -41,6 +41,7 @@ def test_a_gang_that_the_selector_leaves_too_few_devices_holds_none(world):
     assert "cannot allocate all claims" in world.why("g")
 
 
+@pytest.mark.slow
 def test_a_selector_runs_once_for_each_kind_of_device_and_not_for_each_pod(world):
     world.gpu_nodes(5, 8, attributes={"model": "once-a"})
     world.gpu_nodes(5, 8, prefix="m", attributes={"model": "once-b"})
@@ -183,6 +184,7 @@ def test_a_network_device_serves_pods_on_several_nodes_and_is_given_out_once(wor
     assert world.given("late-0") == ["network/gpu-0"]
 
 
+@pytest.mark.slow
 def test_a_claim_is_reserved_for_at_most_256_pods(world):
     world.device_class()
     world.nodes(3, cpu=1)

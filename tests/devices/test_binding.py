@@ -75,6 +75,7 @@ def test_a_binding_condition_times_out(world):
     assert "binding devices: timed out" in world.why("g")
 
 
+@pytest.mark.slow
 def test_after_a_restart_between_write_and_bind_the_pod_gets_the_same_device(world):
     gang(world)
     world.session()

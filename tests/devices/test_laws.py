@@ -70,6 +70,7 @@ class History:
 FEW = (0, 1, 29)  # in the last, a restart loses binds, and their pods get another node
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [pytest.param(n, marks=() if n in FEW else pytest.mark.fuzz) for n in range(40)])
 def test_devices_are_neither_given_out_twice_nor_lost(seed, caplog):
     history = History(seed)

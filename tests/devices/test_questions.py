@@ -3,6 +3,8 @@
 from functools import partial
 from pathlib import Path
 
+import pytest
+
 from tests.daemon.questions.test_explain import ask
 from vcsched.cli.explain import pod, queue
 from vcsched.daemon.trials.branch import Branch
@@ -45,6 +47,7 @@ def test_explain_shows_the_devices_of_pods_nodes_and_queues(world):
     assert f"memory.deviceclass/{DRIVER} 16Gi used" in "\n".join(queue.lines(ask(world, "queue", "q")))
 
 
+@pytest.mark.slow
 def test_plan_tries_a_job_with_a_template_of_the_cluster_or_of_the_manifest(world):
     world.gpu_nodes(2, 2)
     world.claim_template("two", count=2)
@@ -59,6 +62,7 @@ def test_plan_tries_a_job_with_a_template_of_the_cluster_or_of_the_manifest(worl
     assert "to be created from its template" in unknown["why"]["sentence"]
 
 
+@pytest.mark.slow
 def test_when_expects_the_devices_of_a_pod_that_will_end(world):
     world.gpu_nodes(1, 1)
     world.claim_template("one")

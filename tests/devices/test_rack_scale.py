@@ -41,6 +41,7 @@ def nodes_of(world, gang):
     return {node for pod, node in world.binds().items() if pod.startswith(f"default/{gang}-")}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("gpus_by_claim", [False, True])
 def test_the_gang_takes_the_one_clique_that_has_17_whole_nodes(gpus_by_claim):
     world = racks(gpus_by_claim)
@@ -57,6 +58,7 @@ def test_the_gang_takes_the_one_clique_that_has_17_whole_nodes(gpus_by_claim):
     assert nodes_of(world, "second") == {f"a-{index}" for index in range(18) if index != 1}
 
 
+@pytest.mark.slow
 def test_the_gang_preempts_one_pod_to_get_a_clique():
     world = racks(True, BUILT_IN.replace("allocate,", "allocate, preempt,"))
     train(world, "first", True, priority_class="high")

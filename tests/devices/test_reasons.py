@@ -75,6 +75,7 @@ def test_a_claim_that_cannot_be_served_has_a_reason_and_holds_up_nobody(world, o
     assert world.bound("good") == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("spellings", "reason"),
     [

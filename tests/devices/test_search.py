@@ -90,6 +90,7 @@ def test_claims_without_a_solution_are_refused_in_few_steps(claims):
     assert allocate(UNSOLVABLE[claims](), gpus_in_partitions(5, 4), CLASSES, steps=FEW_STEPS) is None
 
 
+@pytest.mark.slow
 def test_the_searches_for_one_claim_share_their_steps_on_any_number_of_nodes(world, monkeypatch):
     """Each search ends before its own limit, but only after thousands of steps."""
     spent, spend = [], allocator._Search._spend
@@ -105,6 +106,7 @@ def test_the_searches_for_one_claim_share_their_steps_on_any_number_of_nodes(wor
     assert STEPS < sum(spent) < LONG_SEARCHES * STEPS + 60 * (FEW_STEPS + (allocator.PASSES + 1) * 7 * 8)
 
 
+@pytest.mark.slow
 def test_many_hard_claims_of_one_namespace_take_turns_and_delay_no_other(world):
     world.gpu_nodes(20, 8)
     for number in range(8):
@@ -151,6 +153,7 @@ def meets_constraints(claim, picked):
     return True
 
 
+@pytest.mark.slow
 def test_pruning_leaves_the_first_solution_as_it_is():
     draw, solved = random.Random(1), Counter()
     for _ in range(300):

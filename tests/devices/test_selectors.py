@@ -138,6 +138,7 @@ def test_an_ordinary_selector_never_uses_up_its_budget():
     assert budget.left > ALLOWANCE
 
 
+@pytest.mark.slow
 def test_the_selectors_of_a_claim_share_a_budget_that_other_claims_do_not_draw_on():
     costly = [f"lists.range(9000).size() > 0 && {A}.uuid + '{index}' != ''" for index in range(32)]
     one, other = claim(*costly).options[0], claim(costly[0]).options[0]
@@ -166,6 +167,7 @@ def test_a_claim_with_too_much_text_in_its_selectors_is_refused_before_they_are_
     assert (spec.flaw, spec.options) == ("its selectors have more than 32,768 characters in all", ())
 
 
+@pytest.mark.slow
 def test_a_cluster_without_devices_does_not_load_the_cel_runtime():
     script = "import sys; from tests.harness import SessionWorld; w = SessionWorld(); w.nodes(1); w.gang('g', cpu=1); "
     script += "w.session(); print(w.bound('g'), 'cel_expr_python' in sys.modules)"

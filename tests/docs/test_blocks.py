@@ -117,6 +117,7 @@ def test_the_python_runs(page):
             exec(block.text, {})
 
 
+@pytest.mark.slow
 @pages_with(lambda block: block.language == "yaml")
 def test_the_yaml_is_valid_for_its_reader(page):
     for block in blocks_of(page):

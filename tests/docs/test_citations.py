@@ -3,6 +3,8 @@
 import re
 from functools import cache
 
+import pytest
+
 from tests.docs.generated import ROOT
 
 FOLDERS = ("vcsched", "tests", "benchmarks", "deploy", "docs", "examples", "spec")
@@ -21,6 +23,7 @@ def texts():
     return {str(path.relative_to(ROOT)): path.read_text(errors="replace") for path in paths}  # one sample is UTF-16
 
 
+@pytest.mark.slow
 def test_every_cited_specification_is_in_the_repository():
     there = {path.name[:2] for path in (ROOT / "spec").glob("[0-9][0-9]-*.md")}
 
@@ -31,5 +34,6 @@ def test_every_cited_specification_is_in_the_repository():
     assert sorted((name, number) for name, number in cited if number not in there) == []
 
 
+@pytest.mark.slow
 def test_no_issue_number_is_cited():
     assert [(name, found) for name, text in texts().items() for found in ISSUE.findall(text)] == []

@@ -6,6 +6,8 @@ import importlib
 import runpy
 import typing
 
+import pytest
+
 from tests.docs.generated import ROOT
 
 SETUP = runpy.run_path(str(ROOT / "setup.py"))
@@ -45,11 +47,13 @@ def test_a_class_with_a_length_defines_its_truth_value():
     assert missing == []
 
 
+@pytest.mark.slow
 def test_no_property_is_cached():
     """mypyc computes a `cached_property` again on every access."""
     assert [module for module, node in NODES if isinstance(node, ast.expr) and name_of(node) == "cached_property"] == []
 
 
+@pytest.mark.slow
 def test_nothing_relies_on_a_generator_expression_being_lazy():
     """mypyc evaluates a generator expression at once. Write a list, or a function with `yield` if it must be lazy."""
     found = []
@@ -69,6 +73,7 @@ def test_no_default_is_an_ellipsis():
     assert [f"{module}:{each.lineno}" for module, each in defaults if getattr(each, "value", None) is ...] == []
 
 
+@pytest.mark.slow
 def test_a_weakly_referenced_class_says_so():
     """A compiled class supports weak references only with `@mypyc_attr(weakrefs=True)`."""
     weak = set()

@@ -100,6 +100,7 @@ def test_every_gate_that_is_asked_about_is_named_as_such() -> None:
     assert asked == READ
 
 
+@pytest.mark.slow
 def test_every_compatibility_switch_has_an_effect() -> None:
     assert [switch.key for switch in SWITCHES if not is_read(switch)] == []
 
@@ -114,6 +115,7 @@ def test_every_annotation_of_volcano_and_vcsched_is_described() -> None:
     assert ours - {keys.SCHEDULING_API} - ticked(page("reference/annotations.md")) == set()
 
 
+@pytest.mark.slow
 def test_every_page_that_the_code_cites_exists() -> None:
     files = [path for folder in ("vcsched", "tests", "benchmarks") for path in (ROOT / folder).rglob("*.py")]
     text = "".join(path.read_text() for path in [*files, *(ROOT / "deploy").rglob("*.yaml")])

@@ -14,6 +14,7 @@ def configuration(folder):
     return load_config(str(ROOT / "mkdocs.yml"), site_dir=str(folder))
 
 
+@pytest.mark.slow
 def test_the_site_builds_and_its_search_finds_a_switch(tmp_path):
     build(configuration(tmp_path))
 
@@ -22,6 +23,7 @@ def test_the_site_builds_and_its_search_finds_a_switch(tmp_path):
     assert 'href="docs/tasks/troubleshoot.html"' in (tmp_path / "index.html").read_text()
 
 
+@pytest.mark.slow
 def test_broken_links_fail_the_build(tmp_path, caplog):
     def only_links(markdown, page, **_):
         return "[a](missing.md) [b](CHANGELOG.md#missing)" if page.file.src_uri == "README.md" else ""

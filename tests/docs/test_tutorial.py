@@ -49,6 +49,7 @@ def test_the_tutorial_prints_what_is_shown_and_leaves_nothing_behind(tmp_path):
     assert list((tmp_path / "tmp").iterdir()) == []
 
 
+@pytest.mark.slow
 def test_the_sandbox_has_the_chart_s_configuration_with_reclaim():
     config_map = chart(custom={"scheduler_reclaim_enable": True})["ConfigMap/vcsched-scheduler-configmap"]
 

@@ -164,6 +164,7 @@ def test_who_holds_nothing_of_what_a_limit_lacks_is_in_nobodys_way() -> None:
     assert world.placed("starves") == 1
 
 
+@pytest.mark.slow
 @pytest.mark.inside
 def test_of_a_queue_at_its_limit_only_the_first_pods_are_looked_at(monkeypatch: pytest.MonkeyPatch) -> None:
     may_look_at, asked = PreemptionContext.may_look_at, []

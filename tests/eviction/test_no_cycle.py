@@ -40,6 +40,7 @@ def ring(conf: str, tmp_path: Path, queues: int = 3) -> LiveWorld:
     return world
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "conf",
     [UNWEIGHED, HIERARCHICAL, UNWEIGHED.replace("{name: drf}", "{name: generous}")],

@@ -20,6 +20,7 @@ def cluster(*, leave_after: int = 1) -> RestartingWorld:
     return world
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("leave_after", [0, 1, 3])
 def test_a_job_whose_gang_was_evicted_comes_back(leave_after: int) -> None:
     world = cluster(leave_after=leave_after)

@@ -11,6 +11,7 @@ from vcsched.kube.keys import HOSTNAME
 PODS = 64
 
 
+@pytest.mark.slow
 def test_only_the_needed_victim_is_evicted_without_checking_the_gang_for_each_of_the_others():
     world = SessionWorld(PREEMPT)
     world.nodes(PODS, cpu=2)

@@ -86,6 +86,7 @@ def assert_only_the_lowest_gang_goes(world, pods, priority_class="high"):
     assert world.placed("urgent") == pods
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("priority_class", ["middle", "high"])
 @pytest.mark.parametrize("pods", [3, 5])
 def test_a_pending_job_that_is_cancelled_does_not_affect_preemption_in_other_queues(borrowing, pods, priority_class):
@@ -96,6 +97,7 @@ def test_a_pending_job_that_is_cancelled_does_not_affect_preemption_in_other_que
     assert_only_the_lowest_gang_goes(borrowing, pods, priority_class)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("pods", "newcomers", "leave_after"), [(3, 0, 3), (4, 0, 3), (3, 2, 3), (3, 2, 100)])
 def test_preemption_avoids_only_what_deleted_pods_have_left_idle(borrowing, pods, newcomers, leave_after):
     borrowing.leave_after = leave_after
@@ -111,6 +113,7 @@ def test_preemption_avoids_only_what_deleted_pods_have_left_idle(borrowing, pods
     assert_only_the_lowest_gang_goes(borrowing, pods)
 
 
+@pytest.mark.slow
 def test_the_short_way_finds_what_dividing_anew_would() -> None:
     rng = np.random.default_rng(7)
     tolerance = np.full(3, 0.1)

@@ -49,6 +49,7 @@ def test_the_free_tier_runs_on_spot_nodes_only() -> None:
     assert "node(s) not in the spot pool" in world.why("free")
 
 
+@pytest.mark.slow
 def test_pods_that_differ_in_the_label_do_not_share_an_answer() -> None:
     world = world_with("name: spot_only")
     world.nodes(1, labels={"pool": "fixed"}, cpu=2)

@@ -59,6 +59,7 @@ def test_a_job_that_waits_behind_admitted_ones_is_not_told_that_its_queue_has_us
     assert world.why("waits") == "idle resources are held for other jobs, which were admitted before"
 
 
+@pytest.mark.slow
 def test_the_first_pending_job_of_a_queue_is_found_from_the_cached_order():
     chance = random.Random(1)
     world = world_with("priority", "gang", "drf", "overcommit", "proportion", actions="enqueue, allocate")

@@ -128,6 +128,7 @@ def test_a_pod_without_containers_or_status_is_no_trouble(world: SessionWorld) -
     assert "default/bare" not in world.binds()
 
 
+@pytest.mark.slow
 def test_thousands_of_invented_resources_do_not_fill_the_tables(world: SessionWorld) -> None:
     world.node("gpus", cpu=8, resources={"nvidia.com/gpu": 8})
     for number in range(300):

@@ -188,6 +188,7 @@ def test_advice_that_no_longer_works_leaves_the_podgroup_and_costs_no_write_of_a
     assert world.marks()["default/job-0"] is told
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seconds", [60, 10**9])
 def test_a_reservation_is_not_named_to_a_job_that_would_end_before_it(seconds):
     world = cluster((4, 1), (4, 1), conf=RESERVING)
@@ -289,6 +290,7 @@ def cordoned_with_backlog(jobs):
     return world, names
 
 
+@pytest.mark.slow
 def test_a_large_backlog_hears_of_a_cordon_at_one_batch_a_session():
     world, names = cordoned_with_backlog(3 * BATCH)
 
@@ -433,6 +435,7 @@ def test_the_numbers_of_a_blocked_gang_are_current_and_cost_no_write():
     assert world.marks()["default/job-0"] is told
 
 
+@pytest.mark.slow
 def test_all_of_a_backlog_hears_of_a_change_in_batches_and_then_nothing_is_written():
     world, names = cordoned_with_backlog(BATCH + 10)
 

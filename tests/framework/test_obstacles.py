@@ -92,6 +92,7 @@ OBSTACLES: dict[str, tuple[Callable[[Waiting, bool], None], str]] = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("before", "after"), list(permutations(OBSTACLES, 2)))
 def test_everybody_is_told_the_present_obstacle(before: str, after: str) -> None:
     waiting = Waiting()

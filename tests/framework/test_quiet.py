@@ -7,6 +7,8 @@ from __future__ import annotations
 
 import copy
 
+import pytest
+
 from tests.actions.playing import LiveWorld
 from tests.harness import SessionWorld
 from tests.stories.story import Story
@@ -166,6 +168,7 @@ def test_a_job_that_is_not_admitted_hears_why_once_however_often_it_is_asked_abo
     assert len(story.world.events("Unschedulable")) == said
 
 
+@pytest.mark.slow
 def test_who_waits_costs_hardly_a_write_while_short_jobs_come_and_go() -> None:
     """How many run, and what they use, is different in each session."""
     world = LiveWorld(BUILT_IN)

@@ -3,6 +3,8 @@ know at once."""
 
 from __future__ import annotations
 
+import pytest
+
 from tests.harness import SessionWorld
 from vcsched.cache.cluster_state import REVIEWED
 from vcsched.conf.reader import parse
@@ -21,6 +23,7 @@ def _said_scheduled(world: SessionWorld) -> int:
     )
 
 
+@pytest.mark.slow
 def test_jobs_that_run_hear_from_another_configuration_a_few_in_each_session() -> None:
     world = SessionWorld(BARE)
     world.nodes(1, cpu=1000, pods=1000)

@@ -116,6 +116,7 @@ def test_kinds_may_come_in_any_order_and_the_decisions_are_the_same(events: list
         assert portrait(one.cache) == portrait(other.cache)
 
 
+@pytest.mark.slow
 @examples(12)
 @given(stories)
 def test_the_same_events_and_seed_give_the_same_writes(events: list[Event]) -> None:
@@ -216,6 +217,7 @@ def test_all_that_is_assumed_is_confirmed_or_reverted_once_everything_is_answere
         assert job.obj is None or job.phase == job.obj.status.phase, job
 
 
+@pytest.mark.slow
 @examples(18)
 @given(stories)
 @example([("bare pod", 0, 0, 0), ("ends", 0, 0), ("session",), ("ends", 0, 2)])

@@ -114,6 +114,7 @@ def equal_racks(count: int) -> Case:
     return Case("made/racks", "racks", case.data | {"objects": objects}, tiers)
 
 
+@pytest.mark.slow
 def test_the_judge_permits_any_choice_among_equal_racks_but_no_full_rack() -> None:
     case = equal_racks(7)
     outcome = oracle.run(case.data, case.tiers, seed=1000)  # one of 5,040

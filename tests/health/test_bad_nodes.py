@@ -113,6 +113,7 @@ def test_a_lack_of_resources_sets_a_node_aside_only_if_it_repeats():
     assert found == [set(), set(), {"n-0"}]
 
 
+@pytest.mark.slow
 def test_a_node_that_rejects_a_pod_is_set_aside_and_everybody_is_told():
     world = rejecting(2)
 
@@ -149,6 +150,7 @@ def test_a_bad_node_beyond_the_limit_gets_one_event_that_names_the_limit():
     ]
 
 
+@pytest.mark.slow
 def test_the_back_off_doubles_and_a_job_spends_only_two_attempts_on_the_node():
     world = rejecting(1)
     world.retry("train", "second", **ONE)
@@ -166,6 +168,7 @@ def test_the_back_off_doubles_and_a_job_spends_only_two_attempts_on_the_node():
     assert world.nodes_of("train") == {"n-0"}
 
 
+@pytest.mark.slow
 def test_each_trial_of_a_broken_node_costs_a_backlog_one_job_and_a_repaired_node_fills_up():
     world = rejecting(1, actions=EVICTING)
     for number in range(40):
@@ -258,6 +261,7 @@ def test_a_gang_takes_the_rack_without_a_node_that_is_tried_last(bad, other_rack
     assert world.start("gang", pods=2, annotations={keys.TOPOLOGY_REQUIRED: "rack"}, **WHOLE) == other_rack
 
 
+@pytest.mark.slow
 def test_only_a_tenth_of_the_gpu_nodes_is_set_aside_however_many_others_there_are():
     world = Cluster(20, predicates=CONDITIONS)
     world.nodes(80, prefix="cpu")

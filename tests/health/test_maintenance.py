@@ -78,6 +78,7 @@ def test_a_job_that_has_waited_too_long_starts_after_the_maintenance():
     assert world.nodes_of("late") == {"n-0"}
 
 
+@pytest.mark.slow
 def test_a_maintenance_without_an_end_lasts_until_it_is_cleared():
     world = Cluster(1)
     world.maintain("n-0", in_s=0)
@@ -116,6 +117,7 @@ def test_no_share_includes_nodes_in_maintenance_although_no_waiting_job_could_st
     assert (share.used, share.deserved, share.lent) == ("8", "8", "")
 
 
+@pytest.mark.slow
 def test_explain_offers_a_time_limit_that_ends_before_it_and_when_names_it():
     world = Cluster(1)
     world.maintain("n-0", in_s=HOUR, for_s=HOUR)
@@ -143,6 +145,7 @@ def test_each_node_has_its_own_time():
     assert world.start("medium", **lasting(5)) == {"n-1"}
 
 
+@pytest.mark.slow
 def test_when_and_jobs_give_the_end_of_the_maintenance():
     world = due(2)
     world.start("train", pods=2, **lasting(5))
@@ -151,6 +154,7 @@ def test_when_and_jobs_give_the_end_of_the_maintenance():
     assert world.simulate(listing, start=True)["jobs"][0]["startsInSeconds"] == 3 * HOUR
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("hours", "starts"), [(1, True), (5, False)])
 def test_plan_knows_of_it(hours, starts):
     world = due(1)
@@ -172,6 +176,7 @@ def test_only_a_job_that_ends_in_time_evicts_there(actions):
     assert world.evicted() == ["default/low-0"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_announced_later", [False, True])
 def test_a_gang_reserves_no_node_that_it_would_get_too_late(is_announced_later):
     world = Cluster(3) if is_announced_later else due(3)

@@ -66,6 +66,7 @@ def test_every_kind_with_a_reader_has_its_endings():
     assert {source.kind for source in kinds.SOURCES if source.reader} == ENDINGS.keys() - {"vcjob"}
 
 
+@pytest.mark.slow
 @SQLITE_ONLY
 @STATES
 def test_jobs_and_the_history_follow_the_operator_although_pods_still_run(world, state):
@@ -112,6 +113,7 @@ def test_suspend_and_logs_follow_the_operator(cluster, state):
         assert said in run("logs", "-f", name)
 
 
+@pytest.mark.slow
 @SQLITE_ONLY
 @pytest.mark.parametrize(
     ("annotations", "states"), [({}, ["Failed"]), ({QUEUE: "default"}, ["Completed", "Completed", "Failed"])]

@@ -10,6 +10,8 @@ from vcsched.history.store.database import migrate
 from vcsched.history.store.writes import write
 from vcsched.kube.keys import GPU_PRODUCT, NVIDIA_GPU
 
+pytestmark = pytest.mark.slow
+
 
 def sums(answer):
     return {row.key: (row.jobs, round(row.gpu_hours, 1)) for row in answer.rows}

@@ -10,6 +10,8 @@ from vcsched.cli.usage import _lines
 from vcsched.kube import keys
 from vcsched.simulator.storage.registry import stamp_of
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def world(engine):

@@ -48,6 +48,7 @@ def cpu_hours(world):
     return {row.key: row.cpu_hours for row in world.ask("usage").rows if row.cpu_hours}
 
 
+@pytest.mark.slow
 @RESTARTS
 @ESCAPES
 def test_a_denied_move_books_nothing_to_the_other_queue(world, move, queue, restarts):
@@ -59,6 +60,7 @@ def test_a_denied_move_books_nothing_to_the_other_queue(world, move, queue, rest
     assert cpu_hours(world) == {"ours": 2}
 
 
+@pytest.mark.slow
 def test_a_history_that_begins_after_a_denied_move_knows_the_queue(world):
     world.tracker = None
     podgroup_spec(world, "theirs")
@@ -67,6 +69,7 @@ def test_a_history_that_begins_after_a_denied_move_knows_the_queue(world):
     assert cpu_hours(world) == {"ours": 2}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("move", MOVES)
 def test_an_allowed_move_takes_the_hours_along_and_a_narrowed_list_leaves_them(world, move):
     allow(world, queue="theirs")
@@ -102,6 +105,7 @@ def with_generated_podgroup(world, obj, pod):
     return group
 
 
+@pytest.mark.slow
 @RESTARTS
 @pytest.mark.parametrize(("named", "queue"), [("theirs", "theirs"), ("", "default")])
 @pytest.mark.parametrize("move", MOVES)
@@ -118,6 +122,7 @@ def test_a_move_during_a_gap_is_caught_up(open_world):
     assert hours_after_one(open_world, restarts=True) == {"theirs": 2}
 
 
+@pytest.mark.slow
 def test_a_denied_move_takes_effect_when_the_last_list_is_removed(world):
     allow(world, queue="ours")
     owner_annotation(world, "theirs")
@@ -126,6 +131,7 @@ def test_a_denied_move_takes_effect_when_the_last_list_is_removed(world):
     assert hours_after_one(world) == cpus(world) == {"theirs": 2}
 
 
+@pytest.mark.slow
 @RESTARTS
 def test_an_edit_of_a_generated_podgroup_moves_a_lone_pod_but_no_derived_gang(open_world, restarts):
     obj, pod, _ = run_job(open_world, annotations={QUEUE: "ours"})
@@ -139,6 +145,7 @@ def deleted_owner(world, _):
     world.delete(run_job(world, annotations={QUEUE: "ours"})[0])
 
 
+@pytest.mark.slow
 @RESTARTS
 @pytest.mark.parametrize("lose", [deleted_owner, deleted_podgroup, missing_podgroup, missing_group_of_another_api])
 def test_a_job_that_loses_what_named_its_queue_keeps_its_hours_there(open_world, lose, restarts):
@@ -147,6 +154,7 @@ def test_a_job_that_loses_what_named_its_queue_keeps_its_hours_there(open_world,
     assert hours_after_one(open_world, restarts) == {"ours": 2}
 
 
+@pytest.mark.slow
 @RESTARTS
 def test_a_new_default_of_the_namespace_leaves_the_hours_of_ended_pods(open_world, restarts):
     _, *pods = run_job(open_world)
@@ -157,6 +165,7 @@ def test_a_new_default_of_the_namespace_leaves_the_hours_of_ended_pods(open_worl
     assert hours_after_one(open_world, restarts) == {"default": 2}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("has_lists", "queue"), [(False, "theirs"), (True, "ours")])
 def test_without_lists_a_running_job_moves_with_its_generated_podgroup(engine, has_lists, queue):
     world = teams(world=HistoryWorld(engine), has_lists=has_lists)
@@ -171,6 +180,7 @@ def test_without_lists_a_running_job_moves_with_its_generated_podgroup(engine, h
     assert cpu_hours(world) == {queue: 2}
 
 
+@pytest.mark.slow
 def test_neither_an_older_pod_nor_a_later_edit_changes_the_queue_of_an_ended_job(world):
     group, early, late = run_gang(world)
     world.exit(early)
@@ -184,6 +194,7 @@ def test_neither_an_older_pod_nor_a_later_edit_changes_the_queue_of_an_ended_job
     assert cpu_hours(world) == {"default": 1}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("has_ended", [False, True])
 @pytest.mark.parametrize(("users_of_default", "queue"), [([], "default"), (["speech"], "")])
 def test_a_pod_created_on_a_node_books_nothing_to_a_queue_that_excludes_it(world, has_ended, users_of_default, queue):
@@ -219,6 +230,7 @@ def test_a_queue_that_is_recorded_late_does_not_prolong_a_pod_that_the_kubelet_r
     assert (cpu_hours(world), world.only_job().queue) == ({}, "default")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("move", [owner_annotation, podgroup_spec])
 def test_a_denied_job_that_has_lost_its_pods_waits_for_the_same_queue_in_every_list(world, move):
     move(world, "theirs")

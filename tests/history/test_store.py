@@ -57,6 +57,7 @@ def test_pages_have_each_job_once_although_times_are_equal(engine):
     assert ["".join(job.name for job in page.jobs) for page in pages] == ["43", "21", "0"]
 
 
+@pytest.mark.slow
 def test_a_timeline_goes_from_submission_to_end(store):
     found = ask(store, "job", namespace="vision", name="train", kind="job")
 
@@ -81,6 +82,7 @@ def test_usage_is_clipped_to_the_period_and_includes_running_jobs(store):
     assert len(found.gaps) == 1
 
 
+@pytest.mark.slow
 def test_a_batch_that_is_written_twice_counts_once(store):
     write(store, sample(NOW))
 
@@ -94,6 +96,7 @@ def test_an_export_has_the_cluster_and_the_run_time_after_the_last_eviction(stor
     assert (found.jobs[0].run_seconds, len(found.nodes), len(found.queues)) == (2 * HOUR, 2, 2)
 
 
+@pytest.mark.slow
 def test_no_answer_names_a_job_of_a_hidden_namespace(store):
     own = ask(store, "job", ["vision"], namespace="vision", name="train")
 
@@ -105,6 +108,7 @@ def test_no_answer_names_a_job_of_a_hidden_namespace(store):
         ask(store, "job", ["speech"], uid=own.job.uid)
 
 
+@pytest.mark.slow
 def test_names_that_look_like_code_stay_text(store):
     odd, batch = "'; DROP TABLE jobs; -- %s :x <b>=1+1", Batch()
     add_job(batch, f"a/{odd}", NOW - HOUR, user=odd, queue=odd, labels={"team": odd, "year": "007"})

@@ -52,6 +52,7 @@ def assert_same_jobs(world):
     assert sorted(recorded) == sorted((*kind_and_name(job), job.queue_name) for job in jobs)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", operators.samples())
 def test_each_kind_has_the_schedulers_name_and_is_forgotten_with_its_objects(world, kind):
     objects = operators.everything(operators.samples()[kind][0])
@@ -75,6 +76,7 @@ def test_objects_of_real_operators_have_the_schedulers_names(world, name):
     assert_same_jobs(world)
 
 
+@pytest.mark.slow
 def test_a_job_whose_pods_name_a_podgroup_is_recorded_once(world):
     template = operators.template() | {"metadata": {"annotations": {keys.GROUP_NAME: "mine"}}}
     job, *pods = operators.everything(operators.made("batch/v1", "Job", "train", operators.indexed(2, template)))
@@ -87,6 +89,7 @@ def test_a_job_whose_pods_name_a_podgroup_is_recorded_once(world):
     assert world.only_job().name == "mine"
 
 
+@pytest.mark.slow
 def test_a_timeline_has_the_first_failure_of_each_attempt_once(world):
     job, *pods = run_job(world)
     again = copy.deepcopy(pods)
@@ -109,6 +112,7 @@ def test_a_timeline_has_the_first_failure_of_each_attempt_once(world):
     assert entries[2].message == f"{where} ran out of memory (exit code 137); 2 pods of this start failed"
 
 
+@pytest.mark.slow
 def test_ranks_that_fail_differently_in_one_second_are_both_named(world):
     _, first, second = run_job(world)
 
@@ -118,6 +122,7 @@ def test_ranks_that_fail_differently_in_one_second_are_both_named(world):
     assert all(said in timeline(world) for said in ("(exit code 1) and pod", "(exit code 7) in the same second"))
 
 
+@pytest.mark.slow
 def test_a_drain_does_not_evict_a_job_that_was_cancelled_before(world):
     job, *pods = run_job(world)
     world.delete(job)
@@ -133,6 +138,7 @@ def test_a_drain_does_not_evict_a_job_that_was_cancelled_before(world):
     assert (world.only_job().state, world.ask("usage").rows[0].lost_cpu_hours) == ("Cancelled", 0)
 
 
+@pytest.mark.slow
 def test_a_failed_gang_has_the_cause_of_its_first_failure_after_it_is_deleted(world):
     job, first, second = run_job(world)
     world.exit(second, 137, "OOMKilled")
@@ -158,6 +164,7 @@ def test_an_eviction_for_memory_is_the_cause_of_a_failure_and_not_the_error_of_a
     assert "its node ran out of memory" in world.only_job().message
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("of_pod", [True, False])
 def test_a_time_limit_is_the_reason_of_an_end(world, of_pod):
     job, pod, _ = run_job(world)
@@ -167,6 +174,7 @@ def test_a_time_limit_is_the_reason_of_an_end(world, of_pod):
     assert "reached its time limit" in world.only_job().message
 
 
+@pytest.mark.slow
 def test_a_container_that_is_restarted_in_place_gives_the_exit_code(world):
     job, *pods = run_job(world)
     world.set_status(pods[0], containerStatuses=[{"lastState": {"terminated": {"exitCode": 3}}}])
@@ -176,6 +184,7 @@ def test_a_container_that_is_restarted_in_place_gives_the_exit_code(world):
     assert world.only_job().exit_code == 3
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_down", [False, True])
 @pytest.mark.parametrize(("noted", "end"), [("0", ("Completed", 0)), ("5", ("Failed", 5)), ("-9", None)])
 def test_a_shell_ends_with_its_exit_code_once_its_job_is_deleted(world, noted, end, is_down):
@@ -193,6 +202,7 @@ def test_a_shell_ends_with_its_exit_code_once_its_job_is_deleted(world, noted, e
     assert found.cpu_hours == 2
 
 
+@pytest.mark.slow
 def test_a_name_that_is_used_again_is_a_new_job(world):
     world.delete(*run_job(world))
     run_job(world)
@@ -200,6 +210,7 @@ def test_a_name_that_is_used_again_is_a_new_job(world):
     assert [(job.state, job.cpu_hours) for job in world.ask("jobs").jobs] == [("Running", 2), ("Cancelled", 2)]
 
 
+@pytest.mark.slow
 def test_a_pod_that_names_an_owner_in_another_namespace_is_billed_to_its_own(world):
     job, *_ = run_job(world)
     pod = world.pod("copy", namespace="other", owner=job, node="n-0", cpu=5)
@@ -223,6 +234,7 @@ def test_pods_of_two_namespaces_that_name_one_unwatched_owner_are_two_jobs(world
     assert {job.namespace: job.cpu_hours for job in world.ask("jobs").jobs} == {"default": 2, "other": 5}
 
 
+@pytest.mark.slow
 def test_a_suspended_job_has_not_ended(world):
     job, *pods = run_job(world)
     job["spec"]["suspend"] = True
@@ -255,6 +267,7 @@ def test_a_vcjob_ends_with_its_phase_although_its_podgroup_is_deleted(world, is_
     assert found.message == "it was stopped: pod train-w-1 has failed"
 
 
+@pytest.mark.slow
 def test_a_vcjob_that_its_policy_aborted_has_failed_until_it_is_resumed(world):
     vcjob = operators.made("batch.volcano.sh/v1alpha1", "Job", "train", {})
     gang = world.gang("train-123", pods=1, cpu=1)
@@ -286,6 +299,7 @@ def test_a_rayjob_has_completed_although_its_cluster_is_deleted(world):
     assert world.only_job().state == "Completed"
 
 
+@pytest.mark.slow
 def test_a_drained_gang_loses_its_work_since_the_checkpoint_in_one_eviction(world):
     _, *pods = run_job(world)
     pods[0]["metadata"]["annotations"] = {keys.LAST_CHECKPOINT: stamp_of(world.now - HOUR / 4)}
@@ -298,6 +312,7 @@ def test_a_drained_gang_loses_its_work_since_the_checkpoint_in_one_eviction(worl
     assert "2 pods by a node drain or another eviction request" in timeline(world)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("winners", "offsets_s"), [(["one", "two"], [0, 20]), (["one", "one"], [0])])
 def test_evictions_for_different_jobs_keep_their_own_times(world, winners, offsets_s):
     _, *pods = run_job(world)
@@ -324,6 +339,7 @@ def test_a_refused_eviction_is_none(world):
     assert world.only_job().evictions == 0
 
 
+@pytest.mark.slow
 def test_waiting_reasons_are_stored_on_change_and_bounded(world):
     pod = world.pod("waits", annotations={keys.USER: "a\0b"})
 
@@ -337,6 +353,7 @@ def test_waiting_reasons_are_stored_on_change_and_bounded(world):
     assert world.only_job().user == r"a\u0000b"
 
 
+@pytest.mark.slow
 def test_gpus_of_other_vendors_parts_of_cards_and_claims_are_counted(world):
     world.shared_gpus(world.vgpus(world.node("n")))
     requests = {"amd.com/gpu": 2, "nvidia.com/mig-3g.40gb": 1, keys.GPU_SHARE_MEMORY: 8000, "rdma/hca": 1}
@@ -369,6 +386,7 @@ def test_renamed_and_time_sliced_gpus_count_but_not_the_other_resources_of_their
     assert {list(counted)[int(job.name)]: job.gpus for job in world.ask("jobs").jobs} == counted
 
 
+@pytest.mark.slow
 def test_gpus_of_any_name_count_but_no_network_card(world):
     plain = {"large": 2, "highmem": 2, "low-priority": 2, "sonic": 2, "large ib0": 2, "gpu blue": 2, "large gpumem": 2}
     plain |= dict.fromkeys(("h100-rdma", "mlnxnics", "blue_1", "a100mem", "priority", "gpumem-percentage"), 0)
@@ -385,6 +403,7 @@ def test_gpus_of_any_name_count_but_no_network_card(world):
     assert {list(expected)[int(job.name)]: job.gpus for job in world.ask("jobs").jobs} == expected
 
 
+@pytest.mark.slow
 def test_an_array_runs_until_its_job_ends_and_all_its_tasks_are_counted(world):
     job = operators.made("batch/v1", "Job", "train", operators.indexed(3) | {"completions": 5})
     world.create(job)
@@ -401,6 +420,7 @@ def test_an_array_runs_until_its_job_ends_and_all_its_tasks_are_counted(world):
     assert "Failed: 4 of 5 tasks succeeded, 1 failed; pod train-4 failed (exit code 9)\n5 pods used" in timeline(world)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("listed", "task"), [("", 2), ("7,10-30:10", 20)])
 def test_the_failures_of_an_array_name_its_tasks_and_carry_its_pods(world, listed, task):
     spec = operators.indexed(1) | {"completions": 4}
@@ -425,6 +445,7 @@ def test_the_failures_of_an_array_name_its_tasks_and_carry_its_pods(world, liste
     }
 
 
+@pytest.mark.slow
 def test_a_deleted_array_lists_its_failed_tasks_and_has_the_cause_of_the_lowest(world):
     world.create(job := operators.made("batch/v1", "Job", "train", operators.indexed(1) | {"completions": 5}))
     for index, code in ((0, 1), (1, 6), (1, 7), (2, 8), (3, 0), (4, 9), (0, 2), (0, 0)):
@@ -440,6 +461,7 @@ def test_a_deleted_array_lists_its_failed_tasks_and_has_the_cause_of_the_lowest(
     assert world.only_job().exit_code == 7
 
 
+@pytest.mark.slow
 def test_an_image_that_cannot_be_pulled_is_in_the_timeline_once(world):
     job, *pods = run_job(world)
     for reason in ("ContainerCreating", "ErrImagePull", "ImagePullBackOff"):
@@ -450,6 +472,7 @@ def test_an_image_that_cannot_be_pulled_is_in_the_timeline_once(world):
     assert timeline(world).count("the image typo:1 cannot be pulled") == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("order", [(0, 1, 2), (2, 0, 1), (1, 2, 0)])
 @pytest.mark.parametrize(
     ("codes", "said"),

@@ -70,6 +70,7 @@ def in_force(server: FakeServer, number: int) -> None:
     server.objects[NUMBER] = {"metadata": {"name": "s-number"}, "spec": spec}
 
 
+@pytest.mark.slow
 async def test_who_has_another_number_ends_before_the_new_one_begins() -> None:
     async with FakeServer() as server, replica(server, 0, 2) as old, replica(server, 2, 3) as new:
         born(server, 0, 1)
@@ -82,6 +83,7 @@ async def test_who_has_another_number_ends_before_the_new_one_begins() -> None:
         await holding
 
 
+@pytest.mark.slow
 async def test_a_replica_that_cannot_read_the_number_is_fenced_by_then() -> None:
     async with FakeServer() as server, replica(server, 0, 2) as old, replica(server, 2, 3) as new:
         born(server, 0, 1)
@@ -91,6 +93,7 @@ async def test_a_replica_that_cannot_read_the_number_is_fenced_by_then() -> None
         assert not old.decides
 
 
+@pytest.mark.slow
 async def test_an_older_pod_that_is_started_again_takes_the_number_it_finds() -> None:
     async with FakeServer() as server, replica(server, 2, 3) as new, replica(server, 0, 2) as old:
         born(server, 0, 1)

@@ -135,6 +135,7 @@ def test_workloads_are_listed_in_the_version_that_discovery_names() -> None:
     assert [obj.metadata.name for (kind, _), obj in session.objects.items() if kind is Workload] == ["train"]
 
 
+@pytest.mark.slow
 @both
 def test_pods_are_bound_and_told_although_everything_fails_now_and_then(make: Make) -> None:
     with ApiServer(world().objects()) as server, make(server) as (io, session):
@@ -193,6 +194,7 @@ def test_two_replicas_take_turns_and_the_first_leaves_nothing_behind_its_fence(m
         two.until(lambda: len(two.pods()) == 5)
 
 
+@pytest.mark.slow
 @both
 def test_queues_that_must_be_there_are_made_anew_when_somebody_deletes_them(make: Make) -> None:
     with ApiServer() as server, make(server) as (io, session):
@@ -209,6 +211,7 @@ def test_queues_that_must_be_there_are_made_anew_when_somebody_deletes_them(make
         session.until(lambda: uids() and uids() != [before])
 
 
+@pytest.mark.slow
 @both
 def test_stopping_writes_what_was_sent_and_releases_the_lease(make: Make) -> None:
     with ApiServer(world(40).objects()) as server:
@@ -228,6 +231,7 @@ def test_stopping_writes_what_was_sent_and_releases_the_lease(make: Make) -> Non
         assert told == ["a became leader", "a stopped leading"]
 
 
+@pytest.mark.slow
 @both
 def test_a_server_that_never_answers_does_not_hold_up_the_end(make: Make) -> None:
     with ApiServer(world(3).objects()) as server, make(server) as (io, session):

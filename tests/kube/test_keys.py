@@ -7,6 +7,8 @@ import re
 from collections.abc import Iterator
 from pathlib import Path
 
+import pytest
+
 import vcsched
 from vcsched.kube import keys
 
@@ -28,11 +30,13 @@ def texts_in(source: str) -> Iterator[tuple[int, str]]:
             yield node.lineno, node.value
 
 
+@pytest.mark.slow
 def test_every_key_is_read_by_somebody() -> None:
     words = set(re.findall(r"\w+", " ".join(sources().values())))
     assert [name for name in NAMES if name not in words] == []
 
 
+@pytest.mark.slow
 def test_no_key_is_spelled_elsewhere() -> None:
     known = set(NAMES.values()) - WORDS
     assert [

@@ -52,6 +52,7 @@ async def test_the_first_candidate_makes_the_lease_and_leads() -> None:
         assert a.event("became leader").message == "a became leader"
 
 
+@pytest.mark.slow
 async def test_a_second_candidate_waits_while_the_first_renews(caplog: pytest.LogCaptureFixture) -> None:
     caplog.set_level(logging.INFO)
     async with FakeServer() as server, candidate(server, "a") as a, candidate(server, "b") as b:
@@ -67,6 +68,7 @@ async def test_a_second_candidate_waits_while_the_first_renews(caplog: pytest.Lo
             task.cancel()
 
 
+@pytest.mark.slow
 async def test_a_silent_leader_is_replaced_after_the_lease_duration() -> None:
     async with FakeServer() as server, candidate(server, "a", 0.3) as a, candidate(server, "b", 0.3) as b:
         await a.acquire()
@@ -135,6 +137,7 @@ async def test_a_lease_is_released_although_a_renewal_was_under_way_and_not_if_i
         assert holder(server) == "b"
 
 
+@pytest.mark.slow
 async def test_the_duration_in_the_record_counts_and_not_the_candidates_own() -> None:
     async with FakeServer() as server, candidate(server, "b", duration_s=0.3) as b:
         server.put(PATH, {"metadata": {}, "spec": {"holderIdentity": "a", "leaseDurationSeconds": 137}})

@@ -116,6 +116,7 @@ def test_a_podgroup_beyond_a_limit_is_refused_and_an_edit_keeps_the_last_good_sp
     assert world.why("old").endswith("are supported; the previous spec stays in force")
 
 
+@pytest.mark.slow
 def test_placeholders_are_bounded_for_a_gang_and_in_all(
     world: SessionWorld, capped: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:

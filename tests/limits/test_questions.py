@@ -32,6 +32,7 @@ ALIASES = "kind: Pod\napiVersion: v1\nmetadata: {name: p}\na0: &a0 [x, x]\n" + "
 JOB = "{kind: Job, apiVersion: batch/v1, metadata: {name: j}, spec: {parallelism: 10000, template: {spec: {a: %s}}}}"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "reason"),
     [
@@ -51,6 +52,7 @@ def test_a_manifest_is_counted_before_it_is_expanded(text: str, reason: str, mon
         Branch(lambda: read_manifest(text, "default", ("volcano",), {})).answer(300.0)
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(sys.platform != "linux", reason="memory is limited on Linux only")
 def test_a_trial_is_ended_at_its_memory_limit(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(branch, "MEMORY_BYTES", 32 << 20)
@@ -73,6 +75,7 @@ def served(link: Link) -> Any:
     return serve(routes, "127.0.0.1:0")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("path", "waiting"), [("/when?key=a/b", MOST_TRIALS), ("/explain?kind=node&key=n", 100)])
 def test_waiting_questions_are_few_and_probes_get_through(path: str, waiting: int) -> None:
     async def play() -> None:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from tests.matrix.cluster import Cluster
 from tests.matrix.columns import column
 from tests.matrix.objects import allocated_devices, name_of, node_of
@@ -30,6 +32,7 @@ def test_a_gang_starts_whole_or_takes_nothing_and_small_jobs_get_the_rest(row: R
     assert cluster.count_running(small_jobs(6)) == 4
 
 
+@pytest.mark.slow
 @column("repair", scheduler=SCHEDULERS)
 def test_the_replacement_of_a_lost_pod_gets_its_node_although_small_jobs_wait(row: Row, scheduler: str) -> None:
     cluster = row.cluster()

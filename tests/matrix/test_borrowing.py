@@ -40,6 +40,7 @@ def submit(cluster: Cluster, name: str, pods: int = 1, gpus: int = 8, **options)
     cluster.gang(name, pods=pods, cpu=1, requests={NVIDIA_GPU: gpus}, queue=name[0], **options)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("evicts", ["", "reclaim", "gangreclaim"])
 def test_teams_whose_gangs_need_the_whole_cluster_take_turns(shares, evicts):
     cluster = two_teams(shares, evicts=evicts)
@@ -80,6 +81,7 @@ def test_the_queue_that_is_furthest_below_its_share_borrows_first(shares):
     assert (len(cluster.nodes_of("a-large")), len(cluster.nodes_of("b-large"))) == (0, 2)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("pods", [2, 3], ids=["within its share", "above its share"])
 def test_a_gang_starts_although_small_jobs_of_another_team_keep_arriving(shares, pods):
     cluster = two_teams(shares, nodes=4)
@@ -92,6 +94,7 @@ def test_a_gang_starts_although_small_jobs_of_another_team_keep_arriving(shares,
     assert len(cluster.nodes_of("a-large")) == pods, state_of(cluster, "a-large")
 
 
+@pytest.mark.slow
 def test_gangs_that_borrow_reserve_one_after_the_other_and_all_start():
     cluster = two_teams("proportion", nodes=8)
     cluster.queue("c", weight=10)
@@ -164,6 +167,7 @@ def test_siblings_together_leave_a_guarantee_within_the_capability_of_their_pare
     assert [len(cluster.nodes_of(name)) for name in "xyz"] == [1, 1, 1]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("evicts", ["reclaim", "gangreclaim"])
 def test_a_queue_reclaims_its_share_from_the_borrower_and_leaves_a_guarantee_free(shares, evicts):
     cluster = beside_a_guarantee(shares, evicts=evicts)
@@ -177,6 +181,7 @@ def test_a_queue_reclaims_its_share_from_the_borrower_and_leaves_a_guarantee_fre
     assert (running, len(cluster.victims)) == ([2, 2], 2), state_of(cluster, "b-own")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("evicts", ["reclaim", "gangreclaim"])
 def test_a_reclaim_does_not_free_the_unused_guarantee_of_the_victims_sibling(evicts):
     cluster = Cluster(configuration(shares=TREE, evicts=evicts))
@@ -197,6 +202,7 @@ def test_a_reclaim_does_not_free_the_unused_guarantee_of_the_victims_sibling(evi
     assert ([len(cluster.nodes_of(name)) for name in ("a", "b", "new")], len(cluster.victims)) == ([5, 3, 1], 2)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("evicts", ["reclaim", "gangreclaim", "preempt, reclaim", "gangpreempt, gangreclaim"])
 def test_a_new_guarantee_is_freed_only_when_its_owner_has_a_job(shares, evicts):
     cluster = beside_a_guarantee(shares, evicts=evicts)
@@ -222,6 +228,7 @@ def test_an_urgent_job_preempts_in_its_queue_and_leaves_a_guarantee_free(shares,
     assert ([len(cluster.nodes_of(name)) for name in ("a", "b", "b-urgent")], len(cluster.victims)) == ([2, 1, 1], 1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("pods", [1, 2, 3])
 def test_a_gang_starts_beside_a_guarantee_although_small_jobs_keep_arriving(shares, pods):
     cluster = beside_a_guarantee(shares)
@@ -310,6 +317,7 @@ def test_the_backlog_of_a_small_node_group_leaves_no_other_node_idle(shares):
     assert (len(cluster.nodes_of("small")), len(cluster.nodes_of("large"))) == (1, 5)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("obstacle", ["a full group", "a limit", "a gang larger than the group"])
 def test_demand_that_node_groups_cannot_hold_does_not_shrink_what_others_reclaim(obstacle):
     cluster = Cluster(configuration(evicts="gangreclaim", plugins=[{"name": "nodegroup"}]))

@@ -56,6 +56,7 @@ def with_partitions(**options: str) -> Cluster:
     return cluster
 
 
+@pytest.mark.slow
 @BOTH_WAYS
 @pytest.mark.parametrize("shares", SHARE_PLUGINS)
 def test_a_queue_reclaims_gpus_that_were_asked_for_under_the_other_name(one_way, other_way, shares):
@@ -71,6 +72,7 @@ def test_a_queue_reclaims_gpus_that_were_asked_for_under_the_other_name(one_way,
     assert (cluster.nodes_of("a"), cluster.nodes_of("b"), len(cluster.victims)) == (["n"], ["n"], 1)
 
 
+@pytest.mark.slow
 @BOTH_WAYS
 def test_reserved_gpus_are_kept_from_requests_under_the_other_name(one_way, other_way):
     cluster = with_two_names(2)
@@ -194,6 +196,7 @@ def two_queues_on_a_claim_of_four(shares: str, **options) -> Cluster:
     return cluster
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("shares", ["proportion", "capacity"])
 @pytest.mark.parametrize("queue", ["a", "b"], ids=["first", "joined"])
 @pytest.mark.parametrize("restarts", [False, True])
@@ -213,6 +216,7 @@ def test_a_queue_holds_its_limit_for_all_of_a_claim_until_it_leaves_it(shares, q
     assert cluster.count_running("xyz") == 3
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("shares", ["proportion", "capacity"])
 @pytest.mark.parametrize("action", ["preempt", "gangpreempt"])
 @pytest.mark.parametrize(("pods", "evicted"), [(1, 1), (2, 0)])
@@ -244,6 +248,7 @@ def test_devices_that_all_nodes_reach_are_divided_once():
     assert (len(cluster.nodes_of("a")), len(cluster.nodes_of("b"))) == (1, 3)
 
 
+@pytest.mark.slow
 def test_a_queue_reclaims_half_of_a_partitioned_gpu():
     cluster = with_partitions(evicts="reclaim")
     for queue in "ab":
@@ -312,6 +317,7 @@ def with_unequal_nodes(action: str) -> Cluster:
 ALL_OF_N1 = {"cpu": 1, "devices": {"gpu": "all"}, "node_selector": {keys.HOSTNAME: "n1"}}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("action", ["preempt", "gangpreempt"])
 def test_a_limit_is_relieved_for_what_a_pod_takes_on_the_node_that_it_needs(action):
     cluster = with_unequal_nodes(action)
@@ -327,6 +333,7 @@ def test_a_limit_is_relieved_for_what_a_pod_takes_on_the_node_that_it_needs(acti
     assert (cluster.nodes_of("big"), len(cluster.victims)) == (["n1"], 3), state_of(cluster)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("action", ["reclaim", "gangreclaim"])
 def test_a_share_is_reclaimed_for_what_a_pod_takes_on_the_node_that_it_needs(action):
     cluster = with_unequal_nodes(action)
@@ -342,6 +349,7 @@ def test_a_share_is_reclaimed_for_what_a_pod_takes_on_the_node_that_it_needs(act
     assert (cluster.nodes_of("big"), len(cluster.victims)) == (["n1"], 4), state_of(cluster)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("action", ["reclaim", "gangreclaim"])
 @pytest.mark.parametrize("shares", SHARE_PLUGINS)
 def test_a_share_is_reclaimed_for_a_claim_whose_alternatives_are_of_different_classes(action, shares):
@@ -371,6 +379,7 @@ def test_a_share_is_reclaimed_for_a_claim_whose_alternatives_are_of_different_cl
     assert (cluster.nodes_of("big"), len(cluster.victims)) == (["n"], 1), state_of(cluster)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("shares", SHARE_PLUGINS)
 @pytest.mark.parametrize(
     "requests",

@@ -257,6 +257,7 @@ def test_every_victim_is_needed_and_its_resources_go_to_the_preemptor(count):
     assert judged
 
 
+@pytest.mark.slow
 def test_victims_are_spared_also_where_queues_evict_in_turn():
     Story(817).play()
 

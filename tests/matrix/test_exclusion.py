@@ -11,6 +11,8 @@ from tests.matrix.configuration import configuration
 from tests.matrix.situations import PREEMPT_ACTIONS, state_of
 from vcsched.simulator.gangs import role
 
+pytestmark = pytest.mark.slow
+
 ZONE = "topology.kubernetes.io/zone"
 
 

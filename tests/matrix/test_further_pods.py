@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from tests.matrix.test_work_lost import HOUR, RECLAIMING, RECLAIMS, Teams
 
 
@@ -17,6 +19,7 @@ def running(cluster: Teams, *names: str) -> list[int]:
     return [len(cluster.nodes_of(name)) for name in names]
 
 
+@pytest.mark.slow
 @RECLAIMING
 def test_an_array_gets_its_share_and_keeps_it(setup):
     cluster = filled(setup)
@@ -40,6 +43,7 @@ def test_an_elastic_job_that_runs_grows_to_its_share(setup):
     assert (running(cluster, "first", "new"), len(cluster.victims)) == ([4, 4], 2)
 
 
+@pytest.mark.slow
 @RECLAIMING
 def test_arrays_divide_what_the_other_jobs_of_their_queue_leave(setup):
     cluster = filled(setup, "abc")
@@ -50,6 +54,7 @@ def test_arrays_divide_what_the_other_jobs_of_their_queue_leave(setup):
     assert (running(cluster, "one", "two", "single", "other"), len(cluster.victims)) == ([3, 3, 1, 8], 16)
 
 
+@pytest.mark.slow
 def test_an_array_goes_before_a_less_important_job():
     cluster = filled(RECLAIMS[0])
     cluster.wants(1, name="single")
@@ -58,6 +63,7 @@ def test_an_array_goes_before_a_less_important_job():
     assert running(cluster, "new", "single") == [8, 0]
 
 
+@pytest.mark.slow
 @RECLAIMING
 def test_only_whole_sub_groups_within_the_share_reclaim(setup):
     cluster = filled(setup)
@@ -70,6 +76,7 @@ def test_only_whole_sub_groups_within_the_share_reclaim(setup):
     assert (running(cluster, "new"), len(cluster.victims)) == ([6], 6)
 
 
+@pytest.mark.slow
 @RECLAIMING
 def test_further_pods_are_patient_and_say_so(setup):
     cluster = Teams(setup, 2)
@@ -83,6 +90,7 @@ def test_further_pods_are_patient_and_say_so(setup):
     assert running(cluster, "new") == [2]
 
 
+@pytest.mark.slow
 def test_an_array_whose_tasks_crash_does_not_evict_for_each_retry():
     cluster = filled(RECLAIMS[0])
     cluster.wants(4, pods=2, min_member=1)

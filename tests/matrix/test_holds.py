@@ -85,6 +85,7 @@ def test_the_reason_of_a_job_that_was_not_admitted_is_rewritten_within_seconds_o
     assert reported(cluster, "waits").endswith("the nodes that it can use lack free CPUs")
 
 
+@pytest.mark.slow
 def test_a_gang_whose_rack_has_become_too_small_is_told_how_to_start_again():
     cluster = urgent_gang_in_rack_a(ROWS["rack"])
     ROWS["rack"].add_nodes(cluster, "B0", "B1")
@@ -100,6 +101,7 @@ def test_a_gang_whose_rack_has_become_too_small_is_told_how_to_start_again():
     assert cluster.nodes_of("big") == ["B0", "B1"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("order", range(8))
 def test_a_reservation_stays_on_the_nodes_that_it_drains_while_small_jobs_are_deleted_in_turn(order):
     """Each small job runs for 32 minutes, and the gang gets its reservation after ten."""
@@ -121,6 +123,7 @@ def test_a_reservation_stays_on_the_nodes_that_it_drains_while_small_jobs_are_de
     assert len(cluster.nodes_of("large")) == 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("needs", [{"devices": {"gpu": "one"}}, {"ports": [80]}], ids=["claim", "port"])
 def test_the_nodes_of_lost_workers_are_held_over_a_restart_although_the_launcher_is_lost_too(needs):
     cluster = Cluster(configuration())

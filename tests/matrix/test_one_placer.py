@@ -52,6 +52,7 @@ def test_a_gang_with_a_launcher_reclaims_in_a_queue_that_deserves_only_gpus(acti
     assert cluster.nodes_of("big") == ["n", "n"], state_of(cluster)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("shares", SHARE_PLUGINS)
 @pytest.mark.parametrize("action", ["reclaim", "gangreclaim"])
 @pytest.mark.parametrize("with_launcher", [("a",), ("b",), ("a", "b")], ids="+".join)
@@ -71,6 +72,7 @@ def test_a_launcher_without_gpus_hinders_reclaim_neither_in_the_victim_nor_in_th
     assert sorted(len(cluster.nodes_of(name)) for name in "xy") == [0, 2 + ("a" in with_launcher)]
 
 
+@pytest.mark.slow
 def test_nodes_are_reserved_for_a_gang_of_unequal_pods_that_allocate_would_place():
     cluster = Cluster(configuration())
     for node, seconds in (("n0", 1000), ("n1", 2000)):
@@ -112,6 +114,7 @@ def test_a_reserved_node_takes_only_pods_that_anti_affinity_lets_the_gang_join(r
     assert cluster.nodes_of("big") == ["n-0", "n-1"], state_of(cluster)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("action", EVICTING_ACTIONS)
 @pytest.mark.parametrize("obstacle", ["selector", "size", "rack", "port"])
 def test_a_gang_that_no_eviction_could_place_does_not_take_the_admission_of_one_that_can(action, obstacle):
@@ -140,6 +143,7 @@ def test_a_gang_that_no_eviction_could_place_does_not_take_the_admission_of_one_
     assert cluster.nodes_of("big") == ["A", "B"], state_of(cluster)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("shares", SHARE_PLUGINS)
 def test_only_as_many_gangs_without_pods_are_admitted_as_their_queue_can_reclaim_for(shares):
     cluster = Cluster(configuration(evicts="reclaim", shares=shares))
@@ -183,6 +187,7 @@ def test_a_gang_that_loses_several_pods_at_once_keeps_an_equal_one_from_admissio
     assert (len(cluster.nodes_of("first")), cluster.job("second").phase) == (4, "Pending")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("action", PREEMPT_ACTIONS)
 @pytest.mark.parametrize("nodes", [1, 2], ids=["on one node", "on two nodes"])
 def test_a_limit_in_a_node_group_is_relieved_by_evicting_what_counts_against_it(action, nodes):

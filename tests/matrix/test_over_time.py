@@ -14,6 +14,8 @@ from vcsched.daemon.trials.when import GRAIN, when
 from vcsched.kube import keys
 from vcsched.simulator.volumes import PROVISIONER
 
+pytestmark = pytest.mark.slow
+
 PROTECTED = {"annotations": {keys.PREEMPTABLE: "false"}}
 ONE_HOUR = {"annotations": {keys.RUNNING_ESTIMATE: "1h"}}
 

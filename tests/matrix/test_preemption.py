@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import pytest
+
 from tests.matrix.columns import column
 from tests.matrix.rows import ROWS, Row
 from tests.matrix.situations import PREEMPT_ACTIONS, assert_big_gang_runs, finish, full_cluster, small_jobs, state_of
 from vcsched.kube import keys
 
 
+@pytest.mark.slow
 @column("preempt", action=PREEMPT_ACTIONS, course=("plain", "restart", "replaced-at-once"))
 def test_an_urgent_gang_starts_with_the_fewest_victims(row: Row, action: str, course: str) -> None:
     """Each node of rack B has one small job, so two victims suffice."""
@@ -27,6 +30,7 @@ def test_an_urgent_gang_starts_with_the_fewest_victims(row: Row, action: str, co
     assert_big_gang_runs(row, cluster, evicted_jobs=2)
 
 
+@pytest.mark.slow
 @column("no-needless-eviction", action=PREEMPT_ACTIONS)
 def test_no_job_is_evicted_if_only_one_node_can_be_emptied(row: Row, action: str) -> None:
     protected = {"annotations": {keys.PREEMPTABLE: "false"}}

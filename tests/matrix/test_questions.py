@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from pathlib import Path
 
+import pytest
 import yaml
 
 from tests.matrix.cluster import Cluster
@@ -18,6 +19,8 @@ from vcsched.daemon.recorder import Recorder
 from vcsched.daemon.trials.plan import plan
 from vcsched.daemon.trials.when import when
 from vcsched.simulator.fragments import Obj
+
+pytestmark = pytest.mark.slow
 
 NODES_ARE_TOO_SMALL = ("add nodes", "largest node", "no node offers")
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from tests.matrix.columns import column
 from tests.matrix.constraints import LocalVolumes
 from tests.matrix.rows import NODES, QUOTA_ROWS, ROWS, Row
@@ -56,6 +58,7 @@ def test_two_equal_queues_that_each_want_everything_get_half(row: Row, shares: s
     assert {queue: cluster.count_running(jobs) for queue, jobs in jobs_of.items()} == {"a": 2, "c": 2}
 
 
+@pytest.mark.slow
 @column("reclaim", rows=QUOTA_ROWS, action=("reclaim", "gangreclaim"), shares=SHARE_PLUGINS)
 def test_a_queue_reclaims_its_half_from_one_that_has_everything(row: Row, action: str, shares: str) -> None:
     cluster = row.cluster(nodes=(), evicts=action, shares=shares)

@@ -4,11 +4,15 @@ from __future__ import annotations
 
 from itertools import count
 
+import pytest
+
 from tests.matrix.cluster import Cluster
 from tests.matrix.columns import column
 from tests.matrix.configuration import configuration
 from tests.matrix.rows import NODES, Row
 from tests.matrix.situations import assert_big_gang_runs, full_cluster, require, state_of
+
+pytestmark = pytest.mark.slow
 
 WAITING_JOBS = 5
 """So many jobs are pending at all times, the big gang included."""

@@ -17,6 +17,8 @@ from tests.workloads.operators import indexed, made
 from vcsched.kube import keys
 from vcsched.simulator.minting import owner_reference
 
+pytestmark = pytest.mark.slow
+
 # Sub-groups need a written PodGroup.
 DERIVED_ROWS = [name for name, row in ROWS.items() if not isinstance(row.constraint, constraints.OneSubGroup)]
 

@@ -107,6 +107,7 @@ def test_a_spark_driver_costs_the_work_of_its_executors(setup):
     assert [victim[0] for victim in cluster.victims] == ["spark-0"]
 
 
+@pytest.mark.slow
 @EVICTING
 @pytest.mark.parametrize("is_valid", [True, False])
 def test_a_checkpoint_of_one_pod_lowers_the_cost_of_its_gang(setup, is_valid):
@@ -125,6 +126,7 @@ def test_a_checkpoint_of_one_pod_lowers_the_cost_of_its_gang(setup, is_valid):
     assert cluster.outcome() == (True, ["saved" if is_valid else "young", "youngest"])
 
 
+@pytest.mark.slow
 @EVICTING
 @pytest.mark.parametrize("seed", range(6))
 def test_a_pod_takes_the_victims_that_lose_least(setup, seed):
@@ -146,6 +148,7 @@ def test_a_pod_takes_the_victims_that_lose_least(setup, seed):
     assert (starts, sum(losses[name] for name in victims)) == (True, least)
 
 
+@pytest.mark.slow
 @EVICTING
 @pytest.mark.parametrize("where", ["queue", "group", "pod"])
 def test_nothing_is_evicted_before_its_minimum_run_time(setup, where):
@@ -209,6 +212,7 @@ def test_an_expensive_reclaim_waits_for_a_job_to_end(setup):
     assert cluster.outcome() == (True, [])
 
 
+@pytest.mark.slow
 @RECLAIMING
 def test_a_queue_has_its_own_share_back_after_its_patience(setup):
     cluster = borrowed(setup, hours=10, patience="2h")
@@ -235,6 +239,7 @@ def test_a_reclaim_does_not_wait_with(setup, hours, arguments, options):
     assert cluster.outcome() == (True, ["old"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("action", ["reclaim", "gangreclaim"])
 def test_no_work_is_evicted_for_the_share_of_an_idle_queue_while_jobs_end(action):
     cluster = Teams((action, "proportion"), 6, "abc")
@@ -300,6 +305,7 @@ def test_an_owner_takes_the_idle_node_of_a_borrowers_reservation_instead_of_evic
     assert not cluster.nodes_of("borrower")
 
 
+@pytest.mark.slow
 @RECLAIMING
 def test_a_gang_larger_than_its_share_gets_its_minimum_run_time_beside_a_busy_owner(setup):
     cluster = reserved_by_a_borrower(setup, annotations={MIN_RUNTIME: "2h"})
@@ -314,6 +320,7 @@ def test_a_gang_larger_than_its_share_gets_its_minimum_run_time_beside_a_busy_ow
     assert len(cluster.nodes_of("large")) == 3
 
 
+@pytest.mark.slow
 @EVICTING
 def test_plan_states_the_gpu_hours_that_the_eviction_then_loses(setup):
     cluster, draft = Teams(setup, 2), Teams(setup, 2)

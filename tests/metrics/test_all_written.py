@@ -2,6 +2,7 @@
 
 import re
 
+import pytest
 from prometheus_client.parser import text_string_to_metric_families
 
 from tests.daemon.test_loop import loop_of
@@ -43,6 +44,7 @@ def scrape(plugin):
     return world.scheduler.metrics.exposition().decode()
 
 
+@pytest.mark.slow
 def test_every_specified_metric_is_written():
     texts = [scrape(plugin) for plugin in ("proportion", "capacity")]
     samples = [sample for text in texts for family in text_string_to_metric_families(text) for sample in family.samples]

@@ -102,6 +102,7 @@ def test_the_stages_of_plugins_and_tasks_are_labels(metrics: Metrics) -> None:
         assert series(metrics, f"volcano_{name}_count") == {labels: 1.0}
 
 
+@pytest.mark.slow
 @settings(max_examples=30, deadline=None)
 @given(st.lists(st.tuples(st.floats(0, 7) | st.sampled_from([0.001, 5.0]), st.integers(1, 5)), max_size=8))
 def test_values_observed_at_once_count_as_the_library_counts_them(seen: list[tuple[float, int]]) -> None:
@@ -121,6 +122,7 @@ def test_values_observed_at_once_count_as_the_library_counts_them(seen: list[tup
 texts = st.text(st.sampled_from('ab-"\\\n é{},='), max_size=4)
 
 
+@pytest.mark.slow
 @settings(max_examples=30, deadline=None)
 @given(st.dictionaries(st.tuples(texts, texts), st.floats(width=32) | st.integers(0, 10**12)))
 def test_plain_series_are_written_as_the_library_writes_them(values: dict[tuple[str, str], float]) -> None:

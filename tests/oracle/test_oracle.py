@@ -21,6 +21,7 @@ EVERY = 8  # a sample of the cases; `python -m tests.oracle.run FILE...` runs th
 BEYOND = {"allocate-volumes-devices 004: claim: 1 waiting, 0 placed, 1 group, 1 node"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("path", files(default_folder()), ids=lambda path: f"{path.parent.name}/{path.stem}")
 def test_the_oracle_decides_as_the_reference(path: Path) -> None:
     failures = []
@@ -95,6 +96,7 @@ def test_a_guide_cannot_force_a_node_that_is_not_best() -> None:
     assert guided.binds == {"team/p": "a"}
 
 
+@pytest.mark.slow
 def test_the_oracle_uses_the_standard_library_and_the_case_format_only() -> None:
     imported: set[str] = set()
     for path in HERE.rglob("*.py"):

@@ -93,6 +93,7 @@ def test_scores_choose_the_node_and_only_managed_pods_are_asked_about():
     assert {body["task"]["Name"] for _, body in world.calls} == {"managed-0"}
 
 
+@pytest.mark.slow
 def test_it_is_asked_about_no_more_nodes_than_needed():
     with extended({"onSessionOpen": lambda body: {}, "predicate": lambda body: {}}) as world:
         world.nodes(200)
@@ -179,6 +180,7 @@ def test_a_slow_extender_is_used_without_waiting_for_it():
         run_until(world, lambda: world.bound("job") == 4)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_ignorable", [False, True])
 def test_an_endpoint_that_is_down_costs_one_timeout_and_is_retried_with_back_off(is_ignorable, caplog):
     released = threading.Event()

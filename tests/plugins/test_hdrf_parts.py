@@ -90,6 +90,7 @@ def users(count: int) -> LiveWorld:
     return world
 
 
+@pytest.mark.slow
 def test_users_who_are_due_less_than_a_pod_each_take_back_what_is_due_to_all() -> None:
     world = users(20)
     submit(world, "big", 16, run=16)
@@ -102,6 +103,7 @@ def test_users_who_are_due_less_than_a_pod_each_take_back_what_is_due_to_all() -
     assert len(world.victims()) == 8
 
 
+@pytest.mark.slow
 def test_and_lose_what_is_beyond_but_never_to_each_other() -> None:
     world = users(20)
     for number in range(20):

@@ -29,6 +29,7 @@ def running(world: SessionWorld, prefix: str) -> int:
     return sum(1 for pod in world.binds() if pod.startswith(f"default/{prefix}"))
 
 
+@pytest.mark.slow
 def test_jobs_that_fit_run_beside_admitted_ones_that_fit_nowhere() -> None:
     world = fragmented()
 
@@ -40,6 +41,7 @@ def test_jobs_that_fit_run_beside_admitted_ones_that_fit_nowhere() -> None:
     assert {world.job(f"large-{number}").phase for number in range(10)} == {"Inqueue"}
 
 
+@pytest.mark.slow
 def test_in_the_reference_they_hold_the_room() -> None:
     world = fragmented(stuckHoldsRoom=True)
 

@@ -65,6 +65,7 @@ class Stream:
                     self._ends[name] = world.now + 60 * (5 + int(name[6:]) % 5)
 
 
+@pytest.mark.slow
 def test_half_of_a_full_cluster_is_freed_for_a_gang_that_has_waited_too_long() -> None:
     stream = Stream(", {name: reservation}")
     stream.world.gang("large", pods=2, cpu=4)

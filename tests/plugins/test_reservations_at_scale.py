@@ -73,6 +73,7 @@ def test_while_gangs_keep_starting_the_next_ones_reserve_at_intervals():
     assert world.bound("gang-c") == 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("only_the_last", [False, True])
 def test_a_plan_among_crowded_nodes_reads_further_ones_only_if_it_must(only_the_last):
     world, pods = SessionWorld(CONF, now=START + 60), ENOUGH_PODS // 2 + 1

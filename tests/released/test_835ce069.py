@@ -68,6 +68,7 @@ def test_a_replay_runs_the_same_work(name, tmp_path):
     assert found == pytest.approx(REPLAYS[name], rel=0.01)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", VALUES)
 @pytest.mark.parametrize("reuses_defaults", [False, True], ids=["reset-then-reuse-values", "reuse-values"])
 def test_the_chart_takes_the_values_of_an_installation(name, reuses_defaults, tmp_path):
@@ -88,6 +89,7 @@ def test_the_chart_takes_the_values_of_an_installation(name, reuses_defaults, tm
     assert objects["RoleBinding/vcsched-user"]["subjects"][0]["name"] == "alice"
 
 
+@pytest.mark.slow
 def test_the_limit_on_pods_of_a_migrated_cohort_stops_no_team_that_had_no_such_quota():
     world = Mixed(TREE, h100=5)
     for queue in yaml.safe_load_all((FILES / "queues-from-kueue.yaml").read_text()):

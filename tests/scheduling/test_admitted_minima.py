@@ -54,6 +54,7 @@ def test_a_job_past_its_sla_keeps_its_minimum_beside_gang():
     assert world.placed("big") == 2
 
 
+@pytest.mark.slow
 def test_a_job_that_was_passed_over_keeps_its_minimum_from_its_deadline_on():
     world = load(SLA)
     group = world.get("PodGroup", "big")

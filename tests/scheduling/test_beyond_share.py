@@ -5,6 +5,7 @@ import pytest
 from tests.scheduling.mixed import DEAD, GPU, GUIDE, H100, TREE, Mixed
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("plugin", ["proportion", "capacity", TREE])
 @pytest.mark.parametrize(("resource", "units"), [(GPU, "GPUs"), (H100, "h100 GPUs")])
 def test_it_names_a_share_that_an_outage_has_reduced_and_a_job_within_that_starts(plugin, resource, units):

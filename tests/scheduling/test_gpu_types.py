@@ -13,6 +13,7 @@ HALF = {H100: 8, T4: 8}
 LIMITED, PROTECTED = {keys.PROTECTION_LIMIT: "1h"}, {keys.PREEMPTABLE: "false"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("plugin", ["proportion", "capacity", TREE, "drf, enableHierarchy: true"])
 @pytest.mark.parametrize("evicts", ["reclaim,", "gangreclaim,"])
 def test_a_team_that_has_borrowed_all_of_one_type_reclaims_its_part_of_another(plugin, evicts):
@@ -38,6 +39,7 @@ def test_whatever_keeps_a_job_off_the_idle_type_takes_it_out_of_its_share(cause)
     assert world.pods_by_type("b") == {"h100": 1}
 
 
+@pytest.mark.slow
 def test_jobs_that_accept_two_of_three_types_share_those_two():
     world = Mixed(h100=1, a100=3, t4=8).teams()
     world.submit("a", "h100 a100", jobs=4)
@@ -69,6 +71,7 @@ def test_a_job_that_accepts_any_type_gives_way_on_the_contested_one():
     assert (world.pods_by_type("a"), world.pods_by_type("b")) == ({"h100": 1, "t4": 1}, {"h100": 1})
 
 
+@pytest.mark.slow
 def test_without_reclaim_the_next_free_node_goes_to_the_team_that_lacks_its_type():
     world = Mixed(evicts="", h100=1, t4=4).teams()
     world.submit("a", "h100", gpus=4, jobs=4)
@@ -82,6 +85,7 @@ def test_without_reclaim_the_next_free_node_goes_to_the_team_that_lacks_its_type
     assert world.pods_by_type("b-large") == {"h100": 2}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("pool", "phase"), [("h100", "Inqueue"), ("t4", "Pending"), (["unreadable"], "Inqueue")])
 @PLUGINS
 def test_a_job_without_pods_is_admitted_to_a_full_cluster_if_it_may_reclaim_its_type(plugin, pool, phase):
@@ -116,6 +120,7 @@ def test_a_cluster_of_one_type_has_no_further_resource():
     assert world.cache.cluster_state.space.names == ["cpu", "memory", "pods", GPU]
 
 
+@pytest.mark.slow
 def test_a_team_over_its_share_of_cpus_keeps_the_gpus_within_its_share():
     world = Mixed(h100=3).teams("abc")
     world.node("cpu-0", cpu=1000, labels={"pool": "cpu"})
@@ -139,6 +144,7 @@ def test_an_idle_type_does_not_switch_off_reclaim_between_queues_that_name_no_ty
     assert world.pods_by_type("a") == world.pods_by_type("b") == {"h100": 1}
 
 
+@pytest.mark.slow
 @PLUGINS
 @pytest.mark.parametrize("evicts", ["reclaim,", "gangreclaim,"])
 def test_a_team_that_borrows_one_type_keeps_its_part_of_another(plugin, evicts):
@@ -152,6 +158,7 @@ def test_a_team_that_borrows_one_type_keeps_its_part_of_another(plugin, evicts):
     assert (world.placed("b-fast"), world.placed("c"), len(world.victims())) == (1, 1, 1)
 
 
+@pytest.mark.slow
 @PLUGINS
 def test_an_array_reclaims_its_part_of_a_type_although_another_is_idle(plugin):
     world = Mixed(plugin, h100=2, t4=2).teams(deserved=HALF)
@@ -162,6 +169,7 @@ def test_an_array_reclaims_its_part_of_a_type_although_another_is_idle(plugin):
     assert world.placed("b") == len(world.victims()) == 8
 
 
+@pytest.mark.slow
 @PLUGINS
 def test_a_team_that_fills_the_cpu_nodes_reclaims_a_gpu(plugin):
     world = Mixed(plugin, h100=2, t4=2).teams(deserved={**HALF, "cpu": 600})
@@ -175,6 +183,7 @@ def test_a_team_that_fills_the_cpu_nodes_reclaims_a_gpu(plugin):
     assert (world.placed("b"), world.placed("b-cpu"), len(world.victims())) == (1, 1, 1)
 
 
+@pytest.mark.slow
 @PLUGINS
 @pytest.mark.parametrize(("ends_on", "starts"), [("t4-0", True), ("h100-0", False)])
 def test_only_an_end_on_the_wanted_type_makes_reclaim_patient(plugin, ends_on, starts):
@@ -190,6 +199,7 @@ def test_only_an_end_on_the_wanted_type_makes_reclaim_patient(plugin, ends_on, s
     assert world.placed("b") == starts
 
 
+@pytest.mark.slow
 @PLUGINS
 @pytest.mark.parametrize(("types", "gets"), [("h100", {"h100": 1}), ("", {"h100": 1, "t4": 1})])
 def test_protected_jobs_stay_within_the_share_of_each_type(plugin, types, gets):
@@ -202,6 +212,7 @@ def test_protected_jobs_stay_within_the_share_of_each_type(plugin, types, gets):
     assert (world.pods_by_type("a"), world.placed("b"), world.victims()) == (gets, 1, [])
 
 
+@pytest.mark.slow
 @PLUGINS
 def test_a_protected_job_that_fits_the_share_of_no_type_is_told_so_until_it_does(plugin):
     world = Mixed(plugin, evicts="", h100=2, t4=2).teams(deserved=HALF, annotations=LIMITED)
@@ -222,6 +233,7 @@ def test_a_protected_job_that_fits_the_share_of_no_type_is_told_so_until_it_does
     assert world.pods_by_type("a-any") == {"t4": 1}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protected", [1, 2])
 def test_small_protected_pods_are_named_if_they_block_every_node(protected):
     world = Mixed(h100=2).teams()
@@ -238,6 +250,7 @@ def test_small_protected_pods_are_named_if_they_block_every_node(protected):
 # ---------------------------------------------------------------- CPUs and memory beside the GPUs
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("evicts", ["reclaim,", "gangreclaim,"])
 @pytest.mark.parametrize("gpus", [0, 1])
 @pytest.mark.parametrize("quarter", [{"cpu": 16}, {"memory": "16Gi"}])
@@ -255,6 +268,7 @@ def test_a_team_reclaims_its_part_of_the_cpus_and_memory_beside_idle_gpus(evicts
     assert world.placed("b") == len(world.victims()) == gets
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("plugin", ["capacity", TREE])
 @pytest.mark.parametrize("evicts", ["reclaim,", "gangreclaim,"])
 @pytest.mark.parametrize(("gpus", "deserved"), [(1, {GPU: 24}), (1, HALF), (0, {GPU: 24, "cpu": 192})])
@@ -279,6 +293,7 @@ def test_a_node_lacks_cpus_only_if_it_has_too_few_for_the_gpus_that_are_free(cpu
     assert world.placed("b") == len(world.victims()) == victims
 
 
+@pytest.mark.slow
 def test_a_gang_beyond_its_part_of_the_cpus_evicts_nothing_and_does_not_hold_up_a_smaller_job():
     world = Mixed(h100=2, t4=4).teams()
     world.submit("a", "h100", gpus=0, cpu=32, pods=4)
@@ -301,6 +316,7 @@ def test_a_team_keeps_the_cpus_beside_idle_gpus_that_are_its_own(spec):
     assert world.victims() == []
 
 
+@pytest.mark.slow
 @PLUGINS
 @pytest.mark.parametrize("gpus", [0, 1])
 def test_protected_pods_take_only_their_part_of_the_cpus_beside_a_type(plugin, gpus):
@@ -316,6 +332,7 @@ def test_protected_pods_take_only_their_part_of_the_cpus_beside_a_type(plugin, g
     assert world.placed("a1") == 1
 
 
+@pytest.mark.slow
 @PLUGINS
 def test_protected_pods_that_already_fill_the_cpus_beside_a_type_are_reclaimed(plugin):
     world = Mixed(plugin, h100=2, t4=4).teams(deserved={**HALF, "cpu": 192}, annotations=LIMITED)
@@ -360,6 +377,7 @@ def test_a_capability_limits_one_type(plugin):
     assert f"{H100}, of which the queue may take no more" in world.why("a-any1")
 
 
+@pytest.mark.slow
 @PLUGINS
 @pytest.mark.parametrize("types", ["h100", ""])
 def test_a_job_at_the_capability_of_a_type_starts_when_another_ends_or_is_preempted(plugin, types):
@@ -376,6 +394,7 @@ def test_a_job_at_the_capability_of_a_type_starts_when_another_ends_or_is_preemp
     assert (world.placed("a-urgent"), world.placed("a1")) == (1, 0)
 
 
+@pytest.mark.slow
 @PLUGINS
 @pytest.mark.parametrize("evicts", ["reclaim,", "gangreclaim,"])
 @pytest.mark.parametrize(("used", "gpus", "pods"), [(4, 4, 1), (4, 4, 2), (0, 8, 1), (0, 4, 2)])
@@ -403,6 +422,7 @@ def test_the_capability_of_a_parent_limits_a_type_for_all_its_children():
     assert world.pods_by_type("b") == {"t4": 1}
 
 
+@pytest.mark.slow
 @PLUGINS
 def test_a_guarantee_keeps_its_type_free_and_the_rest_is_shared(plugin):
     world = Mixed(plugin, h100=2, t4=2).teams(deserved={GPU: 8}).teams("c", guarantee={H100: 16})
@@ -427,6 +447,7 @@ def test_a_queue_deserves_of_unnamed_types_only_the_rest_of_its_amount(deserved,
     assert world.pods_by_type("b").total() == gets
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("plugin", ["capacity", TREE])
 @pytest.mark.parametrize("evicts", ["reclaim,", "gangreclaim,"])
 @pytest.mark.parametrize(("deserved", "gets"), [({H100: 16}, 4), ({H100: 4}, 1), ({GPU: 16}, 2), ({GPU: 8}, 1)])
@@ -441,6 +462,7 @@ def test_a_queue_reclaims_its_part_of_a_type_from_one_within_its_plain_amount(pl
     assert world.pods_by_type("b").total() == len(world.victims()) == gets
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("plugin", ["capacity", TREE])
 @pytest.mark.parametrize("evicts", ["reclaim,", "gangreclaim,"])
 def test_a_team_gives_back_the_type_that_it_has_borrowed_and_keeps_its_own(plugin, evicts):
@@ -453,6 +475,7 @@ def test_a_team_gives_back_the_type_that_it_has_borrowed_and_keeps_its_own(plugi
     assert (world.pods_by_type("a"), world.pods_by_type("b"), len(world.victims())) == ({"t4": 2}, {"h100": 2}, 2)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("queue", "job"),
     [
@@ -472,6 +495,7 @@ def test_a_job_that_its_queue_never_lets_start_takes_no_share_from_others(queue,
     assert (world.placed("b"), world.placed("c"), len(world.victims())) == (1, 0, 8)
 
 
+@pytest.mark.slow
 def test_such_a_job_gets_its_share_once_that_covers_it():
     world = Mixed(h100=2).teams("abc", annotations=LIMITED)
     world.submit("c", annotations=PROTECTED)
@@ -484,6 +508,7 @@ def test_such_a_job_gets_its_share_once_that_covers_it():
     assert (world.placed("c"), len(world.victims())) == (1, 8)
 
 
+@pytest.mark.slow
 def test_children_that_name_no_type_divide_what_their_parent_deserves_of_it():
     world = Mixed(TREE, h100=3, t4=4).teams("p", deserved={GPU: 48, H100: 16}).teams(parent="p", deserved={GPU: 24})
     world.submit("a", "h100", gpus=4, jobs=6)
@@ -531,6 +556,7 @@ def test_a_replacement_gets_the_type_of_its_gang():
     assert world.pods_by_type("a") == {"t4": 2}
 
 
+@pytest.mark.slow
 @PLUGINS
 @pytest.mark.parametrize("evicts", ["reclaim,", "gangreclaim,"])
 @pytest.mark.parametrize(("nodes", "types"), [(2, 1), (1, 2)])
@@ -545,6 +571,7 @@ def test_a_gang_that_reclaims_gets_one_type_where_one_fits(plugin, evicts, nodes
     assert (world.placed("b"), len(world.pods_by_type("b")), len(world.victims())) == (2, types, 2)
 
 
+@pytest.mark.slow
 def test_a_reclaimer_takes_the_place_of_its_victims_and_leaves_a_guaranteed_node_whole():
     world = Mixed(h100=1, t4=1).teams()
     world.submit("a", "h100", jobs=4, gpus=2)
@@ -557,6 +584,7 @@ def test_a_reclaimer_takes_the_place_of_its_victims_and_leaves_a_guaranteed_node
     assert [world.pods_by_type(team)["h100"] for team in "abc"] == [2, 1, 1]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("plugin", "evicts"), [("proportion", "reclaim,"), ("capacity", "gangreclaim,")])
 @pytest.mark.parametrize(("resource", "types"), [(H100, "h100"), (H100, ""), (GPU, "")])
 def test_a_new_guarantee_of_all_gpus_of_a_type_is_reclaimed(plugin, evicts, resource, types):
@@ -569,6 +597,7 @@ def test_a_new_guarantee_of_all_gpus_of_a_type_is_reclaimed(plugin, evicts, reso
     assert (world.pods_by_type("a"), len(world.victims())) == ({"h100": 2}, 4)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("resource", "t4"), [(GPU, 0), (GPU, 3), (H100, 3)])
 def test_a_guarantee_above_the_part_by_weight_is_reclaimed_from_two_teams(resource, t4):
     world = Mixed(conf=GUIDE, h100=6 - t4, t4=t4).teams("bc")
@@ -583,6 +612,7 @@ def test_a_guarantee_above_the_part_by_weight_is_reclaimed_from_two_teams(resour
     assert (world.placed("a"), len(world.victims())) == (3, 4 if resource == H100 else 3)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("plugin", "evicts"), [("proportion", "reclaim,"), ("capacity", "gangreclaim,")])
 @pytest.mark.parametrize("gpus", [4, 8])
 def test_a_gang_without_a_type_reclaims_the_one_that_it_is_guaranteed(plugin, evicts, gpus):

@@ -7,6 +7,8 @@ import pytest
 from tests.generators.effort import SEED
 from tests.scheduling.mixed import GPU, TREE, Mixed
 
+pytestmark = pytest.mark.slow
+
 TEAMS = "abc"
 CHOICES = "h100", "a100", "t4", "h100", "", "", "h100 a100", "a100 t4"
 NUMBERS = pytest.mark.parametrize(

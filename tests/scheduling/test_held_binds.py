@@ -101,6 +101,7 @@ def test_a_provisioner_that_answers_late_ends_the_pause():
     assert world.placed("g") == 1
 
 
+@pytest.mark.slow
 def test_a_report_that_names_no_pods_counts_for_those_bound_before_it():
     world = load(NUMA)
 

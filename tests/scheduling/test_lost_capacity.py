@@ -22,6 +22,7 @@ def three_teams(plugin, evicts, resource):
     return world.teams("abc", deserved={resource: 8})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("how", ["dead", "cordoned", "foreign"])
 def test_a_job_as_large_as_its_quota_reclaims_from_a_borrower(plugin, evicts, resource, how):
     world = three_teams(plugin, evicts, resource)
@@ -35,6 +36,7 @@ def test_a_job_as_large_as_its_quota_reclaims_from_a_borrower(plugin, evicts, re
     assert (world.placed("b"), len(world.victims())) == (1, 2)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("how", ["dead", "foreign"])
 def test_a_team_at_its_quota_loses_nothing_while_a_borrower_runs(plugin, evicts, resource, how):
     world = three_teams(plugin, evicts, resource).teams("d")
@@ -47,6 +49,7 @@ def test_a_team_at_its_quota_loses_nothing_while_a_borrower_runs(plugin, evicts,
     assert (world.placed("b"), world.victims()) == (1, ["d-0"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("how", ["dead", "foreign"])
 def test_busy_teams_share_what_is_left(plugin, evicts, resource, how):
     world = three_teams(plugin, evicts, resource)

@@ -72,6 +72,7 @@ def test_the_nomination_of_another_scheduler_ends(end):
     assert world.binds() == {"default/quick": "n-0"}
 
 
+@pytest.mark.slow
 def test_a_victim_frees_its_volume_attachment_and_the_preemptor_waits_for_that():
     world = load("preempt-at-the-volume-limit", come_back=False)
 
@@ -129,6 +130,7 @@ def test_it_is_not_admitted_where_it_cannot_preempt(conf):
     assert world.job("urgent").phase == "Pending"
 
 
+@pytest.mark.slow
 def test_a_volume_that_is_never_detached_is_not_waited_for():
     world = load("preempt-at-the-volume-limit", come_back=False)
     world.play(6)

@@ -34,6 +34,7 @@ class Pools(Mixed):
         return len(self.victims())
 
 
+@pytest.mark.slow
 @PLUGINS
 @EVICTS
 @pytest.mark.parametrize("size", [{}, {"cpu": 1, "memory": "8Gi"}])
@@ -47,6 +48,7 @@ def test_a_team_reclaims_its_part_of_a_pool_while_others_idle(plugin, evicts, si
     assert world.pods_by_type("b")["big"] == world.evictions_after_restart() == gets
 
 
+@pytest.mark.slow
 @PLUGINS
 def test_weights_or_deserved_amounts_divide_a_pool(plugin):
     world = Pools(plugin).teams("d", weight=3, deserved={"cpu": 96}).teams("e", deserved={"cpu": 32})
@@ -78,6 +80,7 @@ def test_teams_divide_what_other_schedulers_leave_of_a_pool():
     assert world.pods_by_type("a") == world.pods_by_type("b") == {"big": 2}
 
 
+@pytest.mark.slow
 @PLUGINS
 def test_a_gang_beyond_its_part_of_a_pool_evicts_nothing_and_does_not_hold_up_a_smaller_job(plugin):
     world = Pools(plugin)
@@ -114,6 +117,7 @@ def test_a_gpu_job_and_its_launcher_keep_their_cpus_in_a_pool(plugin):
     assert (world.placed("d"), world.victims()) == (2, [])
 
 
+@pytest.mark.slow
 @PLUGINS
 def test_a_job_with_more_choices_leaves_a_team_its_part_of_a_smaller_pool(plugin):
     world = Pools(plugin)
@@ -126,6 +130,7 @@ def test_a_job_with_more_choices_leaves_a_team_its_part_of_a_smaller_pool(plugin
     assert (world.pods_by_type("a-any"), world.evictions_after_restart()) == ({"fast": 2}, 2)
 
 
+@pytest.mark.slow
 @pytest.mark.seeded
 @pytest.mark.parametrize("number", [*range(4), *[pytest.param(n, marks=pytest.mark.fuzz) for n in range(4, 300)]])
 def test_evictions_end_however_pools_overlap(number):

@@ -61,6 +61,7 @@ def test_the_limit_of_a_parent_counts_the_pods_of_all_its_children():
     assert "queue p (above b) may use pods 3 (3 taken)" in world.why("b1")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("minimum", "placed"), [(1, [7, 7, 2]), (16, [8, 8, 0])])
 def test_pods_beyond_the_limit_take_no_share_from_other_queues(minimum, placed):
     world = Mixed(h100=2).teams().teams("c", weight=2, capability={"pods": 2})
@@ -82,6 +83,7 @@ def test_a_large_pod_reclaims_although_many_small_ones_wait_beyond_the_limit():
     assert world.placed("b-large") == 1
 
 
+@pytest.mark.slow
 def test_a_queue_reclaims_more_once_its_limit_is_raised():
     world = Mixed(h100=1).teams("a").teams("b", capability={"pods": 1})
     for name in "ab":

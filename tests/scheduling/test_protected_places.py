@@ -22,6 +22,7 @@ def with_pool(plugin, evicts="reclaim,", **of_gpu_nodes):
     return world
 
 
+@pytest.mark.slow
 @PLUGINS
 @pytest.mark.parametrize(
     ("pods", "nodes"), [(IN_POOL, {}), (SMALL, {"taints": [{"key": "gpu", "effect": "NoSchedule"}]})]
@@ -54,6 +55,7 @@ def test_a_full_part_of_a_pool_stops_no_protected_pod_that_can_run_elsewhere():
     assert "own share of cpu on the nodes that it can use" in world.why("a3")
 
 
+@pytest.mark.slow
 @PLUGINS
 @pytest.mark.parametrize("evicts", ["reclaim,", "gangreclaim,"])
 def test_protected_pods_that_happen_to_fill_a_pool_keep_their_part_once_another_queue_needs_it(plugin, evicts):
@@ -108,6 +110,7 @@ def test_a_team_that_owns_only_gpus_protects_no_cpu_job_in_the_share_of_another(
     assert (world.placed("a0"), world.placed("b"), world.victims()) == (1, 1, [])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("batches", [[1, 1, 1, 1], [4]])
 def test_small_protected_pods_pack_together_so_that_the_owner_finds_whole_nodes(batches):
     world = Mixed(h100=4).teams(**LIMITED)
@@ -119,6 +122,7 @@ def test_small_protected_pods_pack_together_so_that_the_owner_finds_whole_nodes(
     assert (world.placed("b"), world.victims()) == (3, [])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("minimum", [1, 4])
 def test_a_running_job_that_is_protected_beyond_its_share_keeps_whole_nodes_and_gives_back_the_others(minimum):
     world = Mixed(h100=3).teams("abc", **LIMITED)
@@ -130,6 +134,7 @@ def test_a_running_job_that_is_protected_beyond_its_share_keeps_whole_nodes_and_
     assert (world.placed("a"), world.placed("b"), world.placed("c"), len(world.victims())) == (4, 1, 1, 8)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("borrows", "pods", "is_named"), [(False, 1, True), (True, 1, True), (True, 2, False)])
 def test_a_job_within_its_share_is_told_of_protected_pods_on_every_node(borrows, pods, is_named):
     world = Mixed(h100=3).teams("abc", **LIMITED)
@@ -168,6 +173,7 @@ def test_a_gang_that_its_protection_puts_on_two_types_is_warned(options, types):
     assert any("run on h100 and t4" in each for each in warnings) == (options == PROTECTED)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("pods", [1, 2])
 def test_a_stream_of_protected_pods_on_every_node_delays_an_owner_only_by_those_that_ran_before(pods):
     world = Mixed(conf=GUIDE, evicts="reclaim,", h100=4).teams(**LIMITED)

@@ -5,6 +5,8 @@ import pytest
 from tests.scheduling.mixed import GUIDE, Mixed
 from vcsched.kube import keys
 
+pytestmark = pytest.mark.slow
+
 ACTIONS = pytest.mark.parametrize("action", ["preempt", "reclaim", "gangpreempt", "gangreclaim"])
 TIERS = pytest.mark.parametrize("after", ["conformance", "nodeorder"])
 APP = {"app": "x"}

@@ -19,6 +19,7 @@ def borrowed(evicts, **on_h100):
     return world
 
 
+@pytest.mark.slow
 @FORMS
 def test_a_job_reclaims_the_type_of_its_own_team_although_another_has_cheaper_victims(evicts, form):
     world = borrowed(evicts)
@@ -29,6 +30,7 @@ def test_a_job_reclaims_the_type_of_its_own_team_although_another_has_cheaper_vi
     assert (world.pods_by_type("b"), world.placed("c"), len(world.victims())) == ({"h100": form["pods"]}, 1, 4)
 
 
+@pytest.mark.slow
 @FORMS
 def test_with_weights_a_job_reclaims_the_type_of_which_its_team_has_too_little(evicts, form):
     world = Mixed("proportion", evicts, GUIDE, h100=3, t4=3).teams("abc", **LIMITED)
@@ -42,6 +44,7 @@ def test_with_weights_a_job_reclaims_the_type_of_which_its_team_has_too_little(e
     assert (world.pods_by_type("b-any"), world.placed("c"), len(world.victims())) == ({"h100": form["pods"]}, 1, 2)
 
 
+@pytest.mark.slow
 @FORMS
 @pytest.mark.parametrize(("owner_needs", "gets"), [(None, "t4"), ({"cpu": 65}, "t4"), ({}, "h100")])
 def test_a_job_whose_own_type_is_protected_takes_another_unless_its_owner_waits(evicts, form, owner_needs, gets):
@@ -67,6 +70,7 @@ def test_a_job_that_is_larger_than_its_share_of_each_type_still_reclaims(evicts)
     assert (world.placed("b"), len(world.victims())) == (1, 1)
 
 
+@pytest.mark.slow
 def test_the_waiting_jobs_of_the_borrower_do_not_keep_a_gang_from_its_share(evicts):
     world = Mixed("capacity", evicts, GUIDE, h100=3, t4=3).teams("abc", deserved={H100: 8, T4: 8}, **LIMITED)
     for gpu_type in "h100", "t4":
@@ -80,6 +84,7 @@ def test_the_waiting_jobs_of_the_borrower_do_not_keep_a_gang_from_its_share(evic
     assert [world.pods_by_type(team).total() for team in "abc"] == [2, 2, 2]
 
 
+@pytest.mark.slow
 def test_a_gang_takes_its_part_of_each_type_if_a_third_team_waits_for_the_rest(evicts):
     world = Mixed("capacity", evicts, GUIDE, h100=2, t4=2).teams("a", **LIMITED)
     world.teams("bc", deserved={H100: 8, T4: 8}, **LIMITED)

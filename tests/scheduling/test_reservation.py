@@ -179,6 +179,7 @@ def test_a_reservation_ends_when_the_queue_limit_is_lowered():
     assert reserved(world) == set()
 
 
+@pytest.mark.slow
 def test_the_plan_obeys_anti_affinity_between_the_pods_of_the_gang():
     world = load("reservation-one-pod-a-node")
     world.play(12)
@@ -256,6 +257,7 @@ def test_a_gang_that_fits_after_a_restart_delays_no_other_job():
     assert (world.placed("large"), world.placed("small")) == (1, 3)
 
 
+@pytest.mark.slow
 def test_jobs_that_understate_their_run_time_do_not_starve_a_gang():
     stream = Stream(", {name: reservation}", length="1s")
     stream.world.gang("large", pods=2, cpu=4)
@@ -283,6 +285,7 @@ def test_an_overrun_costs_only_its_own_namespace_the_credit_and_only_for_a_while
     assert lengths.said_s(world.task("brief-0", "sales")) == 60
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("queue", ["default", "other"])
 def test_a_more_important_gang_takes_the_budget_and_the_nodes(queue):
     world = busy(4, RESERVING.replace("{name: proportion}, ", ""))

@@ -46,6 +46,7 @@ def finish(world, *jobs):
 # ---------------------------------------------------------------- who reserves
 
 
+@pytest.mark.slow
 def test_a_single_pod_reserves_only_when_it_is_starving():
     world = full()
     world.gang("large", cpu=4, phase="Inqueue")
@@ -106,6 +107,7 @@ def test_the_next_gang_reserves_in_the_session_in_which_the_first_starts():
     assert (world.placed("first"), len(reserved(world))) == (2, 2)
 
 
+@pytest.mark.slow
 def test_a_reservation_without_progress_pauses_and_then_waits_twice_as_long():
     world = full(2, "stalled-after: 2h")
     world.gang("large", pods=2, cpu=4, phase="Inqueue")

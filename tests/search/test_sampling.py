@@ -48,6 +48,7 @@ def test_a_search_that_finds_too_few_keeps_its_start() -> None:
     assert sampling.found(np.ones(10, dtype=np.bool_), np.arange(10)).tolist() == [0, 1, 2, 3, 4]
 
 
+@pytest.mark.slow
 @given(st.lists(st.booleans(), max_size=24), st.integers(1, 6), st.data())
 def test_a_search_that_is_passed_over_moves_the_start_as_one_that_is_made(
     alive: list[bool], wanted: int, data: st.DataObject

@@ -29,6 +29,7 @@ def play(seed):
     return list(world.binds().items()), lines
 
 
+@pytest.mark.slow
 @pytest.mark.inside
 @pytest.mark.parametrize("seed", range(3))
 def test_size_classes_change_no_bind(seed, monkeypatch):

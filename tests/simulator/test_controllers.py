@@ -86,6 +86,7 @@ def test_a_stateful_set_makes_its_pods_in_order(server: ApiServer, policy: str, 
     eventually(lambda: sorted(phases(server)), ["x-0", "x-1"])
 
 
+@pytest.mark.slow
 def test_a_pod_that_no_scheduler_looks_at_is_told_so(server: ApiServer, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(unserved, "PATIENCE_S", 0.0)
     world = World()

@@ -168,6 +168,7 @@ def test_a_rule_on_exit_codes_fails_the_job(server: ApiServer, operator: str, re
     eventually(lambda: job(server), (1, [reason]))
 
 
+@pytest.mark.slow
 def test_suspending_a_job_is_not_a_failure(server: ApiServer, http: Http) -> None:
     submit(server, "Job", "batch/v1", backoffLimit=0, template=template("x"))
     start(server, 1)

@@ -41,6 +41,7 @@ def hostile() -> Iterator[Http]:
         yield Http(server.url)
 
 
+@pytest.mark.slow
 @settings(max_examples=150, deadline=None)
 @given(path=st.sampled_from([PODS, GROUPS]), sent=body | anything)
 def test_any_body_is_answered_by_an_object_or_a_status(hostile: Http, path: str, sent: Any) -> None:

@@ -80,6 +80,7 @@ def test_a_collection_is_deleted_by_selector(http: Http) -> None:
 # ---------------------------------------------------------------- watches
 
 
+@pytest.mark.slow
 def test_a_watch_tells_every_change_after_its_version_in_order(http: Http) -> None:
     start = version(http)
     http.post(PODS, pod("new"))
@@ -105,6 +106,7 @@ def test_a_streamed_list_ends_with_a_bookmark(http: Http) -> None:
     assert events[-1]["object"]["metadata"]["annotations"] == {"k8s.io/initial-events-end": "true"}
 
 
+@pytest.mark.slow
 def test_with_a_selector_what_leaves_the_view_is_deleted(http: Http) -> None:
     start = version(http)
     http.post(f"{PODS}/g-0/binding", BINDING)
@@ -273,6 +275,7 @@ def test_an_open_watch_is_ended_at_once(http: Http, server: ApiServer, action: s
     assert events[-1]["type"] == last
 
 
+@pytest.mark.slow
 def test_a_stalled_watch_loses_nothing(http: Http, server: ApiServer) -> None:
     server.fault(verb="watch", resource="pods", action="stall", seconds=0.3)
     start = version(http)

@@ -10,6 +10,8 @@ from tests.simulator.conftest import eventually
 from vcsched.simulator.cluster import ApiServer
 from vcsched.simulator.world import World
 
+pytestmark = pytest.mark.slow
+
 DEPLOY = Path(__file__).parents[2] / "deploy"
 
 

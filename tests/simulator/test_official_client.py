@@ -11,6 +11,8 @@ from tests.simulator.test_definitions import KINDS
 from vcsched.simulator.cluster import ApiServer
 from vcsched.simulator.world import World
 
+pytestmark = pytest.mark.slow
+
 VOLCANO = ("scheduling.volcano.sh", "v1beta1")
 
 

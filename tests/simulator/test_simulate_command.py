@@ -90,6 +90,7 @@ def test_an_address_that_is_taken_is_one_clear_error() -> None:
             ApiServer(settings=Settings(port=server.port)).start()
 
 
+@pytest.mark.slow
 def test_a_server_in_a_process_of_its_own_answers_and_ends() -> None:
     world = World()
     world.nodes(2)

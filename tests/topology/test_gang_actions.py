@@ -50,6 +50,7 @@ PREEMPT = {
 WHOLE_GANGS = f'{AWARE}\nconfigurations: [{{name: preempt, arguments: {{wholeGangs: "true"}}}}]'
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("actions", "more"), [(ACTIONS, AWARE), ("allocate, preempt", WHOLE_GANGS)], ids=["action", "argument"]
 )
@@ -121,6 +122,7 @@ TOPOLOGY = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("action", "limit"), [("gangpreempt", "nodes"), ("gangpreempt", "queue"), ("gangreclaim", "nodes")]
 )
@@ -143,6 +145,7 @@ def test_volcanos_rows_with_hypernodes(case, action, limit):
     assert len(used) == (min(racks, 1) if limit == "queue" else racks)
 
 
+@pytest.mark.slow
 def test_one_large_gang_goes_rather_than_two_small_ones():
     world = four_slots()
     add_node(world, "n4", cpu="1100m")

@@ -43,6 +43,7 @@ TABLE = {
 KILLED = {"2.3": [0], "5.3": [1], "9.5": [2], "9.6": [0, 1]}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("case", TABLE)
 def test_volcanos_hypernode_suite(case):
     fillers, (pods, cpu, minimum, tier, partitions), expected = TABLE[case]
@@ -63,6 +64,7 @@ def test_volcanos_hypernode_suite(case):
         assert set(nodes) <= set(expected)
 
 
+@pytest.mark.slow
 def test_the_domain_of_a_job_is_recorded_and_found_again_after_a_restart():
     world = switches()
     gang(world, "job", 3, "block", cpu=7)
@@ -195,6 +197,7 @@ def test_groups_with_required_anti_affinity_take_a_block_each():
     assert blocks(world, "c") == [{0}]
 
 
+@pytest.mark.slow
 def test_groups_with_preferred_anti_affinity_share_a_block_only_when_all_are_taken():
     world = switches(more=f"{AWARE}\n  - name: group-topology-affinity")
     for name in "abc":

@@ -18,6 +18,7 @@ def test_the_real_controllers_group_a_job_and_count_it_in_its_queue(cluster_of):
     assert cluster.queues()["a"]["status"].items() >= {"state": "Open", "running": 1}.items()
 
 
+@pytest.mark.slow
 def test_a_job_completes_over_a_restart_of_the_scheduler_and_is_deleted_later(cluster_of):
     cluster = cluster_of("shipped", h100=1)
     first, second = (cluster.submit(name, "a", gpus=8, work_s=HOUR, priority=name) for name in ("high", "low"))
@@ -30,6 +31,7 @@ def test_a_job_completes_over_a_restart_of_the_scheduler_and_is_deleted_later(cl
     assert list(cluster.jobs.values()) == [second]
 
 
+@pytest.mark.slow
 def test_a_crashing_job_is_retried_with_doubling_delays_until_it_fails(cluster_of):
     cluster = cluster_of("shipped", h100=1)
     job, starts = cluster.submit("crashes", "a", gpus=1, crashes=True), []
@@ -41,6 +43,7 @@ def test_a_crashing_job_is_retried_with_doubling_delays_until_it_fails(cluster_o
     assert job.state == "Failed"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("failure_policy", "counted"), [(True, 0), (False, 1)])
 def test_a_drained_job_resumes_from_its_last_checkpoint(cluster_of, failure_policy, counted):
     cluster = cluster_of("shipped", h100=2)
@@ -54,6 +57,7 @@ def test_a_drained_job_resumes_from_its_last_checkpoint(cluster_of, failure_poli
     assert job.counted_failures == counted
 
 
+@pytest.mark.slow
 def test_a_pod_on_a_dead_node_stays_terminating_until_the_node_is_back(cluster_of):
     cluster = cluster_of("shipped", h100=2)
     job = cluster.submit("train", "a", gpus=8)

@@ -26,6 +26,7 @@ def stop_scheduling(monkeypatch):
     return lambda: monkeypatch.setattr(Replica, "session", lambda _: [])
 
 
+@pytest.mark.slow
 def test_the_judge_imports_nothing_from_vcsched():
     program = "import sys, tests.week.judge.judge; sys.exit('vcsched' in sys.modules)"
 
@@ -52,6 +53,7 @@ def test_its_fit_agrees_with_trying_every_placement(cluster_of, one_rack):
     assert answers == {False, True}
 
 
+@pytest.mark.slow
 def test_a_needed_reclaim_has_no_flaw(cluster_of):
     cluster = cluster_of("impatient", h100=2)
     sums = Judge(cluster).findings.sums
@@ -95,6 +97,7 @@ def test_the_surviving_ranks_of_a_gang_count_as_held(cluster_of, stop_scheduling
     assert sums["broken"] == {"a pod is on a dead node": pytest.approx(16)}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("a100", "gpus", "hours"), [(0, 4, (1, 0)), (2, 4, (0, 1)), (0, 8, (0, 0))])
 def test_a_wait_for_borrowed_gpus_counts_if_the_job_is_within_its_share(cluster_of, a100, gpus, hours):
     cluster = cluster_of("shipped", h100=2, a100=a100)
@@ -124,6 +127,7 @@ def test_an_eviction_beside_idle_nodes_has_all_its_flaws_counted(cluster_of, sto
     assert sums["evictions"] == dict.fromkeys(expected, 1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("a100", "needless"), [(1, 0), (2, 1)])
 def test_a_protected_preemptor_fits_an_idle_type_only_within_its_share(cluster_of, stop_scheduling, a100, needless):
     cluster = cluster_of("shipped", h100=2, a100=a100)
@@ -138,6 +142,7 @@ def test_a_protected_preemptor_fits_an_idle_type_only_within_its_share(cluster_o
     assert sums["evictions"][evictions.NEEDLESS] == needless
 
 
+@pytest.mark.slow
 def test_what_was_freed_for_an_earlier_preemptor_is_not_free_for_a_later_one(cluster_of):
     cluster = cluster_of("impatient", h100=4)
     for number in range(4):
@@ -204,6 +209,7 @@ CPUS = {"resource": "cpu", "unit": "CPU", "units": "CPUs", "free": "94", "total"
 HELD = {"holder": "a job of queue b", "purpose": "which has a reservation", "until": ""}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("options", "causes", "faults"),
     [
@@ -239,6 +245,7 @@ def test_a_reason_is_compared_with_the_cluster(busy, options, causes, faults):
     assert found | {FACT for each in verdicts if each.result == facts.WRONG} == set(faults)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "outcome"),
     [

@@ -26,6 +26,7 @@ def cluster(monkeypatch):
         yield cluster
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("size", "sold_out", "count"), [(2, [], 1), (3, [], 0), (2, ["a"], 0)])
 def test_a_wait_and_an_eviction_count_if_the_pool_could_hold_the_job(cluster, size, sold_out, count):
     findings, gang = scaling.ScalingJudge(cluster).findings, cluster.submit("gang", "a", size=size, gpus=8)

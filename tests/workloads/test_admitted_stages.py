@@ -46,6 +46,7 @@ def test_a_first_stage_waits_for_what_a_rule_adds_to_the_second(world, rule, sta
     assert world.create(*admitted(second, **template(2)["spec"])) == 3
 
 
+@pytest.mark.slow
 @RULES
 @pytest.mark.parametrize("stage", [0, 1])
 def test_plan_applies_the_rules_of_the_file_and_of_the_cluster(world, rule, stated, stage):
@@ -142,6 +143,7 @@ def test_a_later_job_of_a_job_set_needs_the_nodes_that_are_labelled_for_it(world
     assert world.create() == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("cpu", [3.9, 4])
 def test_plan_counts_the_autoscaler_and_the_submitter_in_the_head_of_ray(world, cpu):
     obj = samples()["RayJob"][0]

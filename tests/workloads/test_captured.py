@@ -120,6 +120,7 @@ def test_an_exclusive_jobset_is_evicted_whole() -> None:
     assert replay.preempt_one_node() == 4
 
 
+@pytest.mark.slow
 def test_the_workers_of_an_evicted_mpijob_do_not_return_without_their_launcher() -> None:
     replay = Replay("mpi-on-all-nodes", PREEMPT)
     assert [replay.play(stage) for stage in ("applied", "started", "launched")] == [3, 4, 4]
@@ -146,6 +147,7 @@ def test_the_drivers_of_two_jobsets_do_not_block_each_other() -> None:
     assert replay.play("started", "a" if replay.bound("a") else "b") == 4
 
 
+@pytest.mark.slow
 def test_jobset_stages_in_sequence_count_by_the_largest() -> None:
     replay = Replay("jobset-in-sequence")
     assert replay.play("applied") == replay.play("started") == 1
@@ -155,6 +157,7 @@ def test_jobset_stages_in_sequence_count_by_the_largest() -> None:
     assert replay.play("finished") == 4
 
 
+@pytest.mark.slow
 def test_a_finished_job_of_a_jobset_is_not_awaited_after_a_restart() -> None:
     replay = Replay("jobset-with-short-job")
     assert replay.play("applied") == replay.play("started") == 3
@@ -186,6 +189,7 @@ def test_a_paddlejob_that_exceeds_its_queue_waits_whole() -> None:
     assert replay.queues() == {"team"}
 
 
+@pytest.mark.slow
 def test_the_redis_cleanup_of_a_deleted_raycluster_runs_alone() -> None:
     replay = Replay("ray-with-redis")
     assert replay.play("applied") == 3
@@ -227,6 +231,7 @@ def test_an_exclusive_leader_waits_for_the_leaders_of_the_other_jobs() -> None:
     assert [replay.play("applied"), replay.play("late")] == [0, 2]
 
 
+@pytest.mark.slow
 def test_an_lws_leader_shares_the_rack_of_its_subgroup() -> None:
     assert Replay("lws-in-subgroups", n0=8, n1=4).play("applied") == 0
 

@@ -64,6 +64,7 @@ def restart(world):
     world.restart()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", samples())
 def test_every_kind_of_workload_starts_only_after_its_dependency(world, kind):
     first, workload = submit(world, "first"), samples()[kind][0]
@@ -98,6 +99,7 @@ def test_an_edit_of_a_vcjob_releases_it(world):
     assert world.job("g").phase == "Inqueue"
 
 
+@pytest.mark.slow
 def test_a_vcjob_that_is_suspended_or_restarts_has_not_ended(world):
     world.create(vcjob := made("batch.volcano.sh/v1alpha1", "Job", "first", {}))
     submit(world, "next", "any:vcjob/first")
@@ -288,6 +290,7 @@ def test_a_deadline_that_runs_meanwhile_is_named(world):
     assert "activeDeadlineSeconds count meanwhile" in why(world, "next")
 
 
+@pytest.mark.slow
 def test_a_failure_is_named_down_a_chain_until_it_is_repaired(world):
     first = submit(world, "a")
     for name, after in (("b", "a"), ("c", "b"), ("d", "any:c")):
@@ -322,6 +325,7 @@ def test_only_a_true_replacement_has_the_place_of_a_job(world, flaw):
     assert (runs(world, name), runs(world, "later")) == (not flaw, bool(flaw))
 
 
+@pytest.mark.slow
 def test_when_follows_a_chain(world):
     for name, after in (("a", None), ("b", "a"), ("c", "b")):
         submit(world, name, after, template(activeDeadlineSeconds=600))

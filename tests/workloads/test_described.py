@@ -35,6 +35,7 @@ def simulation(pools=None):
     return obj, pod("sim-c", template(), obj, {"example.com/role": "coordinator"}), workers
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("pools", [{"a": POOL}, [POOL | {"name": "a"}]], ids=["map", "list"])
 @pytest.mark.parametrize("cpu", [2, 3])
 def test_a_described_kind_starts_with_its_minimum_or_not_at_all(world, pools, cpu):

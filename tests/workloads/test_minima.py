@@ -130,6 +130,7 @@ def test_the_submitter_of_a_ray_job_is_in_the_queue_of_its_label(world):
     assert world.gang_of().queue_name == "team"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("jobs", "pods", "racks"), [(1, 4, "b"), (2, 2, "ab"), (2, 3, ""), (3, 1, ""), (1, 5, "")])
 def test_plan_gives_each_exclusive_job_a_rack_that_holds_it(world, jobs, pods, racks):
     for name, cpu in (("a0", 1), ("a1", 1), ("b0", 2), ("b1", 2)):
@@ -161,6 +162,7 @@ def test_a_derived_gang_has_every_field_of_a_generated_podgroup(world):
     assert world.gang_of().topology.highest_tier_allowed == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("cpu", "is_scaled", "has_note"), [(3, False, True), (3.5, True, False), (5, False, False)])
 def test_plan_says_when_kuberays_volcano_mode_would_need_more(world, cpu, is_scaled, has_note):
     world.nodes(1, cpu=cpu, memory="8Gi")

@@ -23,6 +23,7 @@ def podgroup_for(obj, objects, **spec):
     return group
 
 
+@pytest.mark.slow
 @KINDS
 @pytest.mark.parametrize("minimum", [1, 3])
 @pytest.mark.parametrize("comes_first", [True, False])

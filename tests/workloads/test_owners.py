@@ -43,6 +43,7 @@ def planned(world, manifest):
     return Branch(partial(plan, world.cache, world.scheduler, {"manifest": manifest})).answer(60.0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", samples())
 @pytest.mark.parametrize("owners_first", [True, False])
 def test_each_kind_is_one_gang_in_its_queue(world, kind, owners_first):
@@ -334,6 +335,7 @@ def test_the_serving_example_takes_the_gpus_of_a_batch_job():
     assert len(world.evicted()) == 4
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "pods"), [("pytorch", [4]), ("ray", [5]), ("spark", [4]), ("mpi", [4]), ("serving", [2, 2])]
 )
@@ -348,6 +350,7 @@ def test_plan_tries_the_gang_that_the_scheduler_derives(world, name, pods):
     assert [(each["starts"], each["pods"]) for each in planned(world, manifest)] == [(True, count) for count in pods]
 
 
+@pytest.mark.slow
 def test_plan_knows_a_job_set_that_exists(world):
     world.nodes(1, cpu=4)
     obj = job_set("set", ("workers", 2, 2))
@@ -359,6 +362,7 @@ def test_plan_knows_a_job_set_that_exists(world):
         planned(world, yaml.safe_dump(obj))
 
 
+@pytest.mark.slow
 def test_plan_follows_the_topology_of_an_owner_unless_its_pods_name_a_podgroup(world):
     world.nodes(2, cpu=1, labels={"rack": ["a", "b"]})
     world.session()

@@ -55,6 +55,7 @@ def test_the_driver_waits_until_each_executor_has_a_node_of_its_size(world, name
     assert world.create(spark_pod(1, *size), spark_pod(2, *size)) == 3
 
 
+@pytest.mark.slow
 @HOLDS
 def test_no_executor_starts_if_off_heap_memory_leaves_one_out(conf):
     world, obj = WorkloadWorld(conf), application(OFF_HEAP, 3)

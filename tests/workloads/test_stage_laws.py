@@ -66,6 +66,7 @@ def _marked(seed):
     return pytest.param(seed, marks=() if seed < 3 else pytest.mark.slow if seed < 30 else pytest.mark.fuzz)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("volcano_mode", [False, True], ids=["derived", "volcano"])
 @pytest.mark.parametrize("seed", [_marked(seed) for seed in range(200)])
 def test_every_workload_runs_whole_or_not_at_all_and_completes(seed, volcano_mode, caplog):

@@ -54,6 +54,7 @@ def end(world, objects):
     world.create(*objects)
 
 
+@pytest.mark.slow
 @KINDS
 def test_no_stage_starts_until_all_fit_and_plan_agrees(world, kind):
     obj, first, second = staged(kind)
@@ -150,6 +151,7 @@ def test_nothing_stays_held_for_a_driver_that_does_not_run(world, how):
     assert "default/other" in world.binds()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("action", ["preempt", "gangpreempt"])
 @pytest.mark.parametrize("is_complete", [False, True])
 @KINDS
@@ -218,6 +220,7 @@ def in_sequence(*stages):
     return obj
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "stages",
     [
@@ -246,6 +249,7 @@ def test_stages_that_follow_each_other_count_by_the_largest(world, stages):
     assert not world.cache.placeholders.held()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(40))
 def test_a_sequence_starts_on_empty_nodes_exactly_if_each_stage_fits(world, seed):
     rng = random.Random(seed)
@@ -321,6 +325,7 @@ def test_a_later_pod_is_expected_to_tolerate_the_taint_of_its_gpus(world):
     assert world.create() == 1
 
 
+@pytest.mark.slow
 def test_an_expected_start_counts_on_the_later_pods_of_others(world):
     obj, first, _ = staged("LeaderWorkerSet")
     obj["metadata"]["annotations"] = {keys.RUNNING_ESTIMATE: "2h"}
@@ -362,6 +367,7 @@ def test_a_hold_moves_when_its_node_is_deleted(world):
     assert placed(second) == 2
 
 
+@pytest.mark.slow
 def test_a_stage_on_other_nodes_does_not_lower_the_hold_for_the_next(world):
     obj = in_sequence((1, 8), (1, 8))
     for pool, part in zip("ab", obj["spec"]["replicatedJobs"], strict=True):
@@ -452,6 +458,7 @@ def test_spark_starts_with_a_warning_if_the_memory_of_its_executors_cannot_be_re
     assert "memory is 'lots'" in world.events(NOT_HELD)[0].message
 
 
+@pytest.mark.slow
 def test_plan_tries_the_replicas_that_a_leader_worker_set_gains(world):
     obj, first, second = staged("LeaderWorkerSet")
     add_cpus(world, 8)
@@ -485,6 +492,7 @@ def test_all_stages_pass_the_gate_of_their_queue_as_one(monkeypatch):
     assert placed(own) == 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("tiny_nodes", [0, 20])
 def test_a_reservation_is_named_after_its_workload(tiny_nodes):
     world, obj = WorkloadWorld(configuration()), in_sequence((2, 4))

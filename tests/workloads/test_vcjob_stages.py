@@ -49,6 +49,7 @@ def vcjob(*later, **spec):
     return obj, stored(keys.SCHEDULING_API, "PodGroup", manifests.pod_group(read, len)), *pods
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("restarts", [False, True])
 def test_the_workers_start_if_the_master_fits_too_and_its_node_is_held(world, restarts):
     obj, group, workers, master = vcjob(plugins={"mpi": []})
@@ -69,6 +70,7 @@ def test_the_workers_start_if_the_master_fits_too_and_its_node_is_held(world, re
     assert placed(master) == 1
 
 
+@pytest.mark.slow
 @HOLDS
 @pytest.mark.parametrize("ends", [False, True])
 @pytest.mark.parametrize(

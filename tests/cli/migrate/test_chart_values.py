@@ -52,6 +52,7 @@ def test_check_conf_refuses_values_without_a_scheduler_conf(values, cause):
     assert (done.exit_code, cause in done.output) == (2, True)
 
 
+@pytest.mark.slow
 @AS_TEXT_AND_MAP
 def test_the_chart_installs_what_migrate_keeps_of_volcano_s_values(values, tmp_path):
     answer = migrated("-f", "-", "--out", tmp_path, given=values)

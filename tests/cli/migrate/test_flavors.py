@@ -31,6 +31,7 @@ def test_a_queue_borrows_of_its_own_flavors_within_the_limits_of_each(queue, nod
     assert world.pods_by_type(queue) == nodes
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("spare", [0, 1])
 def test_a_queue_reclaims_its_quota_of_one_flavor_while_it_borrows_another(spare):
     world = cluster(h100=4 + spare, t4=3 + spare)

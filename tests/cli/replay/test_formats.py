@@ -76,6 +76,7 @@ def check(path):
     assert not [note for note in workload.notes if "lacks" in note or "has no" in note]
 
 
+@pytest.mark.slow
 def test_derived_gangs_hypernodes_and_devices_are_replayed(tmp_path):
     recording, dump = write_both(tmp_path)
 
@@ -125,6 +126,7 @@ def write_format_3(folder):
     return path
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_sample", [True, False], ids=["sample", "new"])
 def test_a_recording_of_format_3_keeps_the_devices_and_cpus_of_running_pods(tmp_path, is_sample):
     workload = read(FORMAT_3 if is_sample else write_format_3(tmp_path), None)

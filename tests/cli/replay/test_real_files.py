@@ -37,6 +37,7 @@ def jobs(tmp_path, content, name="jobs.csv"):
     return [(a.at_s, a.runs_s, len(a.pods), a.group.spec.queue, pod_request(a.pods[0])) for a in workload.arrivals]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("arguments", "status", "part"),
     [

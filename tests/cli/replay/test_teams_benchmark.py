@@ -18,6 +18,7 @@ def trace(tmp_path, monkeypatch):
     monkeypatch.delenv("TEAMS_CONF", raising=False)
 
 
+@pytest.mark.slow
 def test_the_owner_waits_unless_a_whole_gang_is_evicted():
     found = {figure.name: (round(figure.best, 1), figure.verdict) for figure in teams.teams()}
 
@@ -29,6 +30,7 @@ def test_the_owner_waits_unless_a_whole_gang_is_evicted():
         assert found[f"{name}: work lost"] == (10, "missed")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("chosen", "name"), [("reclaim", "reclaim"), (teams.SHIPPED, "volcano-scheduler.conf")])
 def test_one_configuration_or_file_can_be_chosen(monkeypatch, chosen, name):
     monkeypatch.setenv("TEAMS_CONF", str(chosen))

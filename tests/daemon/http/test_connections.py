@@ -28,6 +28,7 @@ async def is_healthy(address: str) -> bool:
     return answer.startswith(b"HTTP/1.1 200")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "sent", [b"GET /healthz HT", b"POST /healthz HTTP/1.1\r\nHost: x\r\nContent-Length: 9\r\n\r\n"]
 )
@@ -74,6 +75,7 @@ def test_who_does_not_finish_a_request_s_head_is_sent_away(monkeypatch: pytest.M
     asyncio.run(asyncio.wait_for(run(), 60.0))
 
 
+@pytest.mark.slow
 def test_a_client_that_asks_again_on_its_connection_may_take_its_time(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(server, "Connections", partial(Connections, head_s=0.5))
     ask = b"GET /healthz HTTP/1.1\r\nHost: x\r\n\r\n"

@@ -68,6 +68,7 @@ def caller(world: SessionWorld) -> Caller:
     return Caller(world)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("token", "key", "status"),
     [
@@ -87,6 +88,7 @@ def test_why_a_gang_waits_is_told_to_whoever_may_list_it(caller: Caller, token: 
         assert caller(path, token, kind="podgroup", key=key)[0] == status
 
 
+@pytest.mark.slow
 def test_others_count_in_sums(caller: Caller) -> None:
     _, waiting = caller("/explain", kind="waiting")
     _, queue = caller("/explain", kind="queue", key="default")
@@ -102,6 +104,7 @@ def test_others_count_in_sums(caller: Caller) -> None:
     assert len(caller("/explain", "of all", kind="waiting")[1]["first"]) == 2
 
 
+@pytest.mark.slow
 def test_advice_does_not_name_them(caller: Caller, world: SessionWorld) -> None:
     world.priority_class("high", 5)
     world.gang("urgent", cpu=3, namespace="research", priority_class="high", min_resources=None)
@@ -112,6 +115,7 @@ def test_advice_does_not_name_them(caller: Caller, world: SessionWorld) -> None:
     assert "wait for another job to end" in [each["change"] for each in told["helps"]["found"]]
 
 
+@pytest.mark.slow
 def test_no_answer_names_them(caller: Caller) -> None:
     told = [
         caller("/explain", kind="podgroup", key="research/llama", helps="yes"),
@@ -140,6 +144,7 @@ def test_the_api_server_is_asked_once_a_minute(caller: Caller) -> None:
     assert caller.reviews == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("namespace", ["sales", "without-jobs"])
 def test_a_manifest_cannot_name_a_namespace_that_the_token_may_not_list(caller: Caller, namespace: str) -> None:
     manifest = PLAN.replace("name: p", f"name: p, namespace: {namespace}")
@@ -155,6 +160,7 @@ def test_a_node_does_not_name_pods_of_a_namespace_without_jobs(caller: Caller, w
     assert "secrets/vault" in json.dumps(caller("/explain", "of all", kind="node", key="n-0"))
 
 
+@pytest.mark.slow
 def test_text_that_looks_like_a_hidden_name_stays_as_it_is(caller: Caller, world: SessionWorld) -> None:
     world.gang("licensed", requests={"sales/seats": 1}, namespace="research")
     world.session()

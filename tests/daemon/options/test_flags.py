@@ -284,6 +284,7 @@ def test_variables_of_the_environment_without_an_effect_are_said() -> None:
     assert doubts(options(), ["PATH", "BATCH_BIND_NUM"]) == ["without effect here: BATCH_BIND_NUM"]
 
 
+@pytest.mark.slow
 def test_every_flag_that_nobody_reads_says_so() -> None:
     page = silent_flags()
     assert [flag.name for flag in FLAGS if f"`--{flag.name}`" in page and not flag.is_silent] == []

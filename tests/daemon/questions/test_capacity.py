@@ -28,6 +28,7 @@ def test_the_idle_part_of_a_reserved_node_is_held_until_its_gang_starts():
     assert capacity(world.cache, world.scheduler, {}).groups[0].held["cpu"] == "0"
 
 
+@pytest.mark.slow
 def test_the_list_of_jobs_names_the_hold_as_explain_does():
     world = cluster()
     end(world, "short")

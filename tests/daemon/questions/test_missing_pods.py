@@ -56,6 +56,7 @@ def delete(world, pod):
     pod["metadata"] |= {"deletionTimestamp": stamp_of(world.now + 30), "deletionGracePeriodSeconds": 30}
 
 
+@pytest.mark.slow
 def test_a_preempted_job_is_told_for_whom_until_its_pods_are_replaced(world):
     job, group, *pods = submitted()
     world.create(job, group, *pods)
@@ -93,6 +94,7 @@ def test_after_a_restart_the_victims_own_pods_name_the_preemptor(world):
     assert "it was evicted for urgent" in explained(world, "job")
 
 
+@pytest.mark.slow
 def test_a_pod_on_a_dead_node_is_named_before_and_after_its_deletion(world):
     world.cache.options = dataclasses.replace(world.cache.options, force_delete="never")
     *others, pod = submitted()
@@ -112,6 +114,7 @@ def test_a_pod_on_a_dead_node_is_named_before_and_after_its_deletion(world):
     assert_all_say(world, f"pod {name} is on node {down}, which is not ready; {cure}")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("hard", "used", "said"),
     [
@@ -135,6 +138,7 @@ def test_a_quota_that_refuses_the_other_pods_is_named(world, hard, used, said):
     assert world.create(last) == 2
 
 
+@pytest.mark.slow
 def test_incomplete_gangs_that_hold_each_others_quota_are_told_so(world):
     world.quota("q", {"pods": "2"})["status"] = {"hard": {"pods": "2"}, "used": {"pods": "2"}}
 
@@ -147,6 +151,7 @@ def test_incomplete_gangs_that_hold_each_others_quota_are_told_so(world):
     )
 
 
+@pytest.mark.slow
 def test_a_job_behind_an_admitted_job_without_pods_is_expected_when_that_hold_ends(world):
     world.create(*submitted()[:2])
     world.gang("next", cpu=1)
@@ -157,6 +162,7 @@ def test_a_job_behind_an_admitted_job_without_pods_is_expected_when_that_hold_en
     assert starts == {"a": None, "next": 301}
 
 
+@pytest.mark.slow
 def test_a_job_behind_two_admitted_jobs_without_pods_is_expected_when_the_first_hold_ends(world):
     for name in "ab":
         world.create(made(keys.SCHEDULING_API, "PodGroup", name, {"minMember": 1, "minResources": {"cpu": "1"}}))
@@ -181,6 +187,7 @@ def test_the_age_of_a_job_does_not_start_again_with_its_first_pod(world):
     assert [row["ageSeconds"] for row in ask(world, listing)["jobs"]] == [600, 60]
 
 
+@pytest.mark.slow
 def test_ranks_are_not_advised_to_start_without_each_other(world):
     world.running("runs", on="n-0", cpu=1)
     world.create(*submitted())
@@ -188,6 +195,7 @@ def test_ranks_are_not_advised_to_start_without_each_other(world):
     assert helps(world, "a") == ["one more node like n-0"]
 
 
+@pytest.mark.slow
 def test_when_and_explain_both_name_the_closed_queue_of_an_incomplete_gang(world):
     job, group, pod, _ = submitted()
     world.queue("shut")["status"] = {"state": "Closed"}

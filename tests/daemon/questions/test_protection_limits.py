@@ -12,6 +12,7 @@ from vcsched.daemon.questions.queues import queues
 from vcsched.kube.keys import MIN_RUNTIME, PROTECTION_LIMIT
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("limit", "asked"), [("1d12h", "87600h"), ("", "1d12h")])
 def test_a_borrower_is_protected_for_a_time_in_days(limit, asked):
     world = Teams(limit=limit)

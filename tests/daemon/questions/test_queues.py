@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import msgspec
+import pytest
 
 from tests.harness import SessionWorld
 from tests.scheduling.mixed import GPU, Mixed
@@ -111,6 +112,7 @@ def test_a_limit_on_pods_is_shown_once_with_its_use() -> None:
     assert "pods" not in rows_of(world, "default")[0]
 
 
+@pytest.mark.slow
 def test_the_total_share_has_no_gpus_of_a_type_that_the_queue_cannot_use() -> None:
     world = Mixed(h100=2, t4=2).teams("a").teams("b", guarantee={GPU: 10})
 

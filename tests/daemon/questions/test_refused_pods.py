@@ -19,6 +19,8 @@ from vcsched.daemon.questions.waiting import waiting
 from vcsched.daemon.trials.listing import listing
 from vcsched.daemon.trials.when import when
 
+pytestmark = pytest.mark.slow
+
 GPU = "nvidia.com/gpu"
 NO_CLASS = {"scopeSelector": {"matchExpressions": [{"scopeName": "PriorityClass", "operator": "DoesNotExist"}]}}
 

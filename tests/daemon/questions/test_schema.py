@@ -29,6 +29,7 @@ ASKED: dict[str, tuple[str, dict[str, str]]] = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ANSWERS)
 def test_an_answer_has_the_fields_of_its_schema_and_no_others(world: SessionWorld, command: str) -> None:
     world.nodes(1, cpu=2)

@@ -28,6 +28,8 @@ from vcsched.kube import keys
 from vcsched.simulator.minting import owner_reference
 from vcsched.simulator.storage.registry import stamp_of
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def world() -> WorkloadWorld:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import msgspec
+import pytest
 
 from tests.daemon.http.test_sight import Caller
 from tests.daemon.questions.test_explain import ask
@@ -26,6 +27,7 @@ def test_jobs_without_a_podgroup_go_by_the_name_of_what_owns_them(world: Session
     assert late.endswith("no CPU is free: web uses 4 of 4; this pod needs 1")
 
 
+@pytest.mark.slow
 def test_explain_when_and_the_page_agree_on_who_waits_and_who_is_ahead(world: SessionWorld) -> None:
     world.nodes(1, cpu=2)
     world.gang("partly", pods=3, min_member=1, cpu=1, min_resources=None, spec={"activeDeadlineSeconds": 100})

@@ -4,10 +4,14 @@ from __future__ import annotations
 
 from functools import partial
 
+import pytest
+
 from tests.harness import SessionWorld
 from vcsched.cli.explain import words
 from vcsched.daemon.trials.ahead import ahead
 from vcsched.daemon.trials.branch import Branch
+
+pytestmark = pytest.mark.slow
 
 
 def told(world: SessionWorld, key: str) -> list[str]:

@@ -28,16 +28,19 @@ def test_a_long_answer_arrives_whole() -> None:
     assert Branch(lambda: ["x" * 1000] * 3000).answer(ENOUGH_S) == ["x" * 1000] * 3000
 
 
+@pytest.mark.slow
 def test_a_branch_may_have_branches() -> None:
     assert Branch(lambda: Branch(lambda: 7).answer(ENOUGH_S) + 1).answer(ENOUGH_S) == 8
 
 
+@pytest.mark.slow
 def test_each_branch_has_a_lower_priority_than_its_parent() -> None:
     found = Branch(lambda: [os.nice(0), Branch(lambda: os.nice(0)).answer(ENOUGH_S)]).answer(ENOUGH_S)
 
     assert found == [min(19, os.nice(0) + more) for more in (5, 10)]
 
 
+@pytest.mark.slow
 def test_what_cannot_be_tried_is_told_from_a_failure() -> None:
     def unusable() -> None:
         raise UnusableError("there is no queue q")
@@ -53,6 +56,7 @@ def test_what_cannot_be_tried_is_told_from_a_failure() -> None:
         Branch(lambda: os._exit(1)).answer(ENOUGH_S)
 
 
+@pytest.mark.slow
 def test_who_has_worked_for_too_long_says_what_is_known_so_far() -> None:
     found = []
 

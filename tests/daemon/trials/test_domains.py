@@ -17,6 +17,8 @@ from vcsched.daemon.trials import plan
 from vcsched.daemon.trials.branch import Branch
 from vcsched.simulator.world import World
 
+pytestmark = pytest.mark.slow
+
 IN_A_RACK = {"annotations": {"vcsched.io/topology-required": RACK}, "min_resources": None, **WHOLE_NODE}
 
 

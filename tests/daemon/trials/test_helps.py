@@ -13,6 +13,8 @@ from tests.topology import racks
 from vcsched.daemon.trials.branch import Branch
 from vcsched.daemon.trials.outcome import what_helps
 
+pytestmark = pytest.mark.slow
+
 
 def helps(world: SessionWorld, key: str) -> list[str]:
     with patch.multiple("vcsched.daemon.trials.outcome", ALL_S=120.0, TRIAL_S=30.0):  # the machine may be busy

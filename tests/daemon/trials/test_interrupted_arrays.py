@@ -21,6 +21,8 @@ from vcsched.daemon.trials.listing import listing
 from vcsched.daemon.trials.outcome import what_helps
 from vcsched.kube.keys import MIN_RUNTIME
 
+pytestmark = pytest.mark.slow
+
 
 def answer(world, question, **args):
     return Branch(partial(question, world.cache, world.scheduler, args)).answer(60.0)

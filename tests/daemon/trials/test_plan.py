@@ -11,6 +11,8 @@ from tests.harness import SessionWorld
 from vcsched.daemon.trials.branch import Branch, UnusableError
 from vcsched.daemon.trials.plan import plan
 
+pytestmark = pytest.mark.slow
+
 JOB = """
 apiVersion: batch/v1
 kind: Job

@@ -13,6 +13,7 @@ from vcsched.daemon.trials.plan import plan
 PLACES = ["pods", "annotations", "labels", "namespace", "default"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("suspend", [False, True])
 @pytest.mark.parametrize("first", PLACES)
 def test_the_first_place_that_names_a_queue_decides(first, suspend):

@@ -26,6 +26,8 @@ from vcsched.daemon.trials.run_times import RunTimes
 from vcsched.daemon.trials.when import Future, when
 from vcsched.kube.keys import MIN_RUNTIME, PREEMPTABLE
 
+pytestmark = pytest.mark.slow
+
 
 def ask(world: SessionWorld, key: str) -> Any:
     return Branch(partial(when, world.cache, world.scheduler, {"key": f"default/{key}"})).answer(60.0)

@@ -68,6 +68,7 @@ async def test_when_all_are_answered_libcurl_is_left_alone() -> None:
     await with_held_requests(20, then)
 
 
+@pytest.mark.slow
 async def test_a_long_answer_is_read_without_waiting_for_the_next_tick_while_more_of_it_is_there() -> None:
     async with FakeServer() as server:
         server.put(f"{PODS}/long", {"text": "x" * (16 << 20)})

@@ -115,6 +115,7 @@ async def test_both_stacks_reconnect_with_a_rotated_certificate(tmp_path: Path, 
             assert [(await by(client))["certificate"] for by in (by_request, by_watch)] == ["bob", "bob"]
 
 
+@pytest.mark.slow
 async def test_a_failed_plugin_leaves_the_old_token_and_is_run_again(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -147,6 +148,7 @@ async def test_a_changed_kubeconfig_never_leads_to_another_cluster(tmp_path: Pat
         assert (client.login.server, client.login.header) == (echo.cluster["server"], "Bearer ours")
 
 
+@pytest.mark.slow
 @pytest.mark.filterwarnings("ignore:Unverified HTTPS")
 @pytest.mark.parametrize("through_proxy", [False, True])
 async def test_the_official_client_gets_our_context_and_proxy(

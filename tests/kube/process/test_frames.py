@@ -6,6 +6,7 @@ from datetime import UTC, datetime
 from typing import Any
 
 import msgspec
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -67,6 +68,7 @@ OUTBOUND: list[Outbound] = [
 ]
 
 
+@pytest.mark.slow
 @given(st.lists(st.sampled_from(INBOUND), max_size=12), st.integers(1, 700))
 def test_what_arrives_is_what_was_put_in_the_same_order_however_it_is_cut(messages: list[Inbound], piece: int) -> None:
     data = pack_inbound(messages)
@@ -75,6 +77,7 @@ def test_what_arrives_is_what_was_put_in_the_same_order_however_it_is_cut(messag
     assert arrived == messages
 
 
+@pytest.mark.slow
 @given(st.lists(st.sampled_from(OUTBOUND), min_size=1, max_size=12))
 def test_writes_keep_their_order_across_types(messages: list[Outbound]) -> None:
     data, refused = pack_outbound(messages)

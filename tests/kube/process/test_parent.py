@@ -19,6 +19,8 @@ from vcsched.kube.process.parent import IOProcess
 from vcsched.kube.settings import IOSettings
 from vcsched.simulator.cluster import ApiServer
 
+pytestmark = pytest.mark.slow
+
 
 def until(holds: object, timeout_s: float = 60.0) -> None:
     deadline = time.monotonic() + timeout_s
@@ -27,7 +29,6 @@ def until(holds: object, timeout_s: float = 60.0) -> None:
         time.sleep(0.02)
 
 
-@pytest.mark.slow
 def test_a_login_that_fails_and_a_server_that_is_not_there_are_said_as_from_a_thread() -> None:
     for settings, error in (
         (IOSettings("/nowhere/kubeconfig", "", ("volcano",)), LoginError),
@@ -111,7 +112,6 @@ def test_a_question_ends_the_wait_and_a_process_that_is_stopped_does_not_hold_up
         assert not io.stop()
 
 
-@pytest.mark.slow
 def test_a_stopped_main_process_loses_its_lease_although_the_io_process_runs() -> None:
     code = (
         "import sys, threading, time\n"

@@ -14,6 +14,7 @@ from vcsched.kube.process import socket_link
 from vcsched.kube.process.frames import pack_inbound
 
 
+@pytest.mark.slow
 def test_a_drain_takes_in_what_a_full_socket_has_kept_behind_itself(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(socket_link, "_GO_ON_S", 60.0)  # a loaded machine may take its time
     monkeypatch.setattr(socket_link, "_GAP_MS", 60_000.0)

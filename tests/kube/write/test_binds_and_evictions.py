@@ -79,6 +79,7 @@ async def test_a_bind_that_is_never_answered_is_looked_at() -> None:
         assert results[1].ok
 
 
+@pytest.mark.slow
 async def test_429_is_repeated_no_sooner_than_the_server_asks() -> None:
     async with Stage() as s:
         s.pods("a")
@@ -151,6 +152,7 @@ async def test_binds_go_before_evictions_and_events_go_last() -> None:
         assert kinds == ["bind"] * 2 + ["PATCH", "DELETE"] * 2 + ["event"] * 4
 
 
+@pytest.mark.slow
 async def test_no_more_writes_are_under_way_than_allowed() -> None:
     async with Stage(parallel=8) as s:
         names = [f"p{i}" for i in range(200)]

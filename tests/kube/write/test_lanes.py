@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -39,6 +40,7 @@ def message(no: int, step: tuple[Any, ...]) -> Write:
     return QueueStatus(no, name, {})
 
 
+@pytest.mark.slow
 @given(STEPS)
 def test_every_number_ends_exactly_once(steps: list[tuple[Any, ...]]) -> None:
     lanes = Lanes()

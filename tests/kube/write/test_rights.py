@@ -81,6 +81,7 @@ async def test_a_missing_verb_is_reviewed_instead_of_tried(monkeypatch: pytest.M
         assert (len(s.server.sent("PATCH")), len(s.server.sent("PUT"))) == (1, 1)
 
 
+@pytest.mark.slow
 async def test_a_review_that_denies_both_verbs_changes_nothing() -> None:
     async with Stage() as s:
         review_with(s, {"patch", "update"})

@@ -212,6 +212,7 @@ lists = st.dictionaries(st.sampled_from(RESOURCES), st.integers(0, 9), max_size=
 stages = st.lists(st.tuples(st.booleans(), lists), max_size=5)
 
 
+@pytest.mark.slow
 @given(st.lists(lists, min_size=1, max_size=3), stages, lists)
 def test_the_request_is_the_peak_of_the_pods_life(
     containers: list[dict[str, int]], init: list[tuple[bool, dict[str, int]]], overhead: dict[str, int]

@@ -121,6 +121,7 @@ def test_amounts_are_written_as_a_resource_list() -> None:
     assert quantities({}) == {"cpu": "0", "memory": "0"}
 
 
+@pytest.mark.slow
 @given(
     st.dictionaries(
         st.sampled_from(["cpu", "memory", "pods", "ephemeral-storage", "hugepages-1Gi", "nvidia.com/gpu"]),

@@ -190,6 +190,7 @@ rules = st.builds(
 clusters = st.lists(st.dictionaries(st.sampled_from("abc"), st.sampled_from("123")), min_size=1, max_size=5)
 
 
+@pytest.mark.slow
 @given(rules, clusters)
 def test_columns_and_single_nodes_answer_alike(said: NodeRule, cluster: list[dict[str, str]]) -> None:
     names = [f"n{i}" for i in range(len(cluster))]
@@ -212,6 +213,7 @@ def test_columns_and_single_nodes_answer_alike(said: NodeRule, cluster: list[dic
         assert evaluate_score(said, True, **one) == said.score(labels, name)
 
 
+@pytest.mark.slow
 @given(
     rules,
     st.dictionaries(st.sampled_from("abc"), st.sampled_from("123")),

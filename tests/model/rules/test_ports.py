@@ -61,6 +61,7 @@ ports = st.builds(
 pods = st.lists(st.lists(ports, max_size=3, unique=True), max_size=5)
 
 
+@pytest.mark.slow
 @given(pods, pods, st.lists(ports, max_size=3))
 def test_a_node_refuses_what_clashes_with_a_pod_that_is_still_there(
     stay: list[list[Port]], leave: list[list[Port]], asked: list[Port]

@@ -148,6 +148,7 @@ namespaces = st.one_of(st.none(), st.frozensets(st.sampled_from(("n1", "n2", "n3
 selectors = st.builds(Selector, namespaces, rules)
 
 
+@pytest.mark.slow
 @given(st.lists(selectors, max_size=4), st.sampled_from(("n1", "n2", "n3")), labels)
 def test_a_conjunction_means_the_pods_that_all_mean(
     group: list[Selector], namespace: str, held: dict[str, str]
@@ -155,6 +156,7 @@ def test_a_conjunction_means_the_pods_that_all_mean(
     assert conjunction(group).selects(namespace, held) is all(one.selects(namespace, held) for one in group)
 
 
+@pytest.mark.slow
 @given(selectors, labels)
 def test_pods_that_match_are_found_by_the_index_key(one: Selector, held: dict[str, str]) -> None:
     if one.matches(held) and one.index_key is not None:
@@ -162,6 +164,7 @@ def test_pods_that_match_are_found_by_the_index_key(one: Selector, held: dict[st
         assert held[key] == value
 
 
+@pytest.mark.slow
 @given(parts, st.sampled_from((None, *VALUES)))
 def test_a_requirement_and_its_opposite_never_agree(part: Requirement, value: str | None) -> None:
     opposite = {"In": "NotIn", "NotIn": "In", "Exists": "DoesNotExist", "DoesNotExist": "Exists"}

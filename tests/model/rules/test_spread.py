@@ -173,6 +173,7 @@ def test_ignored_candidates_score_nothing_and_do_not_count() -> None:
     assert final_scores(np.zeros(2), np.array([False, True])).tolist() == [100, 0]
 
 
+@pytest.mark.slow
 @given(st.lists(st.integers(0, 1000), min_size=1, max_size=6))
 def test_final_scores_are_the_formula_on_exact_numbers(raw: list[int]) -> None:
     least, most = min(raw), max(raw)

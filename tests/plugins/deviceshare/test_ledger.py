@@ -116,6 +116,7 @@ def test_a_reservation_keeps_a_draining_card_from_smaller_pods() -> None:
     assert list(world.binds()) == ["default/whole-0"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(5))
 def test_no_card_is_ever_given_out_beyond_its_memory(seed: int) -> None:
     chance, world = random.Random(seed), CardWorld("allocate, preempt", (*PLUGINS, "fragmentation")[: 3 + seed % 2])
@@ -194,6 +195,7 @@ def test_a_lock_that_cannot_be_written_takes_the_bind_back() -> None:
     assert "node lock hamivgpu: no" in world.marks()["default/serve-0"].conditions[0].message
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("memory", "starts"), [(7000, True), (9000, False)])
 def test_a_plan_knows_the_cards(memory: int, starts: bool) -> None:
     world = CardWorld("enqueue, allocate", VGPUEnable=True, NodeLockEnable=True)

@@ -18,6 +18,7 @@ def conf():
     return text.replace('persistState: "true"', 'persistState: "false"')  # a LiveWorld has no ConfigMaps
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("plugin", ["proportion", "capacity"])
 @pytest.mark.parametrize(
     ("hours", "pods", "stated"),

@@ -58,6 +58,7 @@ def test_more_than_everything_is_no_room_and_all_used() -> None:
     assert on_arrays(cluster_state, MostAllocated(1).score, ask).tolist() == [75]
 
 
+@pytest.mark.slow
 @settings(deadline=None)
 @given(
     whole=st.tuples(st.integers(0, 128_000), st.integers(0, 2**43)),

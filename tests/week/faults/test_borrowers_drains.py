@@ -4,6 +4,8 @@ import pytest
 
 from tests.week.clock import DAY, HOUR, MINUTE
 
+pytestmark = pytest.mark.slow
+
 
 def test_a_borrower_that_needs_few_of_the_nodes_reserves_further_ahead(cluster_of):
     cluster = cluster_of("shipped", h100=24, period_s=30 * MINUTE)

@@ -5,6 +5,8 @@ import pytest
 from tests.week.clock import HOUR, MINUTE
 from tests.week.faults.marks import require
 
+pytestmark = pytest.mark.slow
+
 
 def test_one_of_two_gangs_that_each_lose_a_node_runs_again(cluster_of):
     cluster = cluster_of("sharing", h100=4)

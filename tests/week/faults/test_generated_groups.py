@@ -51,6 +51,7 @@ def counts(cluster):
     return {phase: status[phase] for phase in ("pending", "inqueue", "running", "completed") if status.get(phase)}
 
 
+@pytest.mark.slow
 @EACH_GANG
 def test_a_job_that_starts_promptly_costs_one_write_for_each_pod_and_no_read(cluster, api, annotated):
     job = cluster.submit("j", "a", size=10, gpus=1, work_s=5 * MINUTE, annotated=annotated)
@@ -107,6 +108,7 @@ def test_a_role_that_may_not_list_namespaces_still_finds_their_queue(api, cluste
     assert cluster.pod_group(job)["spec"]["queue"] == "a"
 
 
+@pytest.mark.slow
 @EACH_GANG
 def test_a_queue_counts_a_job_as_running_until_it_is_suspended_or_has_completed(cluster, annotated):
     job = cluster.submit("j", "a", size=2, gpus=1, work_s=10 * MINUTE, annotated=annotated)
@@ -124,6 +126,7 @@ def test_a_queue_counts_a_job_as_running_until_it_is_suspended_or_has_completed(
     assert counts(cluster) == {"completed": 1}
 
 
+@pytest.mark.slow
 @EACH_GANG
 def test_a_queue_counts_a_failed_job_as_completed_also_after_a_restart(cluster, annotated):
     job = cluster.submit("j", "a", size=10, gpus=1, crashes=True, annotated=annotated)

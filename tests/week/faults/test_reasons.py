@@ -9,6 +9,8 @@ from tests.week.faults.marks import require
 from tests.week.judge import advice
 from tests.week.judge.view import View
 
+pytestmark = pytest.mark.slow
+
 
 def without_free_h100s(cluster_of, a100=0):
     cluster = cluster_of("shipped", h100=2, a100=a100, cpu=4)

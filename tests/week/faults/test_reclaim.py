@@ -5,6 +5,8 @@ import pytest
 from tests.week.clock import DAY, HOUR, MINUTE
 from tests.week.faults.marks import require
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize("a100", [0, 1])
 def test_a_team_reclaims_h100s_although_a100s_are_idle(cluster_of, a100):

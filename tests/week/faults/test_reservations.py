@@ -6,6 +6,8 @@ import pytest
 
 from tests.week.clock import DAY, HOUR, MINUTE
 
+pytestmark = pytest.mark.slow
+
 
 def keep_submitting(cluster, team, every_s, **options):
     for number in range(DAY // every_s):

@@ -16,7 +16,7 @@ test test-slow test-all lowest compiled: export PYTHONHASHSEED ?= 1
 test test-slow test-all lowest compiled e2e fuzz soak week week-bounds: export OPENBLAS_NUM_THREADS = 1
 
 .DEFAULT_GOAL := help
-.PHONY: help venv demo test test-slow test-all lowest lint native compiled e2e e2e-scale operators-test cluster-test page screenshots fuzz soak week week-bounds bench bench-check bench-full bench-campus bench-worlds bench-e2e bench-chart docs site dist check-arm64 format clean
+.PHONY: help venv demo test test-slow test-all lowest lint native compiled decisions e2e e2e-scale operators-test cluster-test page screenshots fuzz soak week week-bounds bench bench-check bench-full bench-campus bench-worlds bench-e2e bench-chart docs site dist check-arm64 format clean
 
 help: ## Show this list
 	@sed -n 's/^\([a-z0-9-]*\):.*## \(.*\)/\1|\2/p' $(MAKEFILE_LIST) \
@@ -37,7 +37,7 @@ test: $(READY) ## Run the fast tests of every package
 	$(PYTEST) -m "$(NO_CLUSTER) and not slow and not browser"
 
 test-slow: $(READY) ## Run the tests that test-all adds to these
-	$(PYTEST) -m "$(NO_CLUSTER) and (slow or browser)"
+	$(PYTEST) -m "$(NO_CLUSTER) and (slow or browser)" $(ARGS)
 
 test-all: $(READY) ## Run every test that needs no cluster, but for the long random runs of fuzz
 	$(PYTEST) -m "$(NO_CLUSTER)"
@@ -59,13 +59,16 @@ native: $(READY) ## Build the compiled wheel as the image does, and install it i
 	$(BIN)/pip install --quiet --no-deps --no-index --target build/compiled build/wheel/vcsched-*.whl
 	ln -s ../../benchmarks ../../docs ../../spec ../../deploy ../../examples ../../pyproject.toml build/compiled
 	cp -r tests build/compiled # a link would lead back to the source
+	cd build/compiled && ../../$(BIN)/python -c 'import vcsched.framework.session as m; assert m.__file__.endswith(".so")'
 
 compiled: native ## Run the session tests on that wheel
-	cd build/compiled && ../../$(BIN)/python -c 'import vcsched.framework.session as m; assert m.__file__.endswith(".so")'
 	cd build/compiled && PYTHONPATH=. ../../$(PYTEST) -m "$(NO_CLUSTER) and not inside" \
 		$(addprefix tests/,actions cache cases columns daemon/test_watchdog.py devices eviction framework matrix model plugins scheduling search topology) \
 		tests/week/faults/test_autoscaled_queues.py \
 		$(if $(wildcard ../shared/cases),--cases ../../../shared/cases)
+
+decisions: $(READY) ## Compare every write of the scheduler with a commit's, by default HEAD (BASELINE=0.4.0 ARGS="-k vgpu")
+	@$(BIN)/python -m tests.decisions $(addprefix --baseline ,$(BASELINE)) $(ARGS)
 
 # GOGC lets the API server, etcd and kubectl collect garbage less often.
 e2e: $(READY) ## Run the tests on a real kube-apiserver and etcd, built once with Go
@@ -101,8 +104,9 @@ soak: $(READY) ## Inject faults for ten minutes and check invariants (MINUTES=1 
 week: $(READY) ## Simulate a week of cluster life and judge it (SEEDS=3,4 CONF=sharing DAYS=2 ARGS=--examples)
 	@$(BIN)/python -m tests.week $(if $(SEEDS),--seeds="$(SEEDS)") $(if $(CONF),--conf="$(CONF)") $(if $(DAYS),--days="$(DAYS)") $(ARGS)
 
-week-bounds: $(READY) ## Record the figures of CI's short week as its bounds
+week-bounds: $(READY) ## Record the figures of CI's short weeks as their bounds
 	$(BIN)/python -m tests.week.bounds
+	$(BIN)/python -m tests.week.company.bounds
 
 bench: $(READY) ## Measure the speed of the core; writes benchmarks/out/latest.json
 	$(BIN)/python -m benchmarks quick

@@ -100,4 +100,6 @@ nav:
       - Contributing: CONTRIBUTING.md
       - Cluster tests: tests/cluster/README.md
       - The week: tests/week/README.md
+      - The company: tests/week/company/README.md
+      - Record of decisions: tests/decisions/README.md
       - Changelog: CHANGELOG.md

@@ -30,7 +30,7 @@ class NoControlPlaneError(RuntimeError):
 
 
 def programs() -> Path:
-    """The folder that holds kube-apiserver and etcd, built first if need be (about 6 minutes on 2 cores).
+    """The folder that holds kube-apiserver and etcd, built first if need be (about ten minutes on 2 cores).
 
     Raises `NoControlPlaneError` when `KUBEBUILDER_ASSETS` lacks one of them, or nothing can build them.
     """

@@ -16,7 +16,9 @@ PUBLISHED = (
     "deploy/chart/values.yaml",
     "deploy/chart/dashboards/*.json",
     "tests/cluster/README.md",
+    "tests/decisions/README.md",
     "tests/week/README.md",
+    "tests/week/company/README.md",
 )
 
 

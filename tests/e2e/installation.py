@@ -32,6 +32,7 @@ class Installation:
     """
 
     def __init__(self, scheduler_kubeconfig: Path, controllers_kubeconfig: Path | None, is_forked: bool = True) -> None:
+        self.controllers_flags: tuple[str, ...] = ()
         self._is_forked = is_forked
         self._scheduler_kubeconfig = scheduler_kubeconfig
         self._controllers_kubeconfig = controllers_kubeconfig
@@ -75,7 +76,7 @@ class Installation:
             closing(Controllers(self._controllers_kubeconfig, folder / "log", is_forked=self._is_forked))
         )
         self._running.callback(_print_log, "the controllers", self._controllers)
-        self._controllers.start()
+        self._controllers.start(*self.controllers_flags)
 
 
 @contextmanager

@@ -71,6 +71,7 @@ def scheduler(plane: ControlPlane, has_controllers: bool) -> Iterator[Daemon]:
     # On a busy machine, the API server's restart in the last test outlasts the default renew deadline.
     lease = "--leader-elect-lease-duration=120s", "--leader-elect-renew-deadline=110s"
     with closing(Installation(kubeconfig, process.install(plane) if has_controllers else None)) as installation:
+        installation.controllers_flags = ("--leader-elect=false",)  # their lease has no such flags
         yield installation.start(*lease, configuration=CONFIGURATION.replace("backfill", "preempt, backfill"))
 
 

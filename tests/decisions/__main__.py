@@ -33,15 +33,21 @@ def main(baseline, expression, workers, tests):
     tree = checkout(baseline, BASELINES)
     is_commit = tree.parent == BASELINES
     _prepare(tree)
-    selection = [*(tests or TESTS), "-k", expression]
+    tests = tests or TESTS
+    their_tests = [each for each in tests if (tree / each.partition("::")[0]).exists()]
+    if not their_tests:
+        raise click.UsageError(f"{baseline} does not have {' or '.join(tests)}")
+    selection, their_selection = [*tests, "-k", expression], [*their_tests, "-k", expression]
     with TemporaryDirectory(prefix="vcsched-decisions-") as temporary:
         ours, theirs = Path(temporary, "ours"), Path(temporary, "theirs")
         have_passed = _play("the work tree", ROOT, selection, workers, ours)
+        if not ours.exists():
+            raise click.ClickException("no test of the work tree was played; see pytest's output above")
         # A commit never changes, so its record is kept.
-        kept = tree / f"record-{hashlib.sha256(repr(selection).encode()).hexdigest()[:8]}"
+        kept = tree / f"record-{hashlib.sha256(repr(their_selection).encode()).hexdigest()[:8]}"
         if is_commit and kept.exists():
             theirs = kept
-        elif not _play(baseline, tree, selection, workers, theirs):
+        elif not _play(baseline, tree, their_selection, workers, theirs):
             have_passed = False
         elif is_commit:
             theirs = shutil.move(theirs, kept.with_suffix(".partial")).rename(kept)
@@ -76,8 +82,8 @@ def _play(name, tree, selection, workers, folder):
 
 def _report(comparison, baseline):
     """Print the comparison. Raises `ClickException` unless it shows that the decisions are the same."""
-    _list("Not compared, because the baseline lacks them", comparison.only_ours)
-    _list("Not compared, because the work tree lacks them", comparison.only_theirs)
+    _list("Not compared, because only the work tree played them", comparison.only_ours)
+    _list("Not compared, because only the baseline played them", comparison.only_theirs)
     if comparison.differences:
         _list("Tests that differ", [each.test for each in comparison.differences])
         first = min(comparison.differences, key=lambda each: each.number)

@@ -66,13 +66,15 @@ def test_tests_that_one_side_lacks_are_named_and_not_compared(compared):
     assert (found.tests, found.only_ours, found.only_theirs) == (1, ["new"], ["old"])
 
 
-def test_an_unknown_baseline_is_refused():
-    assert CliRunner().invoke(main, ["--baseline", "no-such-commit"]).exit_code == 2
+@pytest.mark.parametrize("arguments", [["--baseline=no-such-commit"], [f"--baseline={ROOT}", "tests/no_such_file.py"]])
+def test_an_unknown_baseline_or_test_file_is_refused_before_anything_is_played(arguments):
+    assert CliRunner().invoke(main, arguments).exit_code == 2
 
 
 @pytest.mark.slow
 def test_a_copy_decides_the_same_until_its_tie_break_is_changed(checkout):
-    same = CliRunner().invoke(main, [f"--baseline={checkout}", *FEW_CELLS])
+    (checkout / "tests/matrix/test_exclusion.py").unlink()  # a file that only the work tree has is no obstacle
+    same = CliRunner().invoke(main, [f"--baseline={checkout}", "tests/matrix/test_exclusion.py", *FEW_CELLS])
     with (checkout / "vcsched/search/search.py").open("a") as source:
         source.write(LAST_OF_EQUAL_NODES)
     changed = CliRunner().invoke(main, [f"--baseline={checkout}", *FEW_CELLS])

@@ -1,22 +1,22 @@
 # Written by `make week-bounds`; see README.md.
 shipped:
   GPUs:
-    working, %: 64.2
+    working, %: 63.6
     idle beside a job that fits, %: 1.3
-    lost to fragmentation, %: 3.5
+    lost to fragmentation, %: 4.2
     GPU-hours held by broken gangs: 1
     longest time that a gang was broken, h: 0.0
   Waiting:
-    waits of 10 minutes or more: 168
-    median wait, h: 2.5
-    p90 wait, h: 8.9
-    longest wait, h: 48.0
+    waits of 10 minutes or more: 145
+    median wait, h: 2.7
+    p90 wait, h: 9.7
+    longest wait, h: 50.2
     waits over 24 h: 4
-    waits for a borrowed share: 23
-    median wait for a share, h: 2.7
+    waits for a borrowed share: 24
+    median wait for a share, h: 2.6
     p90 wait for a share, h: 2.7
     longest wait for a share, h: 5.2
-    team-hours of those waits: 17
+    team-hours of those waits: 19
     further team-hours, with shares by GPU type: 0
   Limits:
     limits broken: 0
@@ -51,7 +51,7 @@ shipped:
     facts without a check: 0
     faults: 0
   Advice in helps:
-    starts the job: 9
+    starts the job: 11
     does not start it: 0
   Advice to raise a capability:
     starts the job: 1
@@ -60,22 +60,22 @@ shipped:
     errors: 0
 sharing:
   GPUs:
-    working, %: 63.5
+    working, %: 62.4
     idle beside a job that fits, %: 0.8
-    lost to fragmentation, %: 3.2
+    lost to fragmentation, %: 4.5
     GPU-hours held by broken gangs: 1
     longest time that a gang was broken, h: 0.0
   Waiting:
-    waits of 10 minutes or more: 136
+    waits of 10 minutes or more: 134
     median wait, h: 2.2
     p90 wait, h: 9.7
-    longest wait, h: 55.0
+    longest wait, h: 58.0
     waits over 24 h: 5
-    waits for a borrowed share: 17
+    waits for a borrowed share: 18
     median wait for a share, h: 0.4
     p90 wait for a share, h: 1.7
     longest wait for a share, h: 2.6
-    team-hours of those waits: 9
+    team-hours of those waits: 10
     further team-hours, with shares by GPU type: 1
   Limits:
     limits broken: 0
@@ -83,7 +83,7 @@ sharing:
     jobs passed by one of a lower priority: 0
     jobs passed by one that is behind them at the same priority: 0
   Evictions:
-    jobs evicted: 11
+    jobs evicted: 12
     'needless: the preemptor fitted without it': 0
     'useless: the preemptor did not start in 5 minutes': 0
     the preemptor fitted on nodes reserved for others: 0
@@ -110,7 +110,7 @@ sharing:
     facts without a check: 0
     faults: 0
   Advice in helps:
-    starts the job: 5
+    starts the job: 4
     does not start it: 0
   Advice to raise a capability:
     starts the job: 1

@@ -3,6 +3,8 @@
 It is also copied into commits that are older than it, so it uses only `Link.send` and `Scheduler.open_session`.
 """
 
+import os
+import random
 from pathlib import Path
 
 import msgspec
@@ -36,6 +38,7 @@ def pytest_runtest_protocol(item):
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(Scheduler, "open_session", counted_open_session)
         patch.setattr(Link, "send", recorded_send)
+        patch.setattr(os, "urandom", random.Random(item.nodeid).randbytes)  # for uuids, such as those of device shares
         result = yield
     record.save(item.config.getoption("--decisions"), item.nodeid, writes)
     return result

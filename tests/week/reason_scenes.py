@@ -6,6 +6,7 @@ A scene is a generator. Each time that it yields a job, that job is told the nex
 from tests.week.clock import DAY, HOUR, MINUTE
 from tests.week.cluster.api import VOLCANO
 from tests.week.cluster.manifests import api_object, priority_class
+from tests.week.company.scenario import gpus
 from tests.week.objects import GPU
 
 SCENES = []
@@ -234,3 +235,11 @@ def evicted_pods(cluster):
     borrower = settled(cluster, "borrower", "a", 5, size=2, gpus=8)
     settled(cluster, "owner", "b", 5, gpus=8)
     yield borrower
+
+
+@scene("REFUSED_OR_FULL", conf="company", nodes=1)
+def only_a_type_at_its_capability_is_free(cluster):
+    cluster.nodes.add("a0", "a100")
+    cluster.add_queue("a", gpus(h100=2, a100=8), capability={"h100": 2})
+    settled(cluster, "first", "a", 5, gpus=6, model="a100")
+    yield settled(cluster, "any", "a", 5, gpus=4)

@@ -12,13 +12,13 @@ from functools import cache
 from string import Formatter
 from typing import NamedTuple
 
-from tests.week.judge import hold_facts, job_facts, node_facts, queue_facts
+from tests.week.judge import filter_facts, hold_facts, job_facts, node_facts, queue_facts
 from tests.week.judge.order import Line
 from tests.week.judge.phrases import Plausible, name_for, number, says
 from tests.week.judge.sentences import written
 
 RIGHT, PLAUSIBLE, WRONG, UNCHECKED = "right", "plausible", "wrong", "unchecked"
-CHECKS = node_facts.CHECKS | queue_facts.CHECKS | hold_facts.CHECKS | job_facts.CHECKS
+CHECKS = node_facts.CHECKS | queue_facts.CHECKS | hold_facts.CHECKS | job_facts.CHECKS | filter_facts.CHECKS
 
 
 class Verdict(NamedTuple):

@@ -1,6 +1,7 @@
 """Resources that no node offers share a few columns. Only names in use count, and no name lifts a queue's limit."""
 
 import random
+from unittest.mock import Mock
 
 import pytest
 
@@ -9,6 +10,7 @@ from tests.generators.faults import no_faults
 from tests.harness import SessionWorld
 from tests.health.worlds import GPU, SHIPPED
 from tests.scheduling.mixed import TREE, Mixed
+from vcsched.cache import resource_names
 from vcsched.columns.space import MOST_OF_ONE, MOST_UNOFFERED
 from vcsched.daemon.questions.queues import queues
 
@@ -65,6 +67,36 @@ def test_a_job_that_got_no_column_gets_one_when_the_other_names_are_gone_and_the
     assert world.binds() == {"default/tpu-0": "tpu"}
     assert "free column" not in repr([world.writes, queues(world.cache, world.scheduler, {})])
     assert b"free column" not in world.scheduler.metrics.exposition()
+
+
+@pytest.mark.parametrize("options", ["requests", "min_resources"])
+def test_a_job_with_more_names_than_columns_are_left_gets_those_of_a_job_that_is_deleted_later(world, options):
+    old = world.gang("old", cpu=1, requests=misspelt(MOST_UNOFFERED - 1))
+    world.session()
+    world.gang("new", cpu=1, **{options: misspelt(2, "example.com/")})
+    world.session(2)
+    assert world.cache.refused
+
+    delete(world, old)
+    world.session()
+
+    assert (world.cache.refused, world.cache.cluster_state.space.unoffered) == ({}, set(misspelt(2, "example.com/")))
+
+
+@pytest.mark.inside
+@pytest.mark.parametrize("options", ["requests", "min_resources"])
+def test_the_search_for_unused_columns_stops_when_the_refused_job_is_deleted(world, monkeypatch, options):
+    world.gang("tpu", cpu=1, requests={TPU: 4})
+    world.session()
+    typos = world.gang("typos", cpu=1, **{options: misspelt()})
+    monkeypatch.setattr(resource_names, "_unused", search := Mock(wraps=resource_names._unused))
+    world.session()
+    assert search.call_count == 1
+
+    delete(world, typos)
+    world.session(2)
+
+    assert search.call_count == 1
 
 
 def test_a_name_that_returns_does_not_count_as_the_resource_that_took_its_column(world):

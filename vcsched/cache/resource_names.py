@@ -8,19 +8,28 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from vcsched.columns.space import MOST_UNOFFERED, NO_COLUMN
+
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
     from vcsched.cache.cluster_state import ClusterState
 
 
 def free_unused_columns(cache: SchedulerCache) -> None:
-    """Free the unused columns if the space is full, and read again what had got none. No session may be open."""
+    """Free the unused columns if none is left, and read again what had got none. No session may be open."""
     state = cache.cluster_state
-    if state.space.is_full and (unused := _unused(state)):
+    if _lacks_columns(cache) and (unused := _unused(state)):
         state.space.free(unused)
         cache.forms.forget(unused)
         state.global_version += 1
         cache.resources_came()
+
+
+def _lacks_columns(cache: SchedulerCache) -> bool:
+    """Return whether a further name would get no column, or an object that still exists has got none."""
+    if len(cache.cluster_state.space.unoffered) >= MOST_UNOFFERED:
+        return True
+    return any(NO_COLUMN in flaw for flaw in cache.refused.values())
 
 
 def _unused(state: ClusterState) -> set[str]:

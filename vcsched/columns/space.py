@@ -21,6 +21,8 @@ MOST_UNOFFERED = 32
 every table, and a user may ask for any name. Resources that nodes offer always get a column."""
 MOST_OF_ONE = 100
 """So many kinds of resources one object may name."""
+NO_COLUMN = "is offered by no node, and too many other resources are asked for already"
+"""The flaw of an object that is refused because of `MOST_UNOFFERED` contains this text."""
 
 
 class Space:
@@ -35,17 +37,11 @@ class Space:
         self.version = 1
         self.unoffered: set[str] = set()
         self._freed: list[int] = []
-        self._has_refused = False  # since columns were last freed
         self._grow: list[Callable[[int], None]] = []
 
     @property
     def width(self) -> int:
         return len(self.names)
-
-    @property
-    def is_full(self) -> bool:
-        """Whether an object has got no column, or the next one would not."""
-        return self._has_refused or len(self.unoffered) >= MOST_UNOFFERED
 
     def offer(self, names: Iterable[str]) -> bool:
         """A node offers these resources. True if none did before."""
@@ -61,8 +57,7 @@ class Space:
             return f"{len(names)} kinds of resources are named; at most {MOST_OF_ONE} are read"
         new = [name for name in names if name not in self.index]
         if new and not is_of_admin and len(self.unoffered) + len(new) > MOST_UNOFFERED:
-            self._has_refused = True
-            return f"{new[-1]} is offered by no node, and too many other resources are asked for already"
+            return f"{new[-1]} {NO_COLUMN}"
         self.unoffered.update(new)
         for name in new[: len(self._freed)]:
             self._rename(self._freed.pop(), name)
@@ -75,7 +70,6 @@ class Space:
             self._rename(column, f"(free column {column})")  # no resource can have this name
             self._freed.append(column)
         self.unoffered.difference_update(names)
-        self._has_refused = False
 
     def _rename(self, column: int, name: str) -> None:
         del self.index[self.names[column]]

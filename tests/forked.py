@@ -21,13 +21,11 @@ from vcsched import actions, plugins
 _LOADED = (
     "pytest",  # multiprocessing runs the main script again in each fork
     "vcsched.cli.controllers",
-    "vcsched.cli.history",
     "vcsched.cli.main",
     "vcsched.cli.run",
     "vcsched.controllers.app",
     "vcsched.daemon.app",
     "vcsched.daemon.io_process",
-    "vcsched.history.app",
     *(module.name for module in pkgutil.iter_modules(actions.__path__, "vcsched.actions.")),
     *(module.name for module in pkgutil.iter_modules(plugins.__path__, "vcsched.plugins.")),
 )

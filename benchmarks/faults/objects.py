@@ -40,7 +40,8 @@ def job(name: str, arrival: Arrival, *, opts_in: bool) -> tuple[Workload, PodGro
     annotations = {"scheduling.volcano.sh/group-min-member": str(arrival.pods)}
     if opts_in:
         annotations["vcsched.io/safe-to-force-delete"] = "true"
-    toleration = {"key": _UNREACHABLE, "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": TOLERATION_S}
+    tolerated_s = 60 if opts_in else TOLERATION_S  # as `submit` states it
+    toleration = {"key": _UNREACHABLE, "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": tolerated_s}
     pod = {
         "schedulerName": "volcano",
         "restartPolicy": "Never",

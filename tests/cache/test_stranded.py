@@ -9,11 +9,14 @@ from tests.harness import SessionWorld
 from vcsched.cli.explain.waiting import lines
 from vcsched.daemon.questions.capacity import capacity
 from vcsched.daemon.questions.waiting import waiting
+from vcsched.eviction.release.partial_gangs import recovers_in_s
 from vcsched.kube import keys
 from vcsched.kube.link import Evict
+from vcsched.model.waiting import recovery
 from vcsched.simulator.storage.registry import stamp_of
 
 SAFE = {keys.SAFE_TO_FORCE_DELETE: "true"}
+KUEUE = {keys.KUEUE_SAFE_TO_FORCE_DELETE: "true"}
 JOB, VCJOB = "batch/v1 Job", "batch.volcano.sh/v1alpha1 Job"
 
 
@@ -49,6 +52,17 @@ def deleted_after(world, seconds):
     return sorted({write.name for write in world.of_type(Evict) if write.lost_node})
 
 
+def tolerating(*seconds, key=keys.TAINT_UNREACHABLE, effect="NoExecute"):
+    toleration = {"key": key, "operator": "Exists", "effect": effect}
+    return {"tolerations": [toleration | {"tolerationSeconds": each} for each in seconds]}
+
+
+def delete_gracefully(world):
+    pod = world.get("Pod", "train-1")
+    pod["metadata"] |= {"deletionTimestamp": stamp_of(world.now + 30), "deletionGracePeriodSeconds": 30}
+    world.upsert([pod])
+
+
 def warning(world):
     return world.events(keys.REASON_NODE_NOT_READY)[-1].message
 
@@ -58,7 +72,11 @@ def warning(world):
     [
         {"annotations": SAFE},
         {"group_annotations": SAFE},
-        {"annotations": {keys.KUEUE_SAFE_TO_FORCE_DELETE: "true"}},
+        {"annotations": SAFE, "spec": tolerating(60)},
+        {"annotations": SAFE, "spec": tolerating(-1)},
+        {"annotations": SAFE, "spec": tolerating(60, None)},
+        {"annotations": SAFE, "spec": tolerating(None, key=keys.TAINT_NOT_READY)},
+        {"annotations": SAFE, "spec": tolerating(None, effect="NoSchedule")},
         {"mode": "batch"},
         {"mode": "batch", "owner": VCJOB},
         {"mode": "batch", "owner": "kubeflow.org/v1 PyTorchJob"},
@@ -96,6 +114,7 @@ def test_a_session_reports_a_force_deletion_as_an_eviction():
         {"annotations": SAFE, "owner": "apps/v1 DaemonSet"},
         {"annotations": {keys.SAFE_TO_FORCE_DELETE: "false"}, "group_annotations": SAFE, "mode": "batch"},
         {"annotations": {keys.SAFE_TO_FORCE_DELETE: "maybe"}, "mode": "batch"},
+        {"annotations": {keys.KUEUE_SAFE_TO_FORCE_DELETE: "false"}, "mode": "batch"},
         {"mode": "batch", "owner": "apps/v1 ReplicaSet"},
         {"mode": "batch", "owner": "example.com/v1 Database"},
     ],
@@ -207,9 +226,79 @@ def test_a_kubelet_that_still_reports_gets_its_chance_to_end_the_pod():
     set_ready(world, "False", "n-1")
     assert deleted_after(world, 300) == []
 
-    pod = world.get("Pod", "train-1")
-    pod["metadata"] |= {"deletionTimestamp": stamp_of(world.now + 30), "deletionGracePeriodSeconds": 30}
-    world.upsert([pod])
+    delete_gracefully(world)
 
     assert deleted_after(world, 120) == []
     assert deleted_after(world, 30) == ["train-1"]
+
+
+@pytest.mark.parametrize("options", [{"annotations": SAFE}, {"mode": "batch"}, {"mode": "batch", "owner": VCJOB}])
+def test_a_pod_is_force_deleted_when_its_toleration_ends_and_simulations_know_when(options):
+    world = running(spec=tolerating(300), **options)
+    set_ready(world, "Unknown", "n-1")
+
+    assert warning(world).endswith(recovery.after_toleration(300))
+    assert deleted_after(world, 299) == []
+    assert recovers_in_s(world.cache) == 1
+    assert deleted_after(world, 1) == ["train-1"]
+
+
+@pytest.mark.parametrize("spec", [tolerating(None), tolerating(None, 60), {"tolerations": [{"operator": "Exists"}]}])
+@pytest.mark.parametrize("options", [{"annotations": SAFE}, {"annotations": KUEUE}, {"mode": "batch"}])
+def test_a_pod_that_tolerates_the_outage_for_ever_stays_until_its_user_follows_the_advice(options, spec):
+    world = running(spec=spec, **options)
+    set_ready(world, "Unknown", "n-1")
+    assert deleted_after(world, 86_400) == []
+    assert "delete the pod" in warning(world)
+
+    delete_gracefully(world)
+
+    assert deleted_after(world, 90) == ["train-1"]
+
+
+def test_a_tolerating_pod_without_the_annotation_is_told_to_get_one_and_to_be_deleted():
+    world = running(spec=tolerating(3600))
+
+    set_ready(world, "Unknown", "n-1")
+
+    assert warning(world).endswith(recovery.with_deletion(recovery.ANNOTATE_POD, 3600))
+
+
+def test_a_pod_that_tolerates_the_taint_out_of_service_is_not_said_to_end_until_it_is_deleted():
+    world = running(spec={"tolerations": [{"operator": "Exists"}]})
+    set_ready(world, "Unknown", "n-1", taints=[{"key": keys.TAINT_OUT_OF_SERVICE, "effect": "NoExecute"}])
+    stranded = world.cache.stranded
+    assert warning(world).endswith(recovery.TOLERATES_TAINT)
+
+    delete_gracefully(world)
+
+    assert stranded.why(stranded.of(world.job("train"))[0]).facts["remedy"] == recovery.IS_TAINTED
+
+
+def test_kueues_annotation_ends_only_a_terminating_pod_a_minute_after_its_grace_period():
+    world = running(annotations=KUEUE)
+    set_ready(world, "Unknown", "n-1")
+    assert deleted_after(world, 3600) == []
+
+    delete_gracefully(world)
+
+    assert deleted_after(world, 89) == []
+    assert deleted_after(world, 1) == ["train-1"]
+
+
+@pytest.mark.parametrize(
+    ("options", "status"),
+    [
+        ({"group_annotations": KUEUE}, "Unknown"),
+        ({"annotations": {keys.KUEUE_SAFE_TO_FORCE_DELETE: "True"}}, "Unknown"),
+        ({"annotations": KUEUE | {keys.SAFE_TO_FORCE_DELETE: "false"}}, "Unknown"),
+        ({"annotations": KUEUE}, "False"),
+    ],
+)
+def test_kueues_annotation_counts_only_as_true_on_the_pod_of_an_unreachable_node(options, status):
+    world = running(**options)
+    set_ready(world, status, "n-1")
+
+    delete_gracefully(world)
+
+    assert deleted_after(world, 3600) == []

@@ -84,7 +84,8 @@ ROWS = {
         "cache.writes.node_locks.ADMISSION_S": "Wait for a kubelet to admit a pod with a shared GPU",
     },
     "[Node failures](../tasks/node-failures.md)": {
-        "cache.stranded.UNREACHABLE_S": "Time for which a node is unreachable before its pods are force-deleted",
+        "cache.stranded.UNREACHABLE_S": "Least time for which a node is unreachable before a force deletion",
+        "cache.stranded.KUEUE_OVERDUE_S": "Wait after the grace period of a pod with Kueue's annotation",
         "cache.stranded.LARGE": "Part of the nodes whose outage stops all force deletions",
         "cache.health.failures.REPEATED": "Different jobs whose pods fail in a row before a node is tried last",
         "cache.health.failures.MEMORY_S": "Time for which a failure counts against a node",

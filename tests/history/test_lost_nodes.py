@@ -96,3 +96,46 @@ def test_a_drain_explains_only_the_plain_errors_that_follow_it(world, after_s, r
     entries = world.ask("job", namespace="default", name="train").entries
 
     assert [entry.what for entry in entries if entry.reason == reason] == [what]
+
+
+@pytest.mark.parametrize("cause", [keys.REASON_NODE_LOST, "DeletionByPodGC"])
+@pytest.mark.parametrize("has_finalizer", [True, False])
+def test_the_timeline_says_that_a_force_deleted_pod_may_still_run(world, gang, cause, has_finalizer):
+    _, lost, _ = gang
+    world.now += 60
+    world.set_status(lost, conditions=true(keys.DISRUPTION_TARGET, cause), containerStatuses=[{"state": {}}])
+    if has_finalizer:
+        world.set_status(lost, phase="Failed")
+    world.delete(lost)
+
+    assert "may still run" in eviction(world)
+    assert "ended" not in eviction(world)
+
+
+def test_the_timeline_says_that_a_pod_has_ended_if_the_kubelet_of_a_failing_node_reports_that(world, gang):
+    _, lost, _ = gang
+    world.now += 60
+
+    world.exit(lost, 137, "Error", conditions=true(keys.DISRUPTION_TARGET, "DeletionByTaintManager"))
+
+    assert "ended 60 s later" in eviction(world)
+    assert "may still run" not in eviction(world)
+
+
+@pytest.mark.parametrize("annotation", [keys.SAFE_TO_FORCE_DELETE, keys.KUEUE_SAFE_TO_FORCE_DELETE, "other"])
+def test_the_timeline_advises_to_delete_a_pod_that_tolerates_the_outage(world, annotation):
+    nodes = {node["metadata"]["name"]: node for node in world.nodes(2, cpu=1)}
+    _, pod, _ = run_job(world)
+    pod["metadata"]["annotations"][annotation] = "true"
+    pod["spec"]["tolerations"] = [{"operator": "Exists"}]
+    world.upsert([pod])
+
+    world.set_status(nodes[pod["spec"]["nodeName"]], conditions=[{"type": "Ready", "status": "Unknown"}])
+
+    assert "delete the pod" in timeline(world)
+    assert ("annotate" in timeline(world)) == (annotation == "other")
+
+
+def eviction(world):
+    (entry,) = (each for each in world.ask("job", namespace="default", name="train").entries if each.what == "evicted")
+    return entry.message

@@ -92,6 +92,9 @@ def test_workloads_that_opt_in_leave_their_dead_nodes_but_for_those_of_stateful_
             start(user, each, name, 2)
         lost = {name: user.pods(name)[-1] for name in kinds}
         annotate(user, lost.values(), keys.SAFE_TO_FORCE_DELETE, "true")
+        for pod in lost.values():  # in place of the default of five minutes
+            tolerations = [each | {"tolerationSeconds": 60} for each in pod["spec"]["tolerations"]]
+            user.request("PATCH", pod, {"spec": {"tolerations": tolerations}})
 
         kubelet.silent = {pod["spec"]["nodeName"] for pod in lost.values()}
         for node in kubelet.silent:

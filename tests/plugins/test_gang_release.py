@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from tests.cache.test_stranded import JOB, VCJOB, owned_by, set_ready
+from tests.cache.test_stranded import JOB, KUEUE, SAFE, VCJOB, deleted_after, owned_by, set_ready, tolerating
 from tests.harness import SessionWorld
 from tests.workloads.conftest import WorkloadWorld
 from vcsched.cli import shipped
@@ -182,15 +182,40 @@ def test_a_refused_release_is_not_repeated_before_the_time_is_up_again():
     assert world.evicted() == SURVIVORS
 
 
-def test_a_pod_that_tolerates_a_dead_node_for_ever_does_not_keep_its_gang_in_the_way():
+def on_a_dead_node(**options):
     world = SessionWorld(SHIPPED)
     world.nodes(2, cpu=1)
-    owned_by(world.gang("train", pods=2, cpu=1, on=["n-0", "n-1"], phase="Running"), VCJOB)
+    owned_by(world.gang("train", pods=2, cpu=1, on=["n-0", "n-1"], phase="Running", **options), VCJOB)
     world.gang("waits", cpu=1)
     world.session()
     set_ready(world, "Unknown", "n-1")
+    return world
+
+
+@pytest.mark.parametrize("spec", [{}, tolerating(None)])
+def test_a_pod_that_tolerates_a_dead_node_for_ever_does_not_keep_its_gang_in_the_way(spec):
+    world = on_a_dead_node(spec=spec)
 
     world.now += 360
+    world.session()
+
+    assert world.evicted() == SURVIVORS
+
+
+@pytest.mark.parametrize("annotations", [SAFE, KUEUE])
+def test_a_release_never_leads_to_the_force_deletion_of_a_pod_that_tolerates_the_outage(annotations):
+    world = on_a_dead_node(annotations=annotations, spec=tolerating(None))
+
+    assert deleted_after(world, 86_400) == world.evicted() == []
+    assert "delete the pod" in str(podgroup(world.cache, world.scheduler, {"key": "default/train"}))
+    assert "train-1 tolerates the outage" in world.job("train").release_note.sentence
+
+
+def test_a_gang_whose_pod_allows_force_deletion_is_released_a_minute_after_its_toleration():
+    world = on_a_dead_node(annotations=KUEUE, spec=tolerating(3600))
+    assert deleted_after(world, 3659) == world.evicted() == []
+
+    world.now += 1
     world.session()
 
     assert world.evicted() == SURVIVORS

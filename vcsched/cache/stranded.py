@@ -1,21 +1,24 @@
 """Stranded pods: those on a node that is not ready. Their jobs are told, and pods that allow it are force-deleted.
 
-Kubernetes never ends such a pod, because it may still run. The waits are measured from this scheduler's own first
-sight of an outage, so neither a restart nor a wrong clock shortens them. The writer reads the node again before it
-deletes a pod.
+Kubernetes never ends such a pod, because it may still run. A pod stays while it tolerates the outage. The waits are
+measured from this scheduler's own first sight of an outage, so neither a restart nor a wrong clock shortens them. The
+writer reads the node again before it deletes a pod.
 """
 
 from __future__ import annotations
 
 from dataclasses import dataclass
+from math import inf
 from typing import TYPE_CHECKING, Final
 
 from vcsched.cache.pod_owners import controller_ref, is_batch, stated
 from vcsched.cache.writes.evictions import DELETED, FORCE_DELETE, Evicted
 from vcsched.kube import keys
 from vcsched.kube.link import Condition, Event, Evict, Reference, Wrote
+from vcsched.kube.workloads.defaults import TOLERATION_S
 from vcsched.model import podflags
-from vcsched.model.outages import unready_condition
+from vcsched.model.outages import tolerated_outage_s, unready_condition
+from vcsched.model.rules import taints
 from vcsched.model.status import EVICTABLE
 from vcsched.model.waiting import recovery
 
@@ -27,7 +30,9 @@ if TYPE_CHECKING:
     from vcsched.model.waiting.notes import Why
 
 UNREACHABLE_S: Final = 60.0
-"""How long a node is unreachable before its pods are force-deleted."""
+"""The least time for which a node is unreachable before its pods are force-deleted."""
+KUEUE_OVERDUE_S: Final = 60.0
+"""How long after the end of its grace period Kueue force-deletes a pod with its annotation."""
 AGAIN_S: Final = 20.0
 """The interval of further attempts, for a pod that was annotated since or whose deletion has failed."""
 LARGE: Final = 0.3
@@ -72,23 +77,44 @@ class StrandedPods:
         assert task.node is not None
         return self._outages[task.node].since
 
+    def spared_s(self, task: Task) -> float:
+        """Return for how much of an outage only its toleration keeps a pod from force deletion; it may be infinity.
+
+        An eviction would end that protection. It is 0 for a pod that does not allow force deletion.
+        """
+        assert task.node is not None
+        outage, has_opted_in = self._outages[task.node], self._has_opted_in(task)
+        allows_it = _follows_kueue(task, outage) if has_opted_in is None else has_opted_in
+        return _tolerated_s(task, outage) if allows_it and self._could_be_deleted(task) else 0.0
+
     def due_times(self) -> list[float]:
-        """Return the steady times at which the pods of each node are first looked at."""
-        return [outage.since + UNREACHABLE_S for outage in self._outages.values()]
+        """Return the steady times at which each node's pods are first looked at, and at which pods are deleted."""
+        times = [
+            self._deletion_time(task, outage) for node, outage in self._outages.items() for task in self._pods_on(node)
+        ]
+        return [outage.since + UNREACHABLE_S for outage in self._outages.values()] + [at for at in times if at < inf]
 
     def why(self, task: Task) -> Why:
         """Name the node of a stranded pod, and what ends the pod."""
-        if task.node is not None and any(each.key == keys.TAINT_OUT_OF_SERVICE for each in task.node.obj.spec.taints):
-            remedy = recovery.IS_TAINTED
-        elif not self._could_be_deleted(task):
+        return recovery.POD_STRANDED(pod=task.name, node=task.node_name, remedy=self._remedy(task))
+
+    def _remedy(self, task: Task) -> str:
+        assert task.node is not None
+        pod, tolerated_s = task.pod, _tolerated_s(task, self._outages[task.node])
+        if marks := [each for each in task.node.obj.spec.taints if each.key == keys.TAINT_OUT_OF_SERVICE]:
+            stays = pod.metadata.deletion_timestamp is None and taints.tolerated_s(marks[0], pod.spec.tolerations) > 0
+            return recovery.TOLERATES_TAINT if stays else recovery.IS_TAINTED
+        if not self._could_be_deleted(task):
             remedy = recovery.TAINT_NODE
         elif self.is_large_outage:
             remedy = recovery.OUTAGE_TOO_LARGE
-        elif (has_opted_in := self._has_opted_in(task)) is None:
-            remedy = recovery.ANNOTATE_POD
+        elif (has_opted_in := self._has_opted_in(task)) is False:
+            remedy = recovery.OPTED_OUT
+        elif has_opted_in or _follows_kueue(task, self._outages[task.node]):
+            return recovery.after_toleration(tolerated_s) if tolerated_s > UNREACHABLE_S else recovery.WILL_DELETE
         else:
-            remedy = recovery.WILL_DELETE if has_opted_in else recovery.OPTED_OUT
-        return recovery.POD_STRANDED(pod=task.name, node=task.node_name, remedy=remedy)
+            remedy = recovery.ANNOTATE_POD
+        return recovery.with_deletion(remedy, tolerated_s) if tolerated_s > TOLERATION_S else remedy
 
     def advance(self) -> None:
         """Before a session, take in the nodes that changed, and delete the pods whose time has come."""
@@ -101,10 +127,10 @@ class StrandedPods:
             if outage.due <= steady:
                 outage.due = steady + AGAIN_S
                 for task in self._pods_on(node):
-                    # A kubelet that still reports gets its chance to end the pod.
-                    is_due = outage.is_unreachable or task.lingers
-                    if is_due and self._could_be_deleted(task) and self._has_opted_in(task):
+                    if (at := self._deletion_time(task, outage)) <= steady:
                         self._delete(task, node)
+                    else:
+                        outage.due = min(outage.due, at)
 
     # ------------------------------------------------------------------ nodes
 
@@ -157,16 +183,29 @@ class StrandedPods:
 
     # ------------------------------------------------------------------ force deletion
 
+    def _deletion_time(self, task: Task, outage: _Outage) -> float:
+        """Return the steady time from which a pod is force-deleted if nothing changes; infinity if it is not."""
+        if not self._could_be_deleted(task) or (has_opted_in := self._has_opted_in(task)) is False:
+            return inf
+        if has_opted_in:  # a kubelet that still reports gets its chance to end the pod
+            is_beyond_kubelet = outage.is_unreachable or task.lingers
+            return outage.since + max(UNREACHABLE_S, _tolerated_s(task, outage)) if is_beyond_kubelet else inf
+        if (grace_ends := task.pod.metadata.deletion_timestamp) is None or not _follows_kueue(task, outage):
+            return inf
+        left_s = grace_ends.timestamp() + KUEUE_OVERDUE_S - self._cache.clock()
+        return max(outage.since + UNREACHABLE_S, self._cache.steady() + left_s if left_s > 0 else 0.0)
+
     def _could_be_deleted(self, task: Task) -> bool:
         """Return whether an annotation could allow it. A StatefulSet promises at most one pod of a name."""
         is_stateful = any(owner.kind == "StatefulSet" for owner in task.pod.metadata.owner_references)
         return not (is_stateful or podflags.is_daemon(task.pod) or self._cache.options.force_delete == "never")
 
     def _has_opted_in(self, task: Task) -> bool | None:
-        """Return whether a pod allows force deletion; None if nobody has said."""
-        for annotation in keys.SAFE_TO_FORCE_DELETE, keys.KUEUE_SAFE_TO_FORCE_DELETE:
-            if (said := stated(self._cache, task, annotation, if_invalid=False)) is not None:
-                return said
+        """Return whether a pod allows force deletion once its toleration ends; None if nobody has said."""
+        if (said := stated(self._cache, task, keys.SAFE_TO_FORCE_DELETE, if_invalid=False)) is not None:
+            return said
+        if stated(self._cache, task, keys.KUEUE_SAFE_TO_FORCE_DELETE, if_invalid=False) is False:
+            return False
         return True if self._cache.options.force_delete == "batch" and is_batch(task) else None
 
     def _delete(self, task: Task, node: Node) -> None:
@@ -191,6 +230,15 @@ class StrandedPods:
 
     def _warn(self, about: Reference, reason: str, text: str) -> None:
         self._cache.outbox.send(Event(about, "Warning", reason, text))
+
+
+def _tolerated_s(task: Task, outage: _Outage) -> float:
+    return tolerated_outage_s(task.pod, is_unreachable=outage.is_unreachable)
+
+
+def _follows_kueue(task: Task, outage: _Outage) -> bool:
+    """Return whether Kueue would force-delete a pod once it is terminating. Kueue reads only the pod's annotation."""
+    return outage.is_unreachable and task.pod.metadata.annotations.get(keys.KUEUE_SAFE_TO_FORCE_DELETE) == "true"
 
 
 def _subject(task: Task) -> Reference:

@@ -7,6 +7,7 @@ from typing import Any
 import msgspec
 
 from vcsched.history.answers import PENDING, Entry, Gap, Role
+from vcsched.kube.keys import REASON_NODE_LOST
 from vcsched.kube.workloads.failures import Exit, failed_first
 
 OPEN = 1e12
@@ -14,6 +15,8 @@ OPEN = 1e12
 
 EVICTED, DELETED, DEADLINE = "Evicted", "Deleted", "DeadlineExceeded"
 """Reasons of runs."""
+LOST_NODE = (REASON_NODE_LOST, "DeletionByPodGC")
+"""The causes of runs that may go on unseen, unless they have an exit code."""
 
 
 class RunRecord(msgspec.Struct, kw_only=True):

@@ -139,9 +139,10 @@ protections from reclaim then hold only within the queue's own share."""
 INHERITED_MIN_RUNTIME = "vcsched.io/inherited-min-runtime"
 """PodGroup annotation: Set by the controllers to mark a minimum run time as the owner's, which it then follows."""
 SAFE_TO_FORCE_DELETE = "vcsched.io/safe-to-force-delete"
-"""Pod, owner or PodGroup annotation: `true` lets the scheduler end pods on an unreachable node; `false` forbids it."""
+"""Pod, owner or PodGroup annotation: `true` allows force deletion on a dead node once the pod's toleration has
+ended; `false` forbids it."""
 KUEUE_SAFE_TO_FORCE_DELETE = "kueue.x-k8s.io/safe-to-forcefully-delete"
-"""Pod annotation: Read as `vcsched.io/safe-to-force-delete`."""
+"""Pod annotation: As in Kueue, `true` allows force deletion on an unreachable node once the pod is terminating."""
 TASK_STAGES = "vcsched.io/task-stages"
 """PodGroup annotation, set by the vcjob controller: a pod of each task as JSON, if the minimum includes a task with
 `dependsOn`."""

@@ -4,11 +4,14 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from vcsched.kube.keys import POD_READY, TAINTS_OF_DOWN_NODES
+from vcsched.kube.keys import POD_READY, TAINT_NOT_READY, TAINT_UNREACHABLE, TAINTS_OF_DOWN_NODES
+from vcsched.kube.objects import Taint
 from vcsched.model.health import IN_MAINTENANCE, SET_ASIDE
+from vcsched.model.rules.taints import NO_EXECUTE, tolerated_s
 
 if TYPE_CHECKING:
     from vcsched.kube.objects import Node as NodeObject
+    from vcsched.kube.objects import Pod
     from vcsched.kube.objects.node import NodeCondition
     from vcsched.model.node import Node
 
@@ -19,6 +22,12 @@ CORDONED: Final = "cordoned"
 def unready_condition(obj: NodeObject) -> NodeCondition | None:
     """Return a node's condition Ready if it is not True, otherwise None."""
     return next((each for each in obj.status.conditions if each.type == POD_READY and each.status != "True"), None)
+
+
+def tolerated_outage_s(pod: Pod, *, is_unreachable: bool) -> float:
+    """Return how long a pod tolerates that its node is unreachable, or else not ready; 0 if it is terminating."""
+    taint = Taint(key=TAINT_UNREACHABLE if is_unreachable else TAINT_NOT_READY, effect=NO_EXECUTE)
+    return 0.0 if pod.metadata.deletion_timestamp is not None else tolerated_s(taint, pod.spec.tolerations)
 
 
 def outage_of(node: Node) -> str:

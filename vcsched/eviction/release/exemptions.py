@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from math import inf
 from typing import TYPE_CHECKING, Final
 
 from vcsched.cache.pod_owners import controller_ref, is_batch, source_of, stated
@@ -36,6 +37,9 @@ def exemption(ssn: Session, job: Job, survivors: list[Task]) -> str:
         return f"no controller would replace pod {unique[0].name}"
     if len(ssn.victim_tasks.unprotected(survivors)) < len(survivors):
         return "they are system pods, or a PodDisruptionBudget protects them"
+    stranded = ssn.cache.stranded
+    if staying := [task for task in stranded.running(job) if stranded.spared_s(task) == inf]:
+        return f"pod {staying[0].name} tolerates the outage without a limit, and an eviction would force-delete it"
     doubt = _doubt(ssn.cache, job, survivors) if None in wishes else ""
     return doubt and doubt + OVERRIDE
 

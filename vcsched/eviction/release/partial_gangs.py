@@ -16,6 +16,7 @@ from vcsched.cache.job_states import STOPPED, state_of
 from vcsched.eviction.release.exemptions import exemption
 from vcsched.eviction.release.search import Release, ReleaseSearch, pipelined
 from vcsched.framework.queues.admitted import lacks_pods
+from vcsched.kube.workloads.defaults import TOLERATION_S
 from vcsched.model import readiness
 from vcsched.model.podflags import RELEASE
 from vcsched.model.status import ALLOCATED, BINDING, EVICTABLE, PIPELINED, RELEASING
@@ -31,8 +32,8 @@ if TYPE_CHECKING:
 
 LOOK_S: Final = 15.0
 """The interval between searches for a release, while the cluster changes."""
-TOLERATED_S: Final = 360.0
-"""Kubernetes deletes a stranded pod after five minutes by default, and some controllers replace it then."""
+REPLACED_S: Final = 60.0
+"""Kubernetes deletes a stranded pod when its toleration ends, and some controllers replace it within this time."""
 _MOST_PAUSES: Final = 12  # of a gang that was never complete, in multiples of the time limit
 _OTHERS_FIRST: Final = "other jobs get their turn first"
 
@@ -111,7 +112,7 @@ class PartialGangs:
         if cause := exemption(ssn, job, survivors):
             job.release_note = recovery.NOT_RELEASED(cause=cause)
             return False
-        tolerated = [ssn.cache.stranded.since(task) + TOLERATED_S for task in stranded]
+        tolerated = [_replaced_by(ssn.cache, task) for task in stranded]
         gang, when = self._gangs[job], ""
         # A replacement comes first, and may evict only once it exists.
         replaced = ssn.cluster_state.replacing.get(job, 0.0) if job in ssn.cache.successors.expected else 0.0
@@ -143,6 +144,11 @@ def recovers_in_s(cache: SchedulerCache) -> float:
     gangs, steady = cache.plugin_state.get(RELEASE), cache.steady()
     times = cache.stranded.due_times() + (gangs.due_times() if isinstance(gangs, PartialGangs) else [])
     return min([at - steady for at in times if at > steady], default=inf)
+
+
+def _replaced_by(cache: SchedulerCache, task: Task) -> float:
+    """Return the steady time until which a gang waits for the return or the replacement of a stranded pod."""
+    return cache.stranded.since(task) + max(TOLERATION_S, cache.stranded.spared_s(task)) + REPLACED_S
 
 
 def _is_partial(ssn: Session, job: Job) -> bool:

@@ -9,7 +9,7 @@ from vcsched.history.answers import COMPLETED, FAILED
 from vcsched.history.collect.catalogue import Catalogue
 from vcsched.history.collect.gpus import gpu_type_of, gpus_of
 from vcsched.history.collect.objects import DetailedPod, Terminated, seconds
-from vcsched.history.records import DELETED, EVICTED, OPEN, Failure, JobRecord, RunRecord
+from vcsched.history.records import DELETED, EVICTED, LOST_NODE, OPEN, Failure, JobRecord, RunRecord
 from vcsched.kube import keys
 from vcsched.kube.objects import PodCondition
 from vcsched.kube.printable import printable
@@ -19,6 +19,7 @@ from vcsched.kube.workloads.status import is_driver
 from vcsched.model import podflags
 from vcsched.model.amounts.quantity import QuantityError
 from vcsched.model.amounts.requests import pod_request
+from vcsched.model.outages import tolerated_outage_s
 from vcsched.model.work import unix_time
 
 _LONGEST_TEXT = 500
@@ -37,6 +38,12 @@ def _is_on_node(pod: DetailedPod) -> bool:
     return bool(pod.spec.node_name) and (is_taken or pod.condition(keys.POD_SCHEDULED) is not None)
 
 
+def _has_exited(pod: DetailedPod) -> bool:
+    """Return whether a kubelet has reported the end of all containers. Others can set the phase of a lost pod."""
+    statuses = pod.status.container_statuses
+    return bool(statuses) and all(each.state.terminated is not None for each in statuses)
+
+
 class TrackedPod:
     """A pod of `job`, whose `progress` it updates. `run` is None until it is on a node."""
 
@@ -50,6 +57,7 @@ class TrackedPod:
         self.queue: str | None = None  # as the scheduler has recorded it
         self.is_leaving = False  # it has ended or is being deleted
         self.is_safe_to_delete = False
+        self.tolerated_s = 0.0  # how long it tolerates an unreachable node
         self._is_measured = run is not None
         self._is_stopped = False  # it was deleted before it had ended
         self._is_driver = False
@@ -77,7 +85,9 @@ class TrackedPod:
             return
         if run.task is None and (summary := known.summary(self.job.progress.owner)) is not None and summary.tasks:
             run.task = task_of(pod.metadata.annotations, summary.tasks)
-        self.is_safe_to_delete = pod.metadata.annotations.get(keys.SAFE_TO_FORCE_DELETE) == "true"
+        annotations = pod.metadata.annotations
+        said = annotations.get(keys.SAFE_TO_FORCE_DELETE, annotations.get(keys.KUEUE_SAFE_TO_FORCE_DELETE))
+        self.is_safe_to_delete, self.tolerated_s = said == "true", tolerated_outage_s(pod, is_unreachable=True)
         self._note_eviction(run, pod, job_of, now, was_stopped)
         if (self._is_stopped or run.cause) and (down := known.down_nodes.get(run.node)) is not None:
             self.lose(seconds(down.last_transition_time, self._disrupted))
@@ -162,6 +172,8 @@ class TrackedPod:
         at = min(now, seconds(max(times, default=pod.status.start_time), now))
         if self._is_stopped or (run.cause and pod.status.phase == FAILED):
             self.end(at, DELETED)
+            if run.cause in LOST_NODE and _has_exited(pod):  # without an exit code, the pod may still run
+                run.exit_code = next((end.exit_code for end in ends if end.exit_code), 0)
             if self.job.progress.owner and "low on resource: memory" in pod.status.message:  # this can use a retry
                 self._note_failure(run, run.ended, EVICTED, None)
         elif pod.status.phase == FAILED:

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from sqlalchemy import func, select
 
 from vcsched.history.answers import COMPLETED, FAILED, UNKNOWN, Entry, Run, Timeline
-from vcsched.history.records import DELETED, EVICTED, OPEN, JobRecord
+from vcsched.history.records import DELETED, EVICTED, LOST_NODE, OPEN, JobRecord
 from vcsched.history.store.arrays import blame_lowest_tasks, failed_tasks
 from vcsched.history.store.listing import fields_for, with_sums
 from vcsched.history.store.peers import explains
@@ -25,6 +25,7 @@ MOST_RUNS = 1_000
 _TOGETHER_S = 10.0  # pods that start within this time are one entry
 _NAMED_NODES = 4
 _NO_FAILURES = ("", COMPLETED, EVICTED, DELETED, UNKNOWN)
+_MAY_RUN = "a force-deleted pod may still run, or may have finished, if its node was only cut off"
 _CAUSES = {
     REASON_EVICTION_API: "a node drain or another eviction request",
     REASON_PREEMPTION: "a scheduler's preemption",
@@ -127,14 +128,16 @@ def _evictions(query: Query, job: JobRecord) -> Iterator[Entry]:
     same = runs.c.evicted, runs.c.cause, runs.c.beneficiary
     hours = (runs.c.ended - runs.c.lost_since) / 3600
     sums = func.sum(runs.c.gpus * hours), func.sum(runs.c.cpus * hours)
-    statement = select(*same, func.count(), func.max(runs.c.ended), *sums)
+    statement = select(*same, func.count(), func.count(runs.c.exit_code), func.max(runs.c.ended), *sums)
     statement = statement.where(runs.c.job == job.uid, runs.c.evicted.is_not(None)).group_by(*same).order_by(*same)
-    for at, cause, key, count, ended, gpu_hours, cpu_hours in query.db.execute(statement.limit(MOST_RUNS)):
+    for at, cause, key, count, exited, ended, gpu_hours, cpu_hours in query.db.execute(statement.limit(MOST_RUNS)):
         whom, lost = query.shown(key), hours_text(gpu_hours, cpu_hours)
         message = f"{_pods(count)} by {_CAUSES.get(cause, cause)}"
+        may_run = cause in LOST_NODE and exited < count
         if cause == REASON_NODE_LOST and ended > at:
-            message += f", ended {wait_text(ended - at)} later"
+            message += f", {'given up' if may_run else 'ended'} {wait_text(ended - at)} later"
         message += (f" for {whom}" if whom else "") + (f"; {lost} lost" if lost else "")
+        message += f"; {_MAY_RUN}" if may_run else ""
         yield Entry(at=at, what="evicted", reason=cause, message=message, beneficiary=whom)
 
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable
+from math import inf
 from typing import TYPE_CHECKING
 
 from vcsched.kube.keys import TAINT_UNSCHEDULABLE
@@ -61,6 +62,14 @@ def without_comparisons(tolerations: tuple[Toleration, ...]) -> tuple[Toleration
 def is_tolerated(taint: Taint, tolerations: Iterable[Toleration]) -> bool:
     """Whether some toleration covers this taint."""
     return any(tolerates(toleration, taint) for toleration in tolerations)
+
+
+def tolerated_s(taint: Taint, tolerations: Iterable[Toleration]) -> float:
+    """Return how long a pod may stay on a node with a NoExecute taint. As in Kubernetes, the first match decides."""
+    for toleration in tolerations:
+        if tolerates(toleration, taint):
+            return inf if toleration.toleration_seconds is None else float(max(0, toleration.toleration_seconds))
+    return 0.0
 
 
 def untolerated(taints: Iterable[Taint], tolerations: Iterable[Toleration]) -> Taint | None:

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from math import inf
 from typing import Final
 
 from vcsched.kube.keys import KEEP_BROKEN_GANG, SAFE_TO_FORCE_DELETE, TAINT_OUT_OF_SERVICE
 from vcsched.model.waiting import codes
 from vcsched.model.waiting.notes import Message
+from vcsched.model.waiting.words import wait_text
 
 POD_STRANDED: Final = Message(codes.INCOMPLETE, "pod {pod} is on node {node}, which is not ready; {remedy}")
 TAINT_NODE: Final = f"if the node is off, an administrator can taint it {TAINT_OUT_OF_SERVICE}:NoExecute"
@@ -19,6 +21,7 @@ OPTED_OUT: Final = (
     f"{SAFE_TO_FORCE_DELETE}=true with --overwrite; or, {TAINT_NODE}"
 )
 IS_TAINTED: Final = "the node is marked out of service, so Kubernetes ends the pod"
+TOLERATES_TAINT: Final = "the node is marked out of service, but the pod tolerates that taint: delete the pod"
 WILL_DELETE: Final = "the scheduler force-deletes the pod if the node does not return"
 OUTAGE_TOO_LARGE: Final = f"no pod is force-deleted while so many nodes are down; {TAINT_NODE}"
 
@@ -28,3 +31,16 @@ MAY_BE_RELEASED: Final = Message(
 )
 NOT_RELEASED: Final = Message("", "its other pods keep their nodes, because {cause}", "")
 OVERRIDE: Final = f" (the annotation {KEEP_BROKEN_GANG}=false overrides this)"
+
+
+def after_toleration(tolerated_s: float) -> str:
+    """Return the remedy for a pod that may be force-deleted, but tolerates the outage for this long."""
+    if tolerated_s == inf:
+        return "the pod tolerates the outage without a limit: delete the pod, and the scheduler force-deletes it"
+    return f"{WILL_DELETE} within the {wait_text(tolerated_s)} that the pod tolerates; delete the pod to end that wait"
+
+
+def with_deletion(remedy: str, tolerated_s: float) -> str:
+    """Add to a remedy that a pod which tolerates the outage for this long must also be deleted."""
+    length = "without a limit" if tolerated_s == inf else f"for {wait_text(tolerated_s)}"
+    return f"{remedy}; also delete the pod, which tolerates the outage {length}"

@@ -38,10 +38,12 @@ class Gap(Part, kw_only=True):
 
 
 class Answer(Part, tag_field="formatVersion", tag=ANSWER, kw_only=True):
-    """`gaps` are those that overlap the period. Nothing is complete before `recorded_since`."""
+    """`gaps` are those that overlap the period. Nothing is complete before `recorded_since`. With
+    `temporary_storage`, all records are lost when the history's pod is replaced."""
 
     gaps: list[Gap]
     recorded_since: float
+    temporary_storage: bool = False
 
 
 class Job(Part, kw_only=True):
@@ -165,12 +167,14 @@ class Usage(Answer, kw_only=True):
     Parameters: the period, the filters, `by` (queue, the default; namespace; user; gpu-type; or label:KEY), `gpuType`
     and `step`. With `step`, every row has a bucket for each `step` seconds from `since`, at most 400. With `gpuType`,
     only the pods count that had GPUs of that type. A job counts for each type on which it ran in the period.
+    `complete` says that the period has ended, has no gap, and does not begin before `recorded_since`.
     """
 
     by: str
     gpu_type: str = ""
     since: float
     until: float
+    complete: bool = False
     rows: list[UsageRow]
 
 

@@ -8,5 +8,6 @@ ProcessCollector(registry=REGISTRY)
 RECORDED = Gauge(
     "vcsched_history_recorded_timestamp_seconds", "The time up to which the database is complete.", registry=REGISTRY
 )
+TEMPORARY = Gauge("vcsched_history_temporary_storage", "1 if the database is lost with its pod.", registry=REGISTRY)
 UNWRITTEN = Gauge("vcsched_history_unwritten_rows", "Changes that wait for the database.", registry=REGISTRY)
 ERRORS = Counter("vcsched_history_database_errors", "Failed attempts to use the database.", registry=REGISTRY)

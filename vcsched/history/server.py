@@ -38,13 +38,16 @@ class _Posted(msgspec.Struct):
     visible: list[str] | None
 
 
-def answer_routes(engine: Engine, admits: Admits, open_gap: Callable[[], str] = lambda: "") -> list[web.RouteDef]:
+def answer_routes(
+    engine: Engine, admits: Admits, open_gap: Callable[[], str] = lambda: "", *, is_temporary: bool = False
+) -> list[web.RouteDef]:
     """Return the routes of `ANSWERS`. They have threads of their own, so that slow questions cannot delay a write."""
     threads = ThreadPoolExecutor(_READERS, "reader")
 
     def read(name: str, posted: _Posted, cause: str) -> bytes:
         with engine.connect() as db:
-            return msgspec.json.encode(ANSWERS[name](Query(db, posted.query, posted.visible, time.time(), cause)))
+            query = Query(db, posted.query, posted.visible, time.time(), cause, is_temporary=is_temporary)
+            return msgspec.json.encode(ANSWERS[name](query))
 
     async def answer(request: web.Request) -> web.Response:
         if not await admits(request):

@@ -34,15 +34,24 @@ class QueryError(Exception):
 class Query:
     """`visible` has the namespaces that the caller may see, or is None for all.
 
-    `open_gap` is the cause of a gap that has lasted since the last write, or "".
+    `open_gap` is the cause of a gap that has lasted since the last write, or "". `is_temporary` says that the
+    database is on temporary storage.
     """
 
     def __init__(
-        self, db: Connection, given: Mapping[str, str], visible: list[str] | None, now: float, open_gap: str = ""
+        self,
+        db: Connection,
+        given: Mapping[str, str],
+        visible: list[str] | None,
+        now: float,
+        open_gap: str = "",
+        *,
+        is_temporary: bool = False,
     ) -> None:
         self.db = db
         self.now = now
         self._open_gap = open_gap
+        self._is_temporary = is_temporary
         self._given = given
         self._visible = visible
         self.since, self.until = self.number("since", 0.0), self.number("until", OPEN)
@@ -91,7 +100,7 @@ class Query:
         began, seen = self.db.execute(select(coverage.c.since, coverage.c.seen)).one()
         if self._open_gap and (seen or self.now) <= until:
             found.append(Gap(since=seen or self.now, until=None, cause=self._open_gap))
-        return {"gaps": found, "recorded_since": began or self.now}
+        return {"gaps": found, "recorded_since": began or self.now, "temporary_storage": self._is_temporary}
 
     def shown(self, key: str) -> str:
         """Return "namespace/name" of a job if the caller may see it."""

@@ -28,7 +28,7 @@ from vcsched.kube import keys
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.workloads.outline import Obj, at
 
-_SHELL = ("sh", "-c", f"{launcher.OWN_HOME}\ncommand -v bash >/dev/null && exec bash; exec sh")
+_SHELL = ("sh", "-c", f"{launcher.part('home')}\ncommand -v bash >/dev/null && exec bash; exec sh")
 
 
 class _Command(CommandForSlurmUsers):
@@ -109,7 +109,7 @@ def _enter(kubectl: str, words: tuple[str, ...], rank: int | None, namespace: st
 
 
 def _attach(kubectl: str, pod: Obj, container: str, command: tuple[str, ...]) -> int:
-    flags = [f"--{name}={given(name)}" for name in ("kubeconfig", "context") if given(name)]
+    flags = kubectl_flags()
     flags += ["-n", pod["metadata"]["namespace"], f"--container={container}", "-it" if sys.stdin.isatty() else "-i"]
     return subprocess.call([kubectl, "exec", *flags, pod["metadata"]["name"], "--", *command])
 

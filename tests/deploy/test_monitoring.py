@@ -40,6 +40,7 @@ SERIES = {
     "VcschedGangWaitingLong": {"vcsched_longest_wait_seconds": ("0+60x40", "3000+60x40")},
     "VcschedControllersDown": {"up": ("1x40", "0x40")},
     "VcschedHistoryNotRecording": {"vcsched_history_recorded_timestamp_seconds": ("0+60x40", "60x40")},
+    "VcschedHistoryOnTemporaryStorage": {"vcsched_history_temporary_storage": ("1x20 0x20", "1x40")},
 }
 
 

@@ -66,13 +66,13 @@ def sample(now):
 
 
 @contextmanager
-def served(folder, batch):
+def served(folder, batch, *, is_temporary=False):
     """Serve a new SQLite database with these records from a thread; yields the URL."""
     engine = engine_of(f"sqlite:///{folder}/history.db")
     migrate(engine)
     write(engine, batch)
     app = web.Application()
-    app.add_routes(answer_routes(engine, is_local))
+    app.add_routes(answer_routes(engine, is_local, is_temporary=is_temporary))
     runner, loop = web.AppRunner(app), asyncio.new_event_loop()
     thread = threading.Thread(target=loop.run_forever)
     thread.start()

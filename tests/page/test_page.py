@@ -73,7 +73,7 @@ def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     spec = {"tasks": [{"name": "w", "replicas": 2, "template": operators.template()}]}
     paused = operators.made("batch.volcano.sh/v1alpha1", "Job", "paused", spec)
     objects = [*world().objects(), paused | {"status": {"state": {"phase": "Aborted"}}}]
-    with ApiServer(objects) as server, served(tmp_path_factory.mktemp("history"), records()) as url:
+    with ApiServer(objects) as server, served(tmp_path_factory.mktemp("history"), records(), is_temporary=True) as url:
         config = server.write_kubeconfig(tmp_path_factory.mktemp("page") / "kubeconfig")
         with as_installed(
             config, f"--page-address=127.0.0.1:{port}", f"--history-url={url}", configuration=WITH_TOPOLOGY
@@ -309,6 +309,15 @@ def test_the_history_has_timelines_and_usage_and_names_stay_text(page: Page, add
     bars = page.get_by_role("img", name="GPU-hours of ada").locator("title").all_text_contents()
     assert sum(float(bar.split()[0]) for bar in bars) == pytest.approx(25, abs=1)
     assert ODD in look(page, address, "usage?by=user&days=30")
+
+
+def test_the_views_of_the_history_warn_while_its_storage_is_temporary(page: Page, address: str) -> None:
+    assert ["temporary storage" in look(page, address, view) for view in ("usage", "history")] == [True, True]
+
+    lasting = told(address, "history/usage") | {"temporaryStorage": False}
+    page.route("**/api/history/usage*", lambda route: route.fulfill(json=lasting))
+
+    assert "temporary storage" not in look(page, address, "usage")
 
 
 def test_a_suspended_vcjob_is_listed_and_explained(page: Page, address: str) -> None:

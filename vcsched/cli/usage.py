@@ -5,6 +5,8 @@ from __future__ import annotations
 import csv
 import io
 import re
+from collections.abc import Sequence
+from functools import partial
 from typing import Any
 
 import click
@@ -13,6 +15,7 @@ from vcsched.cli import suggestions
 from vcsched.cli.asking import SCHEDULER, ask, show
 from vcsched.cli.gpu_types import type_advice
 from vcsched.cli.options import ALL_NAMESPACES, SELECTOR
+from vcsched.cli.past.coverage import COLUMNS, TEMPORARY, Coverage
 from vcsched.cli.past.questions import warn_of_gaps
 from vcsched.cli.past.times import length, moment, period_options
 from vcsched.cli.tables import table
@@ -50,6 +53,7 @@ def usage(all_namespaces: bool, gpu_type: str, daemon: str, token: str, output: 
     Hours count what pods requested while they were on a node, running ones included. Lost hours are the part that
     evictions and hardware failures discarded; HW-LOST appears if there were any of the latter.
     A wait lasts from a job's submission to its first start.
+    Every output format says whether records of the period are missing.
     """
     query |= {"namespace": ""} if all_namespaces else {}
     answer = ask(daemon, token, "/history/usage", query | {"gpuType": gpu_type})
@@ -61,16 +65,20 @@ def usage(all_namespaces: bool, gpu_type: str, daemon: str, token: str, output: 
             click.echo(
                 printable(f"Warning: none of the jobs used {gpu_type}; {type_advice(gpu_type, types)}"), err=True
             )
+    coverage = Coverage(answer, query)
     if output == "csv":
-        click.echo(_csv(answer), nl=False)
+        click.echo(_csv(answer, coverage), nl=False)
     else:
-        show(answer, output, _lines)
+        show(answer, output, partial(_lines, remarks=coverage.remarks()))
     warn_of_gaps(answer, query["since"])
+    if answer.get("temporaryStorage"):
+        click.echo(f"Warning: {TEMPORARY}", err=True)
 
 
-def _lines(answer: dict[str, Any], _: bool) -> list[str]:
+def _lines(answer: dict[str, Any], _: bool, remarks: Sequence[str] = ()) -> list[str]:
     rows, span = answer["rows"], f"from {moment(answer['since'])} to {moment(answer['until'])}"
     span = f"on {answer['gpuType']} {span}" if answer.get("gpuType") else span
+    span += f" ({'; '.join(remarks)})" if remarks else ""
     if not rows:
         return [f"No jobs found {span}."]
     hardware = [name for name in _HARDWARE if any(row.get(name) for row in rows)]
@@ -100,12 +108,14 @@ def _cells(row: dict[str, Any]) -> tuple[object, ...]:
     return row["key"] or "<none>", row["jobs"], *(f"{row[name]:,.2f}" for name in _HOURS), row["evictions"], *waits
 
 
-def _csv(answer: dict[str, Any]) -> str:
-    text = io.StringIO()
+def _csv(answer: dict[str, Any], coverage: Coverage) -> str:
+    """Return the sums, with the coverage at the end of each row. A comment or a footer would break CSV readers."""
+    text, numbers, covered = io.StringIO(), (*_SUMS, *_WAITS, *_HARDWARE), [_inert(each) for each in coverage.cells()]
+    rows = answer["rows"] or ([{"key": ""}] if coverage.remarks() else [])  # a header alone would claim zero usage
     writer = csv.writer(text, quoting=csv.QUOTE_NONNUMERIC, lineterminator="\n")
-    writer.writerow([answer["by"], *_SUMS, *_WAITS, *_HARDWARE])
-    for row in answer["rows"]:
-        writer.writerow([_inert(row["key"]), *(round(row.get(name, 0), 4) for name in (*_SUMS, *_WAITS, *_HARDWARE))])
+    writer.writerow([answer["by"], *numbers, *COLUMNS])
+    for row in rows:
+        writer.writerow([_inert(row["key"]), *(round(row.get(name, 0), 4) for name in numbers), *covered])
     return text.getvalue()
 
 

@@ -77,6 +77,11 @@
   for: 5m
   severity: warning
   summary: Job history is not being recorded.
+- alert: VcschedHistoryOnTemporaryStorage
+  expr: max(vcsched_history_temporary_storage{ {{- $history -}} }) == 1
+  for: 15m
+  severity: warning
+  summary: Job history is on temporary storage, and is erased when its pod is replaced.
 {{- end }}
 {{- end }}
 

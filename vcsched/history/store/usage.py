@@ -8,6 +8,7 @@ from math import ceil
 from sqlalchemy import ColumnElement, Executable, Subquery, case, func, select
 
 from vcsched.history.answers import COMPLETED, Bucket, Usage, UsageRow
+from vcsched.history.coverage import missing_parts
 from vcsched.history.store.peers import HARDWARE, PEERS_AFTER_S, PEERS_BEFORE_S
 from vcsched.history.store.query import Query, QueryError, label
 from vcsched.history.store.tables import jobs, objects, runs
@@ -67,8 +68,10 @@ def usage(query: Query) -> Usage:
             bucket.gpu_hours += _share(parts[:3], number, first, last, step)
             bucket.cpu_hours += _share(parts[3:], number, first, last, step)
     ordered = sorted(rows.values(), key=lambda row: (-row.gpu_hours, -row.cpu_hours, row.key))
-    gpu_type = query.text("gpuType")
-    return Usage(by=by, gpu_type=gpu_type, since=since, until=until, rows=ordered, **query.coverage(query.since, until))
+    gpu_type, covered = query.text("gpuType"), query.coverage(query.since, until)
+    asked = query.number("since", since), query.number("until", until)
+    missing = missing_parts(*asked, recorded=(covered["recorded_since"], until), gaps=covered["gaps"])
+    return Usage(by=by, gpu_type=gpu_type, since=since, until=until, complete=not missing, rows=ordered, **covered)
 
 
 def _has_types(query: Query) -> bool:

@@ -2,7 +2,7 @@
 
 import { html, nothing } from "../lib/lit-html.js";
 import { get } from "./api.js";
-import { chips, gaps, moment, period, periods } from "./past.js";
+import { chips, gaps, moment, period, periods, storage } from "./past.js";
 import { count, tail } from "./words.js";
 
 const STATES = { "": "All", Completed: "Completed", Failed: "Failed", Cancelled: "Cancelled" };
@@ -29,7 +29,7 @@ export async function history({ path: [uid], query }) {
           @change=${(event) => (location.hash = link({ search: event.target.value }))}
         />
       </div>
-      ${gaps(list, since)}
+      ${storage(list)} ${gaps(list, since)}
     </div>
     <div class="two wide">
       <section class="sheet" aria-label="Jobs">

@@ -1,4 +1,4 @@
-// What the views of the job history share: the period, times, and the gaps in the records.
+// What the views of the job history share: the period, times, and warnings about the records.
 
 import { html, nothing } from "../lib/lit-html.js";
 import { age, count } from "./words.js";
@@ -24,8 +24,16 @@ export const moment = (at, timeStyle = "short") => new Date(at * 1000).toLocaleS
 
 const during = ({ since, until }) => (until ? `for ${age(Math.ceil(until - since))} from ${moment(since)}` : `since ${moment(since)}`);
 
+export const storage = (answer) =>
+  answer.temporaryStorage
+    ? html`<p class="note">
+        <b class="bad">The history is on temporary storage.</b> It is erased whenever its pod is replaced, as in a node drain. An
+        administrator can give it a volume or a database.
+      </p>`
+    : "";
+
 export const gaps = (answer, since = Infinity) => html`
-  ${since < answer.recordedSince ? html`<p class="note soft">The history begins on ${moment(answer.recordedSince)}.</p>` : ""}
+  ${since < answer.recordedSince ? html`<p class="note">The history begins on ${moment(answer.recordedSince)}, so earlier jobs may be missing.</p>` : ""}
   ${answer.gaps
     .slice(-NAMED_GAPS)
     .map((gap) => html`<p class="note">Records may be missing ${during(gap)}: ${gap.cause}.</p>`)}

@@ -2,7 +2,7 @@
 
 import { html, svg } from "../lib/lit-html.js";
 import { get } from "./api.js";
-import { chips, gaps, moment, period, periods } from "./past.js";
+import { chips, gaps, moment, period, periods, storage } from "./past.js";
 import { age, count, number, tail } from "./words.js";
 
 const GROUPS = { queue: "Queue", namespace: "Namespace", user: "User" };
@@ -26,7 +26,7 @@ export async function usage({ query }) {
       <div class="tools">${chips(GROUPS, by, (by) => link({ by }))}</div>
       <div class="tools">${chips(UNITS, unit, (unit) => link({ unit }))}</div>
     </div>
-    ${gaps(answer, since)}
+    ${storage(answer)} ${gaps(answer, since)}
     ${rows.length ? [charts(rows.slice(0, CHARTS), unit, since, BAR_HOURS[days]), sums(rows, unit, by)] : html`<p class="sheet first">No jobs.</p>`}
   `;
 }

@@ -1,0 +1,26 @@
+"""The parts of a period for which sums may be too low. The history and its clients apply the same rule."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from vcsched.history.answers import Gap
+
+NO_RECORDS = "the history has no records of that time"
+NOT_OVER = "the period has not ended"
+
+
+def missing_parts(since: float, until: float, *, recorded: tuple[float, float], gaps: Iterable[Gap]) -> list[Gap]:
+    """Return the gaps and what lies outside the `recorded` times, clipped to a period and in order of their starts.
+
+    A history that was erased looks like a new one, so the time before its first record always counts as missing.
+    """
+    parts = [
+        Gap(since=since, until=recorded[0], cause=NO_RECORDS),
+        *gaps,
+        Gap(since=recorded[1], until=until, cause=NOT_OVER),
+    ]
+    clipped = [
+        (max(since, gap.since), min(until, recorded[1] if gap.until is None else gap.until), gap) for gap in parts
+    ]
+    return [Gap(since=begin, until=end, cause=gap.cause) for begin, end, gap in clipped if begin < end]

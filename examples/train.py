@@ -19,14 +19,22 @@ import torch.distributed as dist
 from torch import nn
 
 
-def save(state: dict[str, object], path: Path) -> None:
-    """Replace the checkpoint in one step. A pod on an unreachable node may still write, so each has its own draft."""
-    draft = path.with_suffix(f".{uuid.uuid4().hex}")
+def checkpoints(name: Path) -> list[Path]:
+    """Return the files such as checkpoint-00000020.pt for the name checkpoint.pt, with the highest step last."""
+    return sorted(name.parent.glob(f"{name.stem}-{'[0-9]' * 8}{name.suffix}"))
+
+
+def save(state: dict[str, object], name: Path) -> None:
+    """Add a whole checkpoint, and keep the two latest. A pod on an unreachable node may still write; with the step in
+    the file's name, it replaces no later one."""
+    draft = name.with_suffix(f".{uuid.uuid4().hex}")
     with draft.open("wb") as file:
         torch.save(state, file)
         file.flush()
         os.fsync(file.fileno())
-    draft.replace(path)
+    draft.replace(name.with_stem(f"{name.stem}-{state['step']:08}"))
+    for old in checkpoints(name)[:-2]:
+        old.unlink(missing_ok=True)
 
 
 def main() -> None:
@@ -42,8 +50,8 @@ def main() -> None:
     model = nn.parallel.DistributedDataParallel(nn.Sequential(nn.Linear(16, 64), nn.Tanh(), nn.Linear(64, 1)))
     optimizer = torch.optim.SGD(model.parameters(), lr=0.01, momentum=0.9)
     done = 0
-    if args.checkpoint.exists():
-        state = torch.load(args.checkpoint)
+    if (latest := max(checkpoints(args.checkpoint), default=args.checkpoint)).exists():
+        state = torch.load(latest)
         model.load_state_dict(state["model"])
         optimizer.load_state_dict(state["optimizer"])
         done = state["step"]

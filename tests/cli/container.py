@@ -5,6 +5,7 @@ import re
 import shlex
 import subprocess
 import tempfile
+import uuid
 from pathlib import Path
 
 import pytest
@@ -13,6 +14,8 @@ from click.testing import CliRunner
 
 from vcsched.cli.main import main
 from vcsched.cli.submit import command, files, launcher
+from vcsched.kube import keys
+from vcsched.kube.workloads.outline import at
 
 
 class Submitted:
@@ -24,8 +27,9 @@ class Submitted:
             self.job = next(yaml.load_all(self.done.stdout, yaml.CSafeLoader))
             self.pod = self.job["spec"]["template"]["spec"]
             (self.container,) = self.pod["containers"]
+            self._uid = str(uuid.uuid4())
 
-    def start(self, index=0, shell="sh", in_last_pod=False):
+    def start(self, index=0, shell="sh", in_last_pod=False, pod="pod"):
         assert self.done.exit_code == 0, self.done.output
         is_mounted = files.FOLDER in [each["mountPath"] for each in self.container["volumeMounts"]]
         if not in_last_pod:
@@ -39,7 +43,14 @@ class Submitted:
             return re.sub(rf"(?<![\w.]){files.FOLDER}\b", folder, text.replace("$$", "$"))
 
         env = {"PATH": os.environ["PATH"], "JOB_COMPLETION_INDEX": str(index)}
-        env |= {each["name"]: local(each.get("value", str(index))) for each in self.container["env"]}
+        fields = {
+            "metadata.name": pod,
+            f"metadata.labels['{keys.BATCH_CONTROLLER_UID}']": self._uid,
+            f"metadata.annotations['{keys.COMPLETION_INDEX}']": str(index),
+        }
+        for each in self.container["env"]:
+            field = at(each, "valueFrom.fieldRef.fieldPath")
+            env[each["name"]] = fields[field] if field else local(each["value"])
         first, *rest = map(local, self.container["command"])
         return subprocess.Popen(
             [*(shell.split() if first == "sh" else [first]), *rest],
@@ -52,9 +63,9 @@ class Submitted:
             start_new_session=True,  # as in a container, so that `kill 0` reaches nothing else
         )
 
-    def run(self, index=0, shell="sh", in_last_pod=False):
+    def run(self, index=0, shell="sh", in_last_pod=False, pod="pod"):
         """Return the log and the exit code."""
-        with self.start(index, shell, in_last_pod) as process:
+        with self.start(index, shell, in_last_pod, pod) as process:
             return process.stdout.read(), process.wait()
 
     @property

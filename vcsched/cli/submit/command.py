@@ -14,7 +14,7 @@ from vcsched.cli.cluster import connected
 from vcsched.cli.logs.progress import Progress, say
 from vcsched.cli.logs.streams import Logs
 from vcsched.cli.plan import job_lines
-from vcsched.cli.submit import checks, files, manifest, options, policies
+from vcsched.cli.submit import checks, fence, files, manifest, options, policies
 from vcsched.cli.submit.creation import create, say_start
 from vcsched.cli.submit.directives import CommandForSlurmUsers
 from vcsched.cli.submit.paths import path_warnings
@@ -88,6 +88,11 @@ from vcsched.kube.workloads.outline import Obj
 @click.option(
     "--log-dir", default="", metavar="PATH", help="Keep each rank's output in a file in this folder of a --volume."
 )
+@click.option(
+    "--force-delete",
+    is_flag=True,
+    help="Replace a pod on an unreachable node even if no fence can keep it from writing to a --volume.",
+)
 @click.option("-f", "--follow", is_flag=True, help="Stream the logs, and end with the job's exit code.")
 @click.option("--dry-run", is_flag=True, help="Print the YAML, and say on stderr whether the job would start now.")
 @click.option(
@@ -116,6 +121,8 @@ def submit(follow: bool, dry_run: bool, output: str, **wanted: Any) -> None:
     options.complete(wanted)
     for warning in path_warnings(wanted):
         say(f"Warning: {warning}")
+    if on_outage := fence.decide(wanted):
+        say(on_outage)
     objects = manifest.objects(wanted)
     if dry_run:
         _try(objects, wanted["daemon"], wanted["token"], output)

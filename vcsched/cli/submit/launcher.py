@@ -1,7 +1,7 @@
 """Builds the program in POSIX shell that prepares a container and then starts the user's command.
 
 The program consists of the files in `sh` that the job needs, each after the variables that it reads. A job that needs
-no preparation gets none, so its image needs no shell.
+no preparation and no fence gets none, so its image needs no shell.
 """
 
 from __future__ import annotations
@@ -16,6 +16,7 @@ from importlib import resources
 from vcsched.cli.logs.progress import LOG_FILE, Progress
 from vcsched.cli.submit.files import FOLDER
 from vcsched.cli.submit.script import Script
+from vcsched.kube import keys
 from vcsched.kube.workloads import arrays
 from vcsched.kube.workloads.outline import Obj, items
 
@@ -29,6 +30,26 @@ _ARRAY_ID = "SLURM_ARRAY_JOB_ID"
 _LONGEST_VARIABLE = 100_000  # Linux limits a variable to 128 KiB
 _SHELL = re.compile(r"(.*/)?(ba|da|a|z|k)?sh|.*\.(ba)?sh")
 _WORK = f"{FOLDER}/.work"
+_PYTHON = re.compile(r"python[0-9.]*")
+_PYTHON_TOOLS = ("torchrun", "accelerate", "deepspeed")
+_FIND_SHELL = """\
+import os, sys
+is_plain = all(name.replace("_", "a").isalnum() and not name[0].isdigit() for name in os.environ)
+shell = ["sh"] if is_plain else ["bash", "--posix"]
+try:
+    os.execvp(shell[0], shell + sys.argv[1:])
+except OSError:
+    os.write(2, ("vcsched: this pod has no fence, since the image has no %s\\n" % shell[0]).encode())
+    os.execvp(sys.argv[4], sys.argv[4:])"""
+"""Takes the arguments of `sh -c`, and runs the command by itself in an image that has Python and no shell. Only bash
+passes on variables with names such as `api-key`."""
+
+POLL_S = 5.0
+"""The interval at which a pod reads the record of its fence."""
+PATIENCE = 5
+"""The polls for which such a read may hang before the program is paused."""
+WAIT_S = 35.0
+"""How long a pod waits for an earlier one that has not recorded its end. By then that one is killed or paused."""
 
 
 def part(name: str, **inputs: str) -> str:
@@ -40,11 +61,42 @@ def part(name: str, **inputs: str) -> str:
 
 def command(wanted: Obj) -> list[str]:
     """Return the container's command. A script is one of its words, where the controller `retry` looks for torchrun."""
-    script, preparation = wanted["script"], list(_preparation(wanted))
-    if not (preparation or wanted["log_file"]):
+    script = wanted["script"]
+    if _needs_shell(wanted):
+        parts = [part("fail"), part("home"), *_preparation(wanted), *_start(wanted)]
+    elif wanted["fence"]:
+        parts = list(_start(wanted))
+    else:
         return list(wanted["command"])
-    program = "\n".join([part("fail"), part("home"), *preparation, *_start(wanted)])
-    return ["sh", "-c", program, "vcsched", *([script.text] if script else []), *wanted["command"]]
+    return [
+        *shell_for(wanted),
+        "-c",
+        "\n".join(parts),
+        "vcsched",
+        *([script.text] if script else []),
+        *wanted["command"],
+    ]
+
+
+def shell_for(wanted: Obj) -> list[str]:
+    """Return the words that start a shell and need no more of the image than the job does; none if there are none."""
+    if _needs_shell(wanted):
+        return ["sh"]
+    first = wanted["command"][0] if wanted["command"] else ""
+    folder, name = posixpath.split(first)
+    if name == "bash":
+        return [first, "--posix"]
+    if _SHELL.fullmatch(name):
+        return [first if name == "sh" else "sh"]
+    if _PYTHON.fullmatch(name):
+        return [first, "-c", _FIND_SHELL]
+    return [posixpath.join(folder, "python3"), "-c", _FIND_SHELL] if name in _PYTHON_TOOLS else []
+
+
+def own_fields(wanted: Obj) -> dict[str, str]:
+    """Return the variables by which the program knows its pod, each with the path of the pod's field."""
+    fields = {"VCSCHED_POD": "metadata.name"} if wanted["fence"] or wanted["log_file"] else {}
+    return fields | ({"VCSCHED_JOB_UID": f"metadata.labels['{keys.BATCH_CONTROLLER_UID}']"} if wanted["fence"] else {})
 
 
 def variables(wanted: Obj) -> dict[str, str]:
@@ -69,6 +121,11 @@ def session(job: Progress, words: tuple[str, ...]) -> tuple[str, ...]:
     return ("sh", "-c", "\n".join([*lines, 'exec "$@"']), "vcsched", *words) if lines else words
 
 
+def _needs_shell(wanted: Obj) -> bool:
+    is_renumbered = wanted["array"] and wanted["array"].is_renumbered
+    return bool(wanted["script"] or wanted["archive"] or wanted["log_file"] or is_renumbered)
+
+
 def _preparation(wanted: Obj) -> Iterator[str]:
     script, array = wanted["script"], wanted["array"]
     if script and _ARRAY_ID in wanted["env"]:
@@ -85,11 +142,14 @@ def _preparation(wanted: Obj) -> Iterator[str]:
 
 def _start(wanted: Obj) -> Iterator[str]:
     """Run the command. A script is supervised, and a shell, as that passes on no signal."""
-    log_file = wanted["log_file"]
-    if not (log_file or wanted["script"] or any(map(_SHELL.fullmatch, wanted["command"]))):
+    log_file, folders = wanted["log_file"], wanted["fence"]
+    if not (log_file or folders or wanted["script"] or any(map(_SHELL.fullmatch, wanted["command"]))):
         yield 'exec "$@"'
         return
     yield from (part("processes"), part("terminate"))
+    if folders:
+        times = {"poll_s": f"{POLL_S:g}", "patience": str(PATIENCE), "wait_s": f"{WAIT_S:g}"}
+        yield part("fence", folders=shlex.join(folders), **times)
     yield f"_log={_with_rank(log_file)}\n{part('open_log')}" if log_file else "exec 3>&1 4>&2"
     yield part("supervise")
     if log_file:

@@ -91,8 +91,7 @@ def _job(wanted: Obj) -> Obj:
         "subdomain": name if pods > 1 else "",
         "priorityClassName": wanted["priority_class"],
         "activeDeadlineSeconds": time_s,  # that of the Job would count the time in the queue
-        "tolerations": [{"key": wanted["gpu_resource"], "operator": "Exists", "effect": "NoSchedule"}]
-        * bool(wanted["gpus"]),
+        "tolerations": _tolerations(wanted),
         "containers": [_set(container)],
         "nodeSelector": wanted["selector"],
         "volumes": volumes,
@@ -125,6 +124,13 @@ def _job(wanted: Obj) -> Obj:
     return {"apiVersion": "batch/v1", "kind": "Job", "metadata": meta, "spec": spec}
 
 
+def _tolerations(wanted: Obj) -> list[Obj]:
+    """A pod is not force-deleted while it tolerates the outage, which by Kubernetes' default is for five minutes."""
+    gpus = {"key": wanted["gpu_resource"], "operator": "Exists", "effect": "NoSchedule"}
+    outage = {"key": keys.TAINT_UNREACHABLE, "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 60}
+    return [gpus] * bool(wanted["gpus"]) + [outage] * (not wanted["no_force_delete"])
+
+
 def _volumes(wanted: Obj) -> tuple[list[Obj], list[Obj]]:
     """Return the volumes and their mounts. A claim is one volume however often it is mounted, as kubelets require."""
     shm = _set({"medium": "Memory", "sizeLimit": wanted["shm_size"]})
@@ -152,8 +158,9 @@ def _environment(wanted: Obj) -> list[Obj]:
     ranks = [each for each in ("PET_NODE_RANK", "NODE_RANK") if each not in wanted["env"]]
     if wanted["array"]:  # each task is the only node of its own run
         values, ranks = values | dict.fromkeys(ranks, "0"), sorted({launcher.TASK_ID} - wanted["env"].keys())
+    fields = dict.fromkeys(ranks, index) | launcher.own_fields(wanted)
     return [
-        *({"name": each, "valueFrom": {"fieldRef": {"fieldPath": index}}} for each in ranks),
+        *({"name": each, "valueFrom": {"fieldRef": {"fieldPath": path}}} for each, path in fields.items()),
         *({"name": each, "value": value.replace("$", "$$")} for each, value in (values | wanted["env"]).items()),
     ]
 

@@ -188,7 +188,7 @@ POD = together(
     click.option(
         "--no-force-delete",
         is_flag=True,
-        help="Do not end and replace a pod on an unreachable node, where it may still be running.",
+        help="Do not replace a pod on an unreachable node, where it may still run. The job then needs no fence.",
     ),
     click.option("--scheduler-name", default="volcano", show_default=True, help="The scheduler's --scheduler-name."),
     click.option("--force", is_flag=True, help="Create a job that cannot run yet, as before its nodes are added."),

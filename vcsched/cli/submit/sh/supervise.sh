@@ -1,10 +1,13 @@
 # Runs the command with its output on the descriptors 3 and 4, forwards signals, and leaves its status in `_status`.
 
 # A shell starts background commands with INT and QUIT ignored, and not every shell can undo that; GNU `env` can.
-env --default-signal=INT true 2>/dev/null && set -- env --default-signal=INT,QUIT sh -c 'exec "$@"' vcsched "$@"
+# shellcheck disable=SC3028 # BASH is set if bash runs this, which may be for the variables that `sh` would drop
+env --default-signal=INT true 2>/dev/null &&
+  set -- env --default-signal=INT,QUIT "${BASH:-sh}" ${BASH:+--posix} -c 'exec "$@"' vcsched "$@"
 # shellcheck disable=SC2064 # each trap gets the name of its own signal
 for _signal in HUP INT QUIT USR1 USR2; do trap "_again=1; kill -$_signal \$! 2>/dev/null" $_signal; done
-trap '_again=1 _stopped=1; _terminate 2>/dev/null' TERM
+# The node of a replaced pod sends SIGTERM when it returns, and the program must not save its older state then.
+trap '_again=1 _stopped=1; { [ -z "$_watcher" ] || _enforce; _terminate; } 2>/dev/null' TERM
 (trap - INT QUIT; exec "$@" >&3 2>&4 3>&- 4>&-) & _child=$!
 exec 3>&- 4>&- 2>/dev/null
 while _again=; wait $_child; _status=$?; [ -n "$_again" ] && [ $_status -gt 128 ]; do :; done

@@ -1,0 +1,273 @@
+"""Two pods of one rank run at once, as after a force deletion, and the older one overwrites nothing."""
+
+import os
+import shutil
+import signal
+import sys
+import time
+from contextlib import contextmanager, suppress
+
+import psutil
+import pytest
+
+from tests.cli.container import Submitted, _at_home, write  # noqa: F401
+from tests.cli.test_log_files import SHELLS
+from vcsched.cli.submit import launcher
+from vcsched.kube import keys
+
+KILLED = 128 + signal.SIGKILL
+SAVES = """#!/usr/bin/env python3
+import os, signal, sys, time
+signal.alarm(60)
+def save(*_):
+    with open(sys.argv[1] + "/checkpoint", "w") as file:
+        file.write(os.environ["VCSCHED_POD"])
+    os._exit(143)
+signal.signal(signal.SIGTERM, save)
+print("up", os.getpid(), flush=True)
+while not os.path.exists(sys.argv[1] + "/done"):
+    time.sleep(0.01)
+"""
+
+
+@pytest.fixture
+def data(tmp_path, monkeypatch):
+    """The volume. Its fence is polled twenty times a second, and nothing is paused or waits."""
+    monkeypatch.setattr(launcher, "POLL_S", 0.05)
+    monkeypatch.setattr(launcher, "PATIENCE", 10**6)
+    monkeypatch.setattr(launcher, "WAIT_S", 0)
+    (tmp_path / "data").mkdir()
+    write("saves.py", SAVES, 0o755)
+    write("../image/saves.py", SAVES, 0o755)
+    return tmp_path / "data"
+
+
+def job_of(data, line="./saves.py"):
+    return Submitted(f"--name t --volume d:{data} {line} {data}")
+
+
+@contextmanager
+def running(job, pod, shell="sh", index=0):
+    """Yield the container and its program, once that is up."""
+    with job.start(index, shell, pod=pod) as container:
+        try:
+            up = next(line for line in container.stdout if line.startswith("up "))
+            yield container, psutil.Process(int(up.split()[1]))
+        finally:
+            with suppress(ProcessLookupError):
+                os.killpg(container.pid, signal.SIGKILL)
+
+
+def until(condition):
+    give_up = time.monotonic() + 30
+    while not condition():
+        assert time.monotonic() < give_up
+        time.sleep(0.01)
+
+
+def stopped(container):
+    container.terminate()
+    return container.wait()
+
+
+def records(data):
+    return list(data.rglob(".vcsched-fence-*"))
+
+
+@pytest.mark.slow
+@SHELLS
+@pytest.mark.parametrize("line", ["./saves.py", "python3 saves.py", "sh -c 'python3 saves.py $0; echo next'"])
+def test_a_replaced_pod_is_killed_and_saves_nothing(data, shell, line):
+    job = job_of(data, line)
+
+    with running(job, "old", shell) as (old, _), running(job, "new", shell) as (new, _):
+        assert old.wait() == KILLED
+        assert not (data / "checkpoint").exists()
+        assert stopped(new) == 143
+
+    assert (data / "checkpoint").read_text() == "new"
+
+
+@pytest.mark.slow
+@SHELLS
+def test_sigterm_does_not_reach_a_replaced_pod_that_has_not_noticed_yet(data, shell, monkeypatch):
+    monkeypatch.setattr(launcher, "POLL_S", 50)
+    job = job_of(data)
+
+    with running(job, "old", shell) as (old, _):
+        with running(job, "new", shell) as (new, _):
+            stopped(new)
+        assert stopped(old) == KILLED
+
+    assert (data / "checkpoint").read_text() == "new"
+
+
+@contextmanager
+def cut_off(record, then):
+    """Reads of the record hang, as on a hard NFS mount, and afterwards give the text `then`."""
+    fifo, text = record.with_name("fifo"), record.with_name("text")
+    os.mkfifo(fifo)
+    end = os.open(fifo, os.O_RDWR)
+    fifo.replace(record)
+    yield
+    text.write_text(then)
+    text.replace(record)
+    os.close(end)  # the read that has hung fails
+
+
+@pytest.mark.slow
+@SHELLS
+def test_a_program_is_paused_while_its_volume_hangs_and_goes_on_afterwards(data, shell, monkeypatch):
+    monkeypatch.setattr(launcher, "PATIENCE", 2)
+
+    with running(job_of(data), "only", shell) as (container, program):
+        with cut_off(*records(data), then="only\n"):
+            until(lambda: program.status() == psutil.STATUS_STOPPED)
+        (data / "done").touch()
+
+        assert container.wait() == 0
+
+
+@pytest.mark.slow
+@SHELLS
+def test_a_paused_program_that_was_replaced_meanwhile_never_runs_again(data, shell, monkeypatch):
+    monkeypatch.setattr(launcher, "PATIENCE", 2)
+
+    with running(job_of(data), "old", shell) as (old, program):
+        with cut_off(*records(data), then="new\n"):
+            until(lambda: program.status() == psutil.STATUS_STOPPED)
+            program.terminate()  # it would save as soon as it ran
+
+        assert old.wait() == KILLED
+    assert not (data / "checkpoint").exists()
+
+
+@pytest.mark.slow
+def test_other_ranks_other_jobs_and_a_deleted_record_stop_nothing(data):
+    job, other = job_of(data, "--pods 2 ./saves.py"), job_of(data)
+
+    with running(job, "a") as (first, _), running(job, "b", index=1) as (second, _), running(other, "c") as (third, _):
+        records(data)[0].unlink()
+        assert [stopped(each) for each in (first, second, third)] == [143] * 3
+
+    assert records(data) == []
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("code", [0, 7])
+def test_a_pod_that_ends_leaves_nothing_on_the_volume_and_its_successor_starts_at_once(data, monkeypatch, code):
+    monkeypatch.setattr(launcher, "WAIT_S", 3600)
+    job = job_of(data, f"sh -c 'echo ran; exit {code}'")
+
+    assert [job.run(pod=pod) for pod in "ab"] == [("ran\n", code)] * 2
+    assert list(data.iterdir()) == []
+
+
+@pytest.mark.slow
+def test_a_successor_waits_for_a_pod_that_has_not_ended_and_can_be_stopped_meanwhile(data, monkeypatch):
+    monkeypatch.setattr(launcher, "WAIT_S", 3600)
+    job = job_of(data)
+
+    with running(job, "old") as (old, _), job.start(pod="new") as new:
+        assert old.wait() == KILLED
+        until(lambda: "sleep" in [each.name() for each in psutil.Process(new.pid).children()])
+        assert stopped(new) == 143
+        assert "up " not in new.stdout.read()
+
+
+@pytest.mark.slow
+def test_only_the_first_successor_of_a_lost_pod_waits(data):
+    job = job_of(data)
+    with running(job, "lost"):
+        pass
+    (data / "done").touch()
+
+    assert ["lost" in job.run(pod="second")[0], "second" in job.run(pod="third")[0]] == [True, False]
+
+
+@pytest.mark.slow
+def test_each_part_of_the_kept_output_follows_the_name_of_its_pod(data):
+    job = job_of(data, f"--log-dir {data}/logs ./saves.py")
+
+    with running(job, "old") as (old, first), running(job, "new") as (new, second):
+        assert (old.wait(), stopped(new)) == (KILLED, 143)
+
+    words = [line.split()[1] for line in (data / "logs/t-0.log").read_text().splitlines()]
+    assert words == ["old", str(first.pid), "new", str(second.pid)]
+
+
+def test_the_record_may_lie_in_any_writable_folder_on_the_way_to_a_path_that_the_job_names():
+    volumes = "--volume sets:/sets --volume home:/home --volume ro:/home/ro:ro --workdir /home/users/ann"
+    job = Submitted(f"{volumes} -e OUT=/sets/out python train.py --from=/home/ro/a --to /homework/b")
+
+    folders = "/home /home/users /home/users/ann /sets /sets/out"
+    assert f"_folders='{folders}'" in job.container["command"][4].splitlines()
+
+
+@pytest.mark.slow
+def test_a_volume_whose_top_is_not_writable_is_fenced_in_a_later_folder(data):
+    job = Submitted(f"--volume root:/proc --volume d:{data} ./saves.py {data}")
+
+    with running(job, "old") as (old, _), running(job, "new"):
+        assert old.wait() == KILLED
+
+
+@pytest.mark.slow
+def test_a_job_that_can_write_no_record_runs_and_says_so(data):
+    log, code = Submitted("--volume root:/proc sh -c 'echo ran'").run()
+
+    assert (code, log.splitlines()[1:]) == (0, ["ran"])
+    assert "no fence" in log
+
+
+@pytest.mark.slow
+def test_python_runs_in_an_image_without_a_shell(data, tmp_path):
+    log, code = job_of(data, f"-e PATH={tmp_path} {sys.executable} -c 'print(1); exit(7)'").run()
+
+    assert (code, log.splitlines()[1:]) == (7, ["1"])
+    assert "no fence" in log
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("line", ["python3 -c", "bash -c 'python3 -c \"$0\" $1'", "torchrun -c"])
+def test_a_fenced_command_keeps_variables_whose_names_sh_would_drop(data, tmp_path, line):
+    (tmp_path / "torchrun").symlink_to(shutil.which("python3"))
+    program = "import os, sys; print(os.environ['api-key'], len(os.listdir(sys.argv[1])))"
+
+    job = job_of(data, f'-e PATH={tmp_path}:{os.environ["PATH"]} -e api-key=k {line} "{program}"')
+
+    assert job.run() == ("k 1\n", 0)
+
+
+@pytest.mark.parametrize(
+    ("line", "is_replaced", "is_fenced", "is_warned"),
+    [
+        ("solver", True, False, False),
+        ("--volume d:/d:ro solver", True, False, False),
+        ("--volume d:/d torchrun train.py", True, True, False),
+        ("--volume d:/d /opt/venv/bin/python3.12 train.py", True, True, False),
+        ("--volume d:/d /app/train.sh", True, True, False),
+        ("--volume d:/d --log-dir /d/logs solver", True, True, False),
+        ("--volume d:/d --force-delete python train.py", True, True, False),
+        ("--volume d:/d solver", False, False, True),
+        ("--volume d:/d", False, False, True),
+        ("--volume d:/d --force-delete solver", True, False, True),
+        ("--volume d:/d --no-force-delete python train.py", False, False, False),
+    ],
+)
+def test_a_pod_is_replaced_by_default_only_if_no_volume_is_at_stake_or_it_is_fenced(
+    line, is_replaced, is_fenced, is_warned
+):
+    job = Submitted(line)
+    said = job.job["spec"]["template"]["metadata"]["annotations"][keys.SAFE_TO_FORCE_DELETE]
+    tolerated = [each.get("tolerationSeconds") for each in job.pod.get("tolerations", ())]
+    words = job.container.get("command", [])
+
+    assert (said, tolerated) == (("true", [60]) if is_replaced else ("false", []))
+    assert any("vcsched-fence" in word for word in words) == is_fenced
+    assert is_fenced or words == line.split()[len(line.split()) - len(words) :]
+    assert ("Warning" in job.done.stderr, "fence" in job.done.stderr) == (is_warned, is_fenced or is_warned)
+
+
+def test_both_options_together_are_refused():
+    assert "--force-delete" in Submitted("--force-delete --no-force-delete solver").refusal

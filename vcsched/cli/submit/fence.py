@@ -1,0 +1,57 @@
+"""Decides whether a pod on an unreachable node may be force-deleted, and where the fence against it is kept.
+
+Such a pod may still run. The launcher's fence (`sh/fence.sh`) stops it before its successor starts the program.
+"""
+
+from __future__ import annotations
+
+import re
+from pathlib import PurePosixPath
+
+import click
+
+from vcsched.cli.submit import launcher
+from vcsched.cli.submit.options import is_on_volume
+from vcsched.kube.workloads.outline import Obj
+
+_MOST_FOLDERS = 16  # of one volume
+_HOW = "a script or a command with --log-dir gets a fence"
+
+
+def decide(wanted: Obj) -> str:
+    """Set `fence` to the folders that may keep its record, and `no_force_delete` if a fence is needed and impossible.
+
+    Returns a sentence on what applies, or "" if no volume is at stake. Raises `click.UsageError`.
+    """
+    wanted["fence"] = []
+    if wanted["force_delete"] and wanted["no_force_delete"]:
+        raise click.UsageError("--force-delete and --no-force-delete contradict each other; give one")
+    volumes = [each.path for each in wanted["volumes"] if not each.is_read_only]
+    if wanted["no_force_delete"] or not volumes:
+        return ""
+    if launcher.shell_for(wanted):
+        own = (wanted["log_file"], wanted["workdir"])
+        volumes.sort(key=lambda volume: not any(PurePosixPath(path).is_relative_to(volume) for path in own))
+        wanted["fence"] = [folder for volume in volumes for folder in _folders(PurePosixPath(volume), wanted)]
+        return "a pod on an unreachable node is replaced, and a fence on the volume stops the old copy"
+    if wanted["force_delete"]:
+        return f"Warning: a pod on an unreachable node is replaced, and the old copy may go on writing; {_HOW}"
+    wanted["no_force_delete"] = True
+    return (
+        "Warning: a pod on an unreachable node is not replaced, since the old copy could go on writing to its volume; "
+        f"{_HOW}, and --force-delete does without"
+    )
+
+
+def _folders(volume: PurePosixPath, wanted: Obj) -> list[str]:
+    """Return a volume's top folder and those on the way to each path that the job names, as the top may be root's.
+
+    Higher ones come first. The job cannot make a new one above the first that it may write to, so all pods agree on it.
+    """
+    script = wanted["script"].text if wanted["script"] else ""
+    texts = (wanted["log_file"], wanted["workdir"], *wanted["command"], *wanted["env"].values(), script)
+    pattern = re.compile(re.escape(str(volume)) + r"(?:/\w[\w.+@-]*)+")
+    paths = [volume, *(PurePosixPath(found) for text in texts for found in pattern.findall(text))]
+    folders = dict.fromkeys(each for path in paths for each in (path, *path.parents) if each.is_relative_to(volume))
+    writable = [each for each in folders if is_on_volume(f"{each}/record", wanted)]
+    return [str(each) for each in sorted(writable, key=lambda each: len(each.parts))[:_MOST_FOLDERS]]

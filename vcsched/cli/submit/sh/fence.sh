@@ -1,0 +1,76 @@
+# Keeps a pod that Kubernetes has replaced from writing over the work of its successor.
+#
+# Each rank has a record in the first of `_folders` that is writable. It names the pod that has started last, followed
+# by `ended` once that can write no more. A pod that finds another name there kills its program. A missing or empty
+# record says nothing, so that a user who deletes it ends no job.
+
+_is_superseded() { _holder=; read -r _holder _rest <"$_record"; [ "${_holder:-$VCSCHED_POD}" != "$VCSCHED_POD" ]; }
+
+# Signals everything but the watcher, parents first, and again until no process is new. `tee` writes to the volume too.
+_signal_all() (
+  read -r _self _rest </proc/self/stat; _helpers="$_self $_watcher" _found=
+  while _before=$_found; _find; [ "$_found" != "$_before" ]; do kill -$1 $_found; done
+)
+
+# Children come first, or a shell with job control would see them stopped.
+_resume() {
+  _helpers=$_watcher _found=; _find; set --
+  for _pid in $_found; do set -- $_pid "$@"; done
+  kill -CONT "$@"
+}
+
+_enforce() {
+  _is_superseded || return 0
+  echo "vcsched: pod $_holder has replaced this one, so its program is killed"
+  _signal_all KILL
+}
+
+# A node that is cut off from the volume cannot read the record, and its program would write before it is killed once
+# the volume returns. So the program is paused when a read has taken `_patience` polls, until a later one is prompt.
+_watch() {
+  trap '' HUP INT QUIT TERM USR1 USR2
+  read -r _watcher _rest </proc/self/stat; _reader=none _polls=0 _is_paused=
+  while sleep $_poll_s >/dev/null; do
+    if _is_alive $_reader; then
+      _polls=$((_polls + 1))
+      [ $_polls = $_patience ] && [ -z "$_is_paused" ] || continue
+      _signal_all STOP; _is_paused=1
+      echo "vcsched: the program is paused until the volume at ${_record%/*} answers again"
+    else
+      wait
+      [ $_polls != 0 ] || [ -z "$_is_paused" ] || { echo "vcsched: the program goes on"; _resume; _is_paused=; }
+      _polls=0; _enforce & _reader=$!
+    fi
+  done
+}
+
+_claim() {
+  eval "set -- $_folders"
+  for _folder; do
+    _record=$_folder/.vcsched-fence-$VCSCHED_JOB_UID-$JOB_COMPLETION_INDEX _former='' _has_ended=
+    read -r _former _has_ended <"$_record"
+    echo "$VCSCHED_POD" >"$_record" && return
+  done
+  false
+}
+
+# The record stays if an earlier pod may still have to find it.
+_release() {
+  [ -n "$_watcher" ] || return 0
+  kill -KILL $_watcher
+  if _is_superseded; then :; elif [ -n "$_former" ]; then echo "$VCSCHED_POD ended" >"$_record"; else rm -f "$_record"; fi
+}
+
+if ! command -v sleep >/dev/null; then
+  echo "vcsched: this pod has no fence, since the image has no sleep" >&2
+elif ! _claim 2>/dev/null; then
+  echo "vcsched: this pod has no fence, since it can write to none of these folders: $_folders" >&2
+else
+  if [ -n "$_former" ] && [ -z "$_has_ended" ]; then
+    echo "vcsched: pod $_former may still run; this one starts in $_wait_s seconds, when that has stopped" >&2
+    trap 'kill $!; exit 143' TERM; sleep $_wait_s & wait $!
+  fi
+  _watch 2>/dev/null & _watcher=$!
+  _helpers="$_helpers $_watcher"
+  trap '_release 2>/dev/null' EXIT
+fi

@@ -44,5 +44,6 @@ class PlantedCluster:
             self.api.registry.bind(job.team, pod.obj["metadata"]["name"], {"target": {"name": node}})
 
     def evict(self, pod, action="reclaim"):
-        self.api.set_status(pod.obj, {EVICTED_FOR: "True"}, action)
+        """Mark a pod as unready and evicted, and then delete it, as the scheduler does."""
+        self.api.set_status(pod.obj, {"Ready": "False", EVICTED_FOR: "True"}, action)
         self.api.delete(pod.obj)

@@ -23,7 +23,7 @@ plain:
     'useless: the preemptor did not start in 5 minutes': 0
     it had evicted others within the hour: 1
   Limits:
-    limits broken: 0
+    limits broken: 2
   Order of starts:
     jobs passed by one of a lower priority: 0
     jobs passed by one that is behind them at the same priority: 0

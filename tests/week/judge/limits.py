@@ -27,6 +27,7 @@ class Limits:
     def __init__(self, cluster, findings):
         self._api, self._clock, self._findings = cluster.api, cluster.clock, findings
         self._bound, self._evicted = [], []
+        self._before_eviction = {}  # pods by UID; the scheduler marks a victim as unready before it deletes it
         self._api.watch("v1", "Pod", self._pod_changed)
 
     def check(self):
@@ -40,8 +41,10 @@ class Limits:
     def _pod_changed(self, old, new):
         if old and new and node_of(new) and not node_of(old):
             self._bound.append(new)
-        elif old and not is_terminating(old) and (not new or is_terminating(new)) and condition_of(old, EVICTED_FOR):
-            self._evicted.append(old)
+        elif old and new and condition_of(new, EVICTED_FOR) and not condition_of(old, EVICTED_FOR):
+            self._before_eviction[old["metadata"]["uid"]] = old
+        elif old and (not new or is_terminating(new)) and old["metadata"]["uid"] in self._before_eviction:
+            self._evicted.append(self._before_eviction.pop(old["metadata"]["uid"]))
 
     def _check_binds(self, snapshot):
         """Take the new pods off their nodes and add them again in turn, so that only those beyond a limit count."""

@@ -54,6 +54,21 @@ def test_its_fit_agrees_with_trying_every_placement(cluster_of, one_rack):
 
 
 @pytest.mark.slow
+def test_a_reason_that_reaches_the_pods_in_the_session_after_a_sample_is_no_fault(cluster_of):
+    cluster = cluster_of("shipped", h100=2)
+    sums = Judge(cluster).findings.sums
+    cluster.submit("first", "a", gpus=8, estimate_s=2 * HOUR)
+    cluster.run(47 * MINUTE)
+    gang = cluster.submit("gang", "a", size=2, gpus=8)  # it reserves in the session on the hour
+    on_pod = {}
+
+    cluster.run(15 * MINUTE, lambda: on_pod.update({cluster.clock.now % HOUR: cluster.pod_reason(gang)}))
+
+    assert on_pod[0] != on_pod[MINUTE] == messages.RESERVED.brief
+    assert (sums["pod"]["samples"], sums["pod faults"]) == (1, {})
+
+
+@pytest.mark.slow
 def test_a_needed_reclaim_has_no_flaw(cluster_of):
     cluster = cluster_of("impatient", h100=2)
     sums = Judge(cluster).findings.sums

@@ -1,7 +1,7 @@
 """Whether each preemption and each reclaim in a tree of queues was fair and useful."""
 
-from tests.week.clock import HOUR, MINUTE
-from tests.week.judge.evictions import IN_TURN, USELESS
+from tests.week.clock import HOUR
+from tests.week.judge.evictions import IN_TURN, USELESS, judge_usefulness
 from tests.week.judge.manifests import quantities
 from tests.week.judge.snapshot import Snapshot
 from tests.week.objects import EVICTED_FOR, GPU, MODEL
@@ -30,10 +30,10 @@ class Evictions:
     def judge(self, evicted, nominated):
         """Judge the pods that one session has evicted. The preemptors are the jobs whose pods it has nominated."""
         clock = self._cluster.clock
-        snapshot, starts = Snapshot(self._cluster.api, clock.now), {pod.job: pod.job.starts for pod in nominated}
+        snapshot, preemptors = Snapshot(self._cluster.api, clock.now), dict.fromkeys(pod.job for pod in nominated)
         for pod in evicted:  # the snapshot shows the queues as they were before
             snapshot.add(snapshot.needs_of(pod.obj), pod.node)
-        detail = f"for {', '.join(map(str, starts))}"
+        detail = f"for {', '.join(map(str, preemptors))}"
         for victim, pod in {pod.job: pod for pod in evicted}.items():
             if (victim, victim.starts) in self._ended_runs:
                 continue
@@ -49,12 +49,8 @@ class Evictions:
             }
             for found in filter(verdicts.get, verdicts):
                 self._findings.add("evictions", found, 1, victim, detail)
-            clock.after(5 * MINUTE, self._check_starts, victim, starts, detail)
-        self._preempted_at |= dict.fromkeys(starts, clock.now)
-
-    def _check_starts(self, victim, starts, detail):
-        if any(job.starts == before and not job.state for job, before in starts.items()):
-            self._findings.add("evictions", USELESS, 1, victim, detail)
+            judge_usefulness(clock, self._findings, victim, preemptors, detail)
+        self._preempted_at |= dict.fromkeys(preemptors, clock.now)
 
 
 def _priority(pod):

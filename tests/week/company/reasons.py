@@ -15,15 +15,12 @@ class Reasons:
         self._suspects = {}
 
     def read_first(self):
-        now, add = self._situation(), self._findings.add
+        now = self._situation()
         for key in filter(lambda key: _waits(now.jobs[key]), now.jobs):
             sentence, verdicts = self._read(now, key)
-            add("explain", "samples")
-            for verdict in verdicts:
-                add("explain facts", verdict.result)
-                if verdict.result == facts.UNCHECKED:
-                    add("explain unchecked", str(verdict), 1, now.jobs[key], sentence)
-            if wrong := _wrong(verdicts):
+            self._findings.add("explain", "samples")
+            facts.count(self._findings, "explain", verdicts, now.jobs[key], sentence)
+            if wrong := facts.wrong(verdicts):
                 self._suspects[key] = wrong
 
     def read_again(self):
@@ -32,7 +29,7 @@ class Reasons:
         for key, earlier in suspects.items():
             if key in now.jobs and _waits(now.jobs[key]):
                 sentence, verdicts = self._read(now, key)
-                for fact in sorted(earlier & _wrong(verdicts)):
+                for fact in sorted(earlier & facts.wrong(verdicts)):
                     self._findings.add("explain faults", fact, 1, now.jobs[key], sentence)
 
     def _situation(self):
@@ -47,7 +44,3 @@ def _waits(job):
     """Return whether a job has pending pods, or a PodGroup that waits for its pods."""
     has_no_pods = not (job.placed or job.leaving or job.succeeded)
     return bool(job.pending or (job.owner and job.group and has_no_pods))
-
-
-def _wrong(verdicts):
-    return {str(each) for each in verdicts if each.result == facts.WRONG}

@@ -1,5 +1,7 @@
 """The company's judge finds planted evictions and facts that are wrong, and no flaw in right ones."""
 
+from itertools import pairwise
+
 import pytest
 
 from tests.week.clock import MINUTE
@@ -10,18 +12,22 @@ from tests.week.judge.findings import Findings
 from tests.week.planted import PlantedCluster
 
 
+def let_time_pass(cluster, seconds):
+    end = cluster.clock.now + seconds
+    while cluster.clock.now < end:
+        cluster.clock.advance(end)
+
+
 def judged(cluster, action, victim, preemptor, starts=True):
     """Evict a job for another, let that start in time or not, and return the findings."""
     findings, evicted = Findings(), list(victim.pods)
     for pod in evicted:
         cluster.evict(pod, action)
     evictions.Evictions(cluster, findings).judge(evicted, preemptor.pods)
-    cluster.clock.advance(cluster.clock.now + MINUTE)
+    let_time_pass(cluster, MINUTE)
     if starts:
         cluster.bind(preemptor, "h0")
-    end = cluster.clock.now + 5 * MINUTE
-    while cluster.clock.now < end:
-        cluster.clock.advance(end)
+    let_time_pass(cluster, 5 * MINUTE)
     return set(findings.sums["evictions"])
 
 
@@ -42,6 +48,22 @@ def test_a_reclaim_from_a_queue_within_its_deserved_amounts_is_found(deserved, f
     victim, preemptor = cluster.submit("a", "h0", gpus=8), cluster.submit("b", gpus=8)
 
     assert judged(cluster, "gangreclaim", victim, preemptor) == {evictions.RECLAIMED, *flaws}
+
+
+@pytest.mark.parametrize(("minutes", "count"), [(59, 1), (60, 0)])
+def test_the_eviction_of_a_job_that_has_evicted_another_within_the_hour_is_found(minutes, count):
+    cluster, findings = PlantedCluster(), Findings()
+    judge = evictions.Evictions(cluster, findings)
+    jobs = cluster.submit("a", "h0", gpus=8), cluster.submit("b", gpus=8), cluster.submit("a", gpus=8)
+
+    for victim, preemptor in pairwise(jobs):
+        evicted = list(victim.pods)
+        cluster.evict(*evicted, "reclaim")
+        judge.judge(evicted, preemptor.pods)
+        cluster.bind(preemptor, "h1")
+        let_time_pass(cluster, minutes * MINUTE)
+
+    assert findings.sums["evictions"][evictions.IN_TURN] == count
 
 
 def test_an_eviction_for_a_job_that_does_not_start_is_found():

@@ -25,7 +25,7 @@ class Evictions:
     def judge(self, evicted, nominated):
         """Judge the pods that one session has evicted. The preemptors are the jobs whose pods it has nominated."""
         cluster, view = self._cluster, View(self._cluster)
-        preemptors = {pod.job: pod.job.starts for pod in nominated if pod.job.pending}
+        preemptors = list(dict.fromkeys(pod.job for pod in nominated if pod.job.pending))
         self._preempted_at |= dict.fromkeys(preemptors, view.now)
         free_soon = released(view.free, [pod for pod in view.bound if pod.is_terminating])
         earlier = [pod for job in view.waiting if job not in preemptors for pod in job.pending]
@@ -50,7 +50,7 @@ class Evictions:
             }
             for kind in filter(verdicts.get, verdicts):
                 self._findings.add("evictions", kind, 1, victim, detail)
-            cluster.clock.after(5 * MINUTE, self._check_starts, victim, preemptors, detail)
+            judge_usefulness(cluster.clock, self._findings, victim, preemptors, detail)
 
     def _judge_need_of_tasks(self, preemptors, further, vacated, view, *need):
         """Count a further task as a preemptor if it started within a minute on a node that pods were leaving."""
@@ -65,9 +65,16 @@ class Evictions:
         elif _all_fit(view, preemptors, free):
             self._findings.add("evictions", BESIDE_RESERVED, 1, victim, detail)
 
-    def _check_starts(self, victim, preemptors, detail):
-        if any(job.starts == before and not job.state for job, before in preemptors.items()):
-            self._findings.add("evictions", USELESS, 1, victim, detail)
+
+def judge_usefulness(clock, findings, victim, preemptors, detail):
+    """Count an eviction as useless if one of its preemptors still waits five minutes from now."""
+    starts = {job: job.starts for job in preemptors}
+
+    def check():
+        if any(job.starts == before and not job.state for job, before in starts.items()):
+            findings.add("evictions", USELESS, 1, victim, detail)
+
+    clock.after(5 * MINUTE, check)
 
 
 def _further_tasks(preemptors):

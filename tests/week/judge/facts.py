@@ -69,8 +69,21 @@ def check_ahead(now, key, ahead):
     return _verdicts("ahead", results)
 
 
-def _between(least, count, most):
-    return count == least if least == most else Plausible(least <= count <= most)
+def wrong(verdicts):
+    """Return the names of the facts that are wrong, such as "RESERVED.time"."""
+    return {str(each) for each in verdicts if each.result == WRONG}
+
+
+def count(findings, topic, verdicts, job, text):
+    """Add verdicts to the findings: to "TOPIC facts" by result, and to "TOPIC unchecked" by fact."""
+    for verdict in verdicts:
+        findings.add(f"{topic} facts", verdict.result)
+        if verdict.result == UNCHECKED:
+            findings.add(f"{topic} unchecked", str(verdict), 1, job, text)
+
+
+def _between(least, stated, most):
+    return stated == least if least == most else Plausible(least <= stated <= most)
 
 
 def _names_one(text, job, others):

@@ -44,13 +44,13 @@ class Judge:
             self._sample(view := View(cluster))
             if clock.now % HOUR == 0:
                 self._reasons.read_first(view)
-                clock.after(MINUTE, self._read_again)
+                clock.after(MINUTE, self._sample_advice)  # like every timer, this also causes a session
+        elif clock.now % HOUR == MINUTE:  # only a session can bring a new reason to the pods
+            self._reasons.read_again(View(cluster))
 
-    def _read_again(self):
-        view = View(self._cluster)
-        self._reasons.read_again(view)
-        if view.now % _ADVICE_S == MINUTE:
-            self._reasons.read_ahead(view)
+    def _sample_advice(self):
+        if self._cluster.clock.now % _ADVICE_S == MINUTE:
+            self._reasons.read_ahead(view := View(self._cluster))
             self._advice.sample(view)
 
     def _sample(self, view):

@@ -35,6 +35,7 @@ class Reasons:
     def read_again(self, view):
         """Count the first readings of the jobs that still wait. Only those with a fault are read again."""
         earlier = {(job, topic): reading for (job, topic), reading in self._earlier.items() if job.is_waiting}
+        self._earlier = {}
         suspects = dict.fromkeys(job for (job, _), reading in earlier.items() if reading.faults)
         later = dict(self._read(view, suspects))
         for (job, topic), reading in earlier.items():
@@ -79,10 +80,7 @@ class Reasons:
     def _add_facts(self, job, topic, reading):
         for fault in sorted(reading.faults):
             self._findings.add(f"{topic} faults", ": ".join(fault), 1, job, reading.text)
-        for verdict in reading.verdicts:
-            self._findings.add(f"{topic} facts", verdict.result)
-            if verdict.result == facts.UNCHECKED:
-                self._findings.add(f"{topic} unchecked", str(verdict), 1, job, reading.text)
+        facts.count(self._findings, topic, reading.verdicts, job, reading.text)
 
 
 def _key_of(job):
@@ -90,4 +88,4 @@ def _key_of(job):
 
 
 def _wrong(verdicts):
-    return {(FACT, str(each)) for each in verdicts if each.result == facts.WRONG}
+    return {(FACT, name) for name in facts.wrong(verdicts)}

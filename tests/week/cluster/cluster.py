@@ -35,7 +35,8 @@ class Cluster:
         self._job_controller = controller = self._JOB_CONTROLLER(self._api, self.clock)
         self.jobs = controller.jobs
         self.cancel, self.suspend, self.resume = controller.delete, controller.suspend, controller.resume
-        self.nodes = Nodes(self._api, self.clock, Kubelets(self._api, self.clock, controller), self.jobs)
+        self._kubelets = Kubelets(self._api, self.clock, controller)
+        self.nodes = Nodes(self._api, self.clock, self._kubelets, self.jobs)
         self._api.create(manifests.namespace("kube-system"))
         for name, value in PRIORITIES.items():
             self._api.create(manifests.priority_class(name, value))

@@ -12,7 +12,10 @@ class Kubelets:
     def __init__(self, api, clock, job_controller):
         self.silent = set()
         self._api, self._clock = api, clock
-        job_controller.watch_pods(self._pod_changed)
+        self.run_pods_of(job_controller)
+
+    def run_pods_of(self, controller):
+        controller.watch_pods(self._pod_changed)
 
     def end(self, pod, phase):
         if pod.node not in self.silent and pod in pod.job.pods:

@@ -4,7 +4,6 @@ from tests.week.clock import DAY, MINUTE
 from tests.week.cluster import manifests
 from tests.week.cluster.cluster import Cluster
 from tests.week.cluster.controllers import run_controllers
-from tests.week.cluster.kubelets import Kubelets
 from tests.week.cluster.loop import VirtualWallClockLoop
 from tests.week.company.configurations import CONFIGURATIONS
 from tests.week.company.job_controller import CompanyJobController
@@ -90,5 +89,5 @@ class CompanyCluster(Cluster):
             self._api.create(manifests.priority_class(name, value))
         self._quotas, self._owned_pods = Quotas(self._api), OwnedPods(self._api, self.jobs)
         self._vcjobs = Vcjobs(self._api, self.clock, self._owned_pods, self.jobs)
-        Kubelets(self._api, self.clock, self._owned_pods)
+        self._kubelets.run_pods_of(self._owned_pods)
         self._loop.spawn(run_controllers(self._client, vcjobs=True))

@@ -118,7 +118,7 @@ class Server(Service):
         alive = {
             name: [pod for pod in self.pods if pod.job.array == name and not pod.is_terminating] for name in self._sets
         }
-        sizes = self._next_sizes(sum(is_ready(pod.obj) for pod in alive[next(reversed(alive))]))
+        sizes = self._next_sizes({name: sum(is_ready(pod.obj) for pod in pods) for name, pods in alive.items()})
         if sizes != self._sizes:
             self._sizes = sizes
             self._wake()
@@ -131,16 +131,19 @@ class Server(Service):
             for _ in range(size - len(alive[name])):
                 self._create_pod(self._sets[name], generateName=f"{name}-")
 
-    def _next_sizes(self, new_and_ready):
-        """Grow the newest ReplicaSet within the surge, and shrink the others while enough pods stay available."""
+    def _next_sizes(self, ready):
+        """Grow the newest ReplicaSet within the surge, and shrink the others while enough pods stay available.
+
+        `ready` has the number of ready pods of each. The unready pods of all old ReplicaSets go before any ready one.
+        """
         sizes, wanted = dict(self._sizes), self._replicas
         *old, new = sizes
-        room = wanted + math.ceil(_SURGE * wanted) - sum(sizes.values())
-        sizes[new] = min(wanted, sizes[new] + max(0, room))
-        unready = max(0, sizes[new] - new_and_ready)
+        surge = wanted + math.ceil(_SURGE * wanted) - sum(sizes.values())
+        sizes[new] = min(wanted, sizes[new] + max(0, surge))
+        unready = max(0, sizes[new] - ready[new])
         spare = sum(sizes.values()) - unready - (wanted - math.floor(_UNAVAILABLE * wanted))
-        for name in old:
-            fewer = max(0, min(sizes[name], spare))
+        for name, least in [(name, ready[name]) for name in old] + [(name, 0) for name in old]:
+            fewer = max(0, min(sizes[name] - least, spare))
             sizes[name] -= fewer
             spare -= fewer
         return sizes

@@ -33,6 +33,21 @@ def test_a_rolling_update_replaces_all_replicas_with_a_quarter_more_and_a_quarte
     assert (max(pods for pods, _ in seen), min(ready for _, ready in seen)) == (5, 3)
 
 
+def test_a_second_rolling_update_removes_the_unready_replicas_of_the_first_before_any_ready_one(company_of):
+    cluster = company_of(1, a=8)
+    server = cluster.add_server("chat", "a", 4, gpus=1)
+    cluster.run(3 * MINUTE)
+    seen = replicas_over_time(cluster, server)
+    server.roll()
+    cluster.run(MINUTE)
+
+    server.roll()
+    cluster.run(10 * MINUTE)
+
+    assert [replica.array for replica in server.running] == ["chat-v3"] * 4
+    assert min(ready for _, ready in seen) == 3
+
+
 def test_a_maintenance_drains_a_server_one_replica_at_a_time_and_returns_the_node(company_of):
     cluster = company_of(1, a=8)
     server = cluster.add_server("chat", "a", 3, {"maxUnavailable": 1}, gpus=1)
@@ -93,3 +108,15 @@ def test_a_drained_notebook_comes_back_on_another_node(company_of):
 
     assert cluster.starts(notebook, MINUTE)
     assert notebook.pods[0].node != node
+
+
+def test_a_notebook_on_a_dead_node_is_replaced_only_when_the_node_is_back(company_of):
+    cluster = company_of(2, a=16)
+    notebook = cluster.add_notebook("notebook", "a", gpus=1)
+    cluster.run(MINUTE)
+
+    cluster.nodes.fail(node := notebook.pods[0].node)
+
+    assert not cluster.starts(notebook, 10 * MINUTE)
+    cluster.nodes.repair(node)
+    assert cluster.starts(notebook, MINUTE)

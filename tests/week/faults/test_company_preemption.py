@@ -3,7 +3,8 @@
 import pytest
 
 from tests.week.clock import HOUR, MINUTE
-from tests.week.faults.marks import known_fault, require
+from tests.week.company.scenario import gpus
+from tests.week.faults.marks import faulty, known_fault, require
 
 pytestmark = pytest.mark.slow
 
@@ -47,3 +48,21 @@ def test_no_job_is_preempted_for_one_that_a_waiting_owner_reclaims_at_its_start(
     cluster.run(HOUR)
 
     assert new not in cluster.evicted, f"evicted: {[job.name for job in cluster.evicted]}"
+
+
+@pytest.mark.parametrize(
+    "deserved",
+    [8, faulty(4, reason="the small job goes first because it is within the share, and preempt undoes that")],
+)
+def test_no_job_starts_only_to_be_preempted_by_one_that_was_already_waiting(company_of, deserved):
+    cluster = company_of(3, b=16)
+    cluster.add_queue("a", gpus(h100=deserved), capability={"": 8})
+    cluster.submit("other", "b", gpus=8)
+    first = cluster.submit("first", "a", gpus=8, work_s=5 * MINUTE)
+    cluster.run(MINUTE)
+    large, small = cluster.submit("large", "a", gpus=8), cluster.submit("small", "a", gpus=2, priority="low")
+
+    cluster.run(10 * MINUTE)
+
+    require(first.state == "Complete" and (large.starts or small.starts), "a waiting job has followed the first one")
+    assert cluster.evicted == []

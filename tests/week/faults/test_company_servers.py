@@ -92,3 +92,21 @@ def test_reclaim_keeps_the_disruption_budget_of_a_server_while_a_node_is_cordone
     cluster.submit("labs-new", "labs", gpus=2, priority="low")
 
     assert not cluster.run(30 * MINUTE, lambda: len(chat.running) < 7), f"evicted: {list(map(str, cluster.evicted))}"
+
+
+@pytest.mark.parametrize(
+    "is_announced", [False, faulty(True, reason="shares shrink at the notice, although the nodes are still in service")]
+)
+def test_a_server_within_its_deserved_amount_is_not_reclaimed_a_day_before_a_maintenance(company_of, is_announced):
+    cluster = company_of(1, "gang", serving=8, llm=8)
+    server = cluster.add_server("chat", "serving", 4, gpus=2)
+    cluster.run(5 * MINUTE)
+    require(len(server.running) == 4, "the replicas run")
+    cluster.nodes.add("h1", "h100")
+    if is_announced:
+        cluster.nodes.announce_maintenance("h1", 24 * HOUR, 3 * HOUR)
+
+    cluster.submit("train", "llm", gpus=1)
+    cluster.run(30 * MINUTE)
+
+    assert cluster.evicted == []

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.week.clock import MINUTE
+from tests.week.clock import HOUR, MINUTE
 from tests.week.cluster.answers import Answers
 from tests.week.company.scenario import gpus
 from tests.week.faults.marks import faulty, require
@@ -15,7 +15,7 @@ pytestmark = pytest.mark.slow
 def wrong_facts(cluster, job):
     answers, key = Answers(cluster), f"{job.team}/{job.name}"
     verdicts = facts.check_answer(Situation(cluster.api, cluster.clock.now, answers), key, answers.explain(key))
-    return [str(each) for each in verdicts if each.result == facts.WRONG]
+    return sorted(facts.wrong(verdicts))
 
 
 @pytest.mark.parametrize("quota", [16, faulty(8, reason="a Job without pods and PodGroup is said to have priority 0")])
@@ -45,3 +45,19 @@ def test_a_gang_is_told_only_of_the_free_gpus_of_the_type_that_it_selects(compan
 
     require(cluster.explain(gang).why.stage == "no room", "the gang lacks GPUs")
     assert wrong_facts(cluster, gang) == []
+
+
+@pytest.mark.parametrize(
+    "work_s", [3 * HOUR, faulty(61 * MINUTE, reason="it keeps the time of a pod that is gone, and calls it no guess")]
+)
+def test_a_reservation_that_waits_only_for_a_pod_beyond_its_estimate_states_no_certain_time(cluster_of, work_s):
+    cluster = cluster_of("shipped", h100=2)
+    cluster.submit("overdue", "a", gpus=8, estimate_s=HOUR)
+    cluster.submit("last", "a", gpus=8, estimate_s=90 * MINUTE, work_s=work_s)
+    cluster.run(MINUTE)
+    gang = cluster.submit("gang", "a", size=2, gpus=8)
+
+    cluster.run(64 * MINUTE)
+
+    require(cluster.explain(gang).why.stage == "reserved", "the gang has a reservation")
+    assert wrong_facts(cluster, gang) == [], cluster.why(gang)

@@ -77,12 +77,12 @@ def test_failures_that_a_user_can_cause_only_lower_the_rank_of_a_node_until_a_po
 
 
 @pytest.mark.parametrize("status", [{}, {"reason": "SysctlForbidden"}], ids=["crash", "rejection"])
-@pytest.mark.parametrize("has_owners", [False, True], ids=["one owner", "an owner for each pod"])
+@pytest.mark.parametrize("has_owners", [False, True], ids=["no owner", "an owner for each pod"])
 def test_the_failures_of_two_jobs_do_not_mark_a_node_for_other_jobs(status, has_owners):
     world = Cluster(2)
     for name in ("sweep", "again"):
         for pod in world.gang(name, pods=4, min_member=1, **ONE).pods:
-            owner = {"apiVersion": "batch/v1", "kind": "Job", "name": pod["metadata"]["name"], "uid": "part"}
+            owner = {"apiVersion": "batch/v1", "kind": "Job"} | dict.fromkeys(("name", "uid"), pod["metadata"]["name"])
             pod["metadata"]["ownerReferences"] = [owner] * has_owners
     world.after(0)
     assert world.nodes_of("sweep") == world.nodes_of("again") == {"n-0"}

@@ -7,6 +7,7 @@ their tests in tests/e2e.
 """
 
 import json
+from copy import deepcopy
 from functools import cache
 from typing import NamedTuple
 
@@ -59,7 +60,7 @@ class Submission(NamedTuple):
     later: str
 
     def objects(self):
-        meta = json.loads(json.dumps(self.on_workload))
+        meta = deepcopy(self.on_workload)
         spec = {"minMember": 1, "queue": self.queue, "priorityClassName": "high"}
         if self.kind == "Job":
             found = [created(VISION, "batch/v1", "Job", self.name, indexed(1), **meta)]
@@ -91,7 +92,7 @@ submissions = st.builds(
 )
 
 
-def go_on(world, submission, objects):
+def apply_later_event(world, submission, objects):
     pod = objects[-1]
     if submission.later == "deleted":
         for obj in objects:
@@ -109,35 +110,35 @@ def go_on(world, submission, objects):
 
 
 def life_of_speech(submitted, restarts):
-    """Return the jobs of `speech` and their history after each step, and check what `vision` got of them."""
-    world, life = TwoTeams(), []
+    """Return the jobs of `speech` and their history by step, and check what `vision` got of them."""
+    world, life = TwoTeams(), {}
 
-    def step(*objects):
+    def step(name, *objects):
         world.run(*objects)
-        life.append((world.speech_jobs(), world.speech_history()))
+        life[name] = world.speech_jobs(), world.speech_history()
         assert {job.namespace for job in world.cache.cluster_state.queues[SPEECH].jobs.values()} == {SPEECH}
 
-    step(*speech_objects())
+    step("speech has submitted", *speech_objects())
     of_vision = [each.objects() for each in submitted]
     for submission, objects in zip(submitted, of_vision, strict=True):
         if submission.names_node and not submission.gpus:  # the manual says that such pods bypass the queues
             start_pod(objects[-1], "n-0", world.now)
-    step(*(obj for objects in of_vision for obj in objects))
+    step("vision has submitted", *(obj for objects in of_vision for obj in objects))
     for submission, objects in zip(submitted, of_vision, strict=True):
-        go_on(world, submission, objects)
+        apply_later_event(world, submission, objects)
     if restarts:
         world.restart()
-    step()
+    step("the workloads of vision have changed")
 
     edited = [world.of_speech("Pod", "train-0"), world.of_speech("Pod", "decode-0")]
     for pod in edited:  # a waiting job is judged again only when it changes
         pod["metadata"]["labels"] = {"any": "change"}
-    step(*edited)
+    step("waiting pods were edited", *edited)
     for name in (SECRET, "prepare"):
         pod = world.of_speech("Pod", f"{name}-0")
         pod["status"]["phase"] = "Succeeded"
-        step(ended(world.of_speech("Job", name)), pod)
-    step()
+        step(f"{name} has ended", ended(world.of_speech("Job", name)), pod)
+    step("at last")
 
     assert [each.name for each in world.of_type(Evict) if each.namespace == SPEECH] == []
     assert [each for each in world.writes if VISION in repr(each) and SECRET in repr(each)] == []
@@ -151,15 +152,16 @@ def undisturbed(restarts):
 
 @pytest.mark.parametrize("restarts", [False, True])
 def test_the_jobs_of_an_undisturbed_team_wait_for_their_dependencies_and_then_run(restarts):
-    *_, (waiting, _), _, (at_last, history) = undisturbed(restarts)
+    life = undisturbed(restarts)
+    (waiting, _), (at_last, history) = life[f"{SECRET} has ended"], life["at last"]
 
-    assert {name: facts[:3] for name, facts in waiting.items() if facts[1] == "Pending"} == {
-        "train": (SPEECH, "Pending", ["prepare"]),
-        "decode": (SPEECH, "Pending", ["prepare"]),
-        "large": (SPEECH, "Pending", []),
+    assert {name: (job.queue, job.unmet) for name, job in waiting.items() if job.state == "Pending"} == {
+        "train": (SPEECH, ["prepare"]),
+        "decode": (SPEECH, ["prepare"]),
+        "large": (SPEECH, []),
     }
     running = {"train", "decode", "lab"}
-    assert {name for name, facts in at_last.items() if facts[1] == "Running"} == running
+    assert {name for name, job in at_last.items() if job.state == "Running"} == running
     assert {name for name, _, state, _, pods in history if state == "Running" and len(pods) == 1} == running
 
 

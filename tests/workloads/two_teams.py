@@ -1,5 +1,7 @@
 """A cluster that is set up as docs/tasks/share-a-cluster.md says, with the fixed jobs of the team `speech`."""
 
+from typing import NamedTuple
+
 from tests.harness import start_pod
 from tests.history.world import as_watched
 from tests.week.cluster.scheduler import CONFIGURATIONS
@@ -46,6 +48,14 @@ def speech_objects():
     unwatched = created(SPEECH, "example.com/v1", "Notebook", "lab", {})
     objects += [vcjob, group, pod_of(vcjob, "decode-0", annotations={keys.GROUP_NAME: "decode"})]
     return [*objects, pod_of(unwatched, "lab-0", 2)]
+
+
+class JobFacts(NamedTuple):
+    queue: str
+    state: str
+    unmet: list[str]  # the names of the jobs for which it waits
+    priority: int
+    user: str
 
 
 class TwoTeams(WorkloadWorld):
@@ -113,10 +123,10 @@ class TwoTeams(WorkloadWorld):
         return self.existing[f"{SPEECH}-{kind}-{name}"]
 
     def speech_jobs(self):
-        """Return by name the queue, state, unmet dependencies, priority and user of the jobs of `speech`."""
+        """Return the `JobFacts` of the jobs of `speech` by name."""
         unmet = self.cache.dependencies.waiting.get(SPEECH, {})
         return {
-            kind_and_name(job)[1]: (
+            kind_and_name(job)[1]: JobFacts(
                 job.queue_name,
                 state_of(self.cache, job),
                 [each.name for each in unmet.get(job, ())],

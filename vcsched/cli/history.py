@@ -36,6 +36,8 @@ def _names(_: click.Context, __: click.Parameter, texts: tuple[str, ...]) -> tup
 @click.option("--kubeconfig", default="", help="Default: $KUBECONFIG, the pod's account, or ~/.kube/config.")
 @click.option("--address", default="127.0.0.1:11252", callback=parse_address, help="Answers, /healthz and /readyz.")
 @click.option("--listen-address", default="", callback=parse_address, help="Serve /metrics, such as :8081.")
+@click.option("--secure-address", default="", callback=parse_address, help="Answers and /metrics over TLS.")
+@click.option("--secure-cert-dir", default="", help="Folder with its tls.crt and tls.key. Default: self-signed.")
 @click.option("--reader", default="", help="The scheduler's user name. Without it, only this machine is answered.")
 @click.option(
     "--scheduler-name",

@@ -8,7 +8,9 @@ from __future__ import annotations
 import asyncio
 import logging
 import signal
+import ssl
 from collections.abc import Awaitable, Callable, Coroutine
+from functools import partial
 from typing import Any, Protocol
 
 import uvloop
@@ -29,7 +31,7 @@ from vcsched.controllers.podgroup import PodGroupController
 from vcsched.controllers.pods import Pods
 from vcsched.controllers.queue import QueueController
 from vcsched.controllers.retry.controller import RetryController
-from vcsched.controllers.settings import Settings, WebhookSettings
+from vcsched.controllers.settings import Address, Settings, WebhookSettings
 from vcsched.controllers.store import Store
 from vcsched.controllers.watches import Reflection, StoreWatch
 from vcsched.kube.http.client import Client
@@ -37,6 +39,8 @@ from vcsched.kube.http.errors import ApiError, FencedError, LoginError
 from vcsched.kube.http.login import Login
 from vcsched.kube.lease import Election
 from vcsched.kube.objects.kinds import Resource
+from vcsched.kube.reviews import may_scrape
+from vcsched.kube.serving import Scrapers, tls_context
 
 log = logging.getLogger(__name__)
 
@@ -200,15 +204,17 @@ class App:
         async def scrape(_: web.Request) -> web.Response:
             return web.Response(body=generate_latest(metrics.REGISTRY), headers={"Content-Type": CONTENT_TYPE_LATEST})
 
-        app = web.Application()
-        app.add_routes([web.get("/healthz", healthz), web.get("/readyz", readyz), web.get("/metrics", scrape)])
-        runner = web.AppRunner(app, access_log=None)
-        await runner.setup()
-        for host, port in filter(None, {self._settings.healthz, self._settings.metrics}):
+        settings, routes = self._settings, [web.get("/healthz", healthz), web.get("/readyz", readyz)]
+        if not settings.secure_only:
+            routes.append(web.get("/metrics", scrape))
+        for address in filter(None, {settings.healthz, settings.metrics}):
+            await _listen(address, routes)
+        if settings.secure_address is not None:
             try:
-                await web.TCPSite(runner, host or None, port).start()
+                tls = tls_context(settings.secure_cert_dir)
             except OSError as error:
-                raise Fatal(f"cannot listen on {host}:{port}: {error.strerror}; choose another address") from None
+                raise Fatal(f"--secure-cert-dir: {error}") from None
+            await _listen(settings.secure_address, [Scrapers(partial(may_scrape, self._client)).route(scrape)], tls)
 
     def _handle_signals(self) -> None:
         for number in (signal.SIGINT, signal.SIGTERM):
@@ -227,3 +233,15 @@ class App:
         log.error("%s", error or "a watch has stopped", exc_info=None if expected else error)
         self._status = 1
         self._ended.set()
+
+
+async def _listen(address: Address, routes: list[web.RouteDef], tls: ssl.SSLContext | None = None) -> None:
+    host, port = address
+    app = web.Application()
+    app.add_routes(routes)
+    runner = web.AppRunner(app, access_log=None)
+    await runner.setup()
+    try:
+        await web.TCPSite(runner, host or None, port, ssl_context=tls).start()
+    except OSError as error:
+        raise Fatal(f"cannot listen on {host}:{port}: {error.strerror}; choose another address") from None

@@ -54,6 +54,9 @@ class Settings:
     metrics: Address | None
     queue_rules: QueueRules
     webhook: WebhookSettings | None
+    secure_address: Address | None = None
+    secure_cert_dir: str = ""
+    secure_only: bool = False
 
 
 def enabled_controllers(text: str) -> frozenset[str]:

@@ -18,6 +18,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from vcsched.daemon import signals
+from vcsched.daemon.http import access
 from vcsched.daemon.http.asker import Asker
 from vcsched.daemon.http.history import HistoryProxy
 from vcsched.daemon.http.log_level import LogLevelSocket
@@ -39,6 +40,7 @@ from vcsched.daemon.questions.vcjobs import with_vcjobs
 from vcsched.daemon.session_thread import FATAL, SchedulingThread
 from vcsched.framework.registry import PluginLoadError
 from vcsched.kube.http.errors import ApiError, LoginError
+from vcsched.kube.serving import Scrapers, tls_context
 from vcsched.kube.workloads.kinds import OWNERS
 
 if TYPE_CHECKING:
@@ -117,24 +119,36 @@ async def _serve_all(
     stack: AsyncExitStack, options: Options, verbosity: Verbosity, scheduling: SchedulingThread
 ) -> None:
     """Start what listens; it is closed again with the stack."""
+
+    def plain(routes: access.Routes) -> access.Routes:
+        return access.only_local(routes) if options.secure_only else routes
+
+    exposition = scheduling.exposition if options.enable_metrics else None
     if options.enable_metrics or options.enable_pprof:
-        routes = metrics_routes(
-            scheduling.exposition if options.enable_metrics else None,
-            sys.argv if options.enable_pprof else None,
-        )
+        routes = plain(metrics_routes(exposition, sys.argv if options.enable_pprof else None))
         try:
             stack.push_async_callback((await serve(routes, options.listen_address)).close)
         except (OSError, ValueError) as error:
             log.error("no metrics or profiles, --listen-address %s: %s", options.listen_address, error)
-    asker = Asker(scheduling, scheduling.io.read)
-    history = HistoryProxy(options.history_url, options.history_token_file, asker.listable)
+    asker = Asker(scheduling, scheduling.io.read, options.caller_namespace)
+    history = HistoryProxy(
+        options.history_url, options.history_token_file, asker.listable, not options.history_skip_tls_verify
+    )
+    ask = _ask(options, scheduling, asker)
+    questions = {**question_routes(ask, asker.see), **history.routes()}
+
+    def page() -> access.Routes:
+        return {**page_routes(ask, asker.see, asker.shown.news), **history.routes("/api")}
+
+    if options.secure_address:  # before the probes, so that a Ready pod answers here
+        server = await _serve_secure(options, scheduling, {**questions, **page()}, metrics_routes(exposition))
+        stack.push_async_callback(server.close)
     if options.enable_healthz:
-        server = await _serve_health(options, scheduling, asker, history)
+        server = await _serve_health(options, {**health_routes(scheduling.lacking), **plain(questions)})
         stack.push_async_callback(server.close)
     if options.page_address:
         try:
-            page = page_routes(_ask(options, scheduling, asker), asker.see, asker.shown.news)
-            server = await serve({**page, **history.routes("/api")}, options.page_address)
+            server = await serve(plain(page()), options.page_address)
         except (OSError, ValueError) as error:
             raise StartError(f"--page-address {options.page_address}: {error}") from error
         log.info("the page is on http://%s", server.address)
@@ -152,19 +166,26 @@ def _ask(options: Options, scheduling: SchedulingThread, asker: Asker) -> Ask:
     return ask if OWNERS in options.gangs_from else with_deadlines(ask, scheduling.io.read)
 
 
-async def _serve_health(options: Options, scheduling: SchedulingThread, asker: Asker, history: HistoryProxy) -> Server:
+async def _serve_secure(
+    options: Options, scheduling: SchedulingThread, questions: access.Routes, metrics: access.Routes
+) -> Server:
+    if options.secure_only:
+        questions = access.without_login_tokens(questions)
+    scrapers = Scrapers(lambda token: asyncio.to_thread(scheduling.io.may_scrape, token))
+    routes = {**access.never_local(questions), **access.for_scrapers(metrics, scrapers)}
+    try:
+        return await serve(routes, options.secure_address, tls_context(options.secure_cert_dir))
+    except (OSError, ValueError) as error:
+        raise StartError(f"--secure-address {options.secure_address}: {error}") from error
+
+
+async def _serve_health(options: Options, routes: access.Routes) -> Server:
     tls = None
     if options.serves_tls:
         try:
             tls = server_tls(options.ca_cert_file, options.tls_cert_file, options.tls_private_key_file)
         except (OSError, ssl.SSLError) as error:
             raise StartError(f"the health server cannot speak TLS: {error}", FATAL) from error
-
-    routes = {
-        **health_routes(scheduling.lacking),
-        **question_routes(_ask(options, scheduling, asker), asker.see),
-        **history.routes(),
-    }
     try:
         return await serve(routes, options.healthz_address, tls)
     except (OSError, ValueError) as error:

@@ -5,7 +5,9 @@ from __future__ import annotations
 import asyncio
 import logging
 import signal
+import ssl
 from contextlib import AsyncExitStack, suppress
+from functools import partial
 
 import uvloop
 from aiohttp import web
@@ -20,6 +22,8 @@ from vcsched.history.store.database import UnusableDatabaseError, engine_of
 from vcsched.kube.http.client import Client
 from vcsched.kube.http.errors import LoginError
 from vcsched.kube.http.login import Login
+from vcsched.kube.reviews import may_scrape
+from vcsched.kube.serving import Scrapers, tls_context
 
 log = logging.getLogger(__name__)
 
@@ -53,6 +57,9 @@ async def _run(settings: Settings) -> None:
         answers = answer_routes(engine, admits, recording.unwritten_gap)
         await _serve(stack, settings.address, [*answers, web.get("/healthz", health), web.get("/readyz", health)])
         await _serve(stack, settings.listen_address, [web.get("/metrics", _metrics)])
+        if settings.secure_address is not None:
+            guarded = Scrapers(partial(may_scrape, client)).route(_metrics)
+            await _serve(stack, settings.secure_address, [*answers, guarded], tls_context(settings.secure_cert_dir))
         running = asyncio.create_task(recording.run())
         for number in (signal.SIGTERM, signal.SIGINT):
             asyncio.get_running_loop().add_signal_handler(number, running.cancel)
@@ -64,11 +71,13 @@ async def _metrics(_: web.Request) -> web.Response:
     return web.Response(body=generate_latest(metrics.REGISTRY), content_type="text/plain; version=0.0.4")
 
 
-async def _serve(stack: AsyncExitStack, address: Address | None, routes: list[web.RouteDef]) -> None:
+async def _serve(
+    stack: AsyncExitStack, address: Address | None, routes: list[web.RouteDef], tls: ssl.SSLContext | None = None
+) -> None:
     if address is not None:
         app = web.Application()
         app.add_routes(routes)
         runner = web.AppRunner(app, access_log=None, handler_cancellation=True, shutdown_timeout=3.0)
         await runner.setup()
         stack.push_async_callback(runner.cleanup)
-        await web.TCPSite(runner, address[0] or None, address[1]).start()
+        await web.TCPSite(runner, address[0] or None, address[1], ssl_context=tls).start()

@@ -16,6 +16,8 @@ class Settings:
     kubeconfig: str = ""
     address: Address | None = None
     listen_address: Address | None = None
+    secure_address: Address | None = None
+    secure_cert_dir: str = ""
     reader: str = ""
     scheduler_names: tuple[str, ...] = ("volcano",)
     default_queue: str = "default"

@@ -124,10 +124,14 @@ class IO:
         """GET one object of a kind that is not watched. Raises `ApiError`."""
         return self.call(self._client.get(path, timeout_s=timeout_s))
 
-    def listable(self, token: str, namespaces: Collection[str]) -> list[str] | None:
+    def listable(self, token: str, namespaces: Collection[str], caller_namespace: str = "") -> list[str] | None:
         """In which of these namespaces the owner of a token may list the PodGroups; None: in all that there are. Raises
         `ApiError`."""
-        return self.call(reviews.listable(self._client, token, namespaces))
+        return self.call(reviews.listable(self._client, token, namespaces, caller_namespace))
+
+    def may_scrape(self, token: str) -> bool:
+        """Return whether the owner of a token may get /metrics. Raises `ApiError`."""
+        return self.call(reviews.may_scrape(self._client, token))
 
     def elect(self, stopped: threading.Event) -> bool:
         """Wait until we lead; False if stopped first. At once True without leader election."""

@@ -1,4 +1,4 @@
-"""May the owner of a token see this? Asked of the API server, for whoever asks the scheduler over the network.
+"""May the owner of a token see this? Asked of the API server, for whoever asks vcsched over the network.
 
 A TokenReview says who it is, a SubjectAccessReview what they may do. Whoever may list the PodGroups of a namespace may
 also hear why one of them waits.
@@ -12,6 +12,8 @@ from typing import Any
 
 import msgspec
 
+from vcsched.kube import caller_tokens
+from vcsched.kube.caller_tokens import ACCOUNT, AUDIENCE, LIFETIME_S, User
 from vcsched.kube.http.client import Client
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.objects import KINDS, PodGroup
@@ -23,41 +25,79 @@ AT_ONCE = 8
 """Reviews under way, so that binds do not wait behind a thousand of them."""
 
 
-async def listable(client: Client, token: str, namespaces: Collection[str]) -> list[str] | None:
+async def listable(
+    client: Client, token: str, namespaces: Collection[str], caller_namespace: str = ""
+) -> list[str] | None:
     """In which of these namespaces the owner of the token may list the PodGroups; None: in all that there are. Raises
-    `ApiError`, with the reason `UNKNOWN_TOKEN` if the token is not good."""
-    review = await _review(client, TOKENS, "authentication.k8s.io/v1", "TokenReview", {"token": token})
-    if not review.get("authenticated"):
-        raise ApiError(
-            403,
-            UNKNOWN_TOKEN,
-            "the cluster does not know this token: it has expired, or is that of a proxy such as Rancher's; "
-            'give --token "$(kubectl create token SERVICEACCOUNT)"',
-        )
-    user = review.get("user", {})
+    `ApiError`, with the reason `UNKNOWN_TOKEN` if the token is not good.
+
+    A token of the caller account in `caller_namespace` stands for the user that it names (`caller_tokens`).
+    """
+    user = await _owner(client, token)
+    if user is None:
+        raise ApiError(403, UNKNOWN_TOKEN, "the cluster does not know this token: it may have expired")
+    if user.get("username") == f"system:serviceaccount:{caller_namespace}:{ACCOUNT}":
+        user = await _named_user(client, token, caller_namespace)
+    if await _may_list(client, user, ""):
+        return None
+    in_turn = asyncio.Semaphore(AT_ONCE)
+
+    async def asked(namespace: str) -> bool:
+        async with in_turn:
+            return await _may_list(client, user, namespace)
+
+    names = sorted(namespaces)
+    return [name for name, may in zip(names, await asyncio.gather(*map(asked, names)), strict=True) if may]
+
+
+async def may_scrape(client: Client, token: str) -> bool:
+    """Return whether the owner of a token may get /metrics, as kube-scheduler decides it. Raises `ApiError`."""
+    user = await _owner(client, token)
+    return user is not None and await _may(client, user, nonResourceAttributes={"verb": "get", "path": "/metrics"})
+
+
+async def _owner(client: Client, token: str) -> User | None:
+    """Return the owner of a token for vcsched or for the API server, or None if the token is not valid."""
+    audiences = {"audiences": [AUDIENCE]} if caller_tokens.is_for_vcsched(token) else {}
+    review = await _review(client, TOKENS, "authentication.k8s.io/v1", "TokenReview", {"token": token, **audiences})
+    return review.get("user", {}) if review.get("authenticated") else None
+
+
+async def _named_user(client: Client, token: str, namespace: str) -> User:
+    """Return the user that a reviewed token of the caller account names.
+
+    Only the admission policy makes that name true. So the token is refused unless the policy denies a false name right
+    now, and unless it is short-lived: one that was forged while the policy was missing must not last.
+    """
+    claims = caller_tokens.claims_of(token)
+    user = caller_tokens.named_user(claims.audiences)
+    if not user["username"] or claims.exp - claims.iat > LIFETIME_S:
+        raise ApiError(403, UNKNOWN_TOKEN, f"a token of {ACCOUNT} must name a user and last at most {LIFETIME_S} s")
+    path, false_name = caller_tokens.token_request(namespace, {"username": "vcsched-policy-check"})
+    try:
+        await client.create(f"{path}?dryRun=All", msgspec.json.encode(false_name))
+    except ApiError as error:
+        if "ValidatingAdmissionPolicy" in error.message:
+            return user
+        raise
+    text = f"the admission policy for tokens of {namespace}/{ACCOUNT} is not in force; an administrator must restore it"
+    raise ApiError(403, UNKNOWN_TOKEN, text)
+
+
+async def _may_list(client: Client, user: User, namespace: str) -> bool:
+    resource = KINDS[PodGroup]
+    attributes = {"verb": "list", "group": resource.group, "resource": resource.plural, "namespace": namespace}
+    return await _may(client, user, resourceAttributes=attributes)
+
+
+async def _may(client: Client, user: User, **attributes: dict[str, str]) -> bool:
     who = {
         "user": user.get("username", ""),
         "uid": user.get("uid", ""),
         "groups": user.get("groups", []),
         "extra": user.get("extra", {}),
     }
-    if await _may_list(client, who, ""):
-        return None
-    in_turn = asyncio.Semaphore(AT_ONCE)
-
-    async def asked(namespace: str) -> bool:
-        async with in_turn:
-            return await _may_list(client, who, namespace)
-
-    names = sorted(namespaces)
-    return [name for name, may in zip(names, await asyncio.gather(*map(asked, names)), strict=True) if may]
-
-
-async def _may_list(client: Client, who: dict[str, Any], namespace: str) -> bool:
-    resource = KINDS[PodGroup]
-    attributes = {"verb": "list", "group": resource.group, "resource": resource.plural, "namespace": namespace}
-    spec = {**who, "resourceAttributes": attributes}
-    review = await _review(client, ACCESS, "authorization.k8s.io/v1", "SubjectAccessReview", spec)
+    review = await _review(client, ACCESS, "authorization.k8s.io/v1", "SubjectAccessReview", who | attributes)
     return bool(review.get("allowed"))
 
 

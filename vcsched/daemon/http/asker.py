@@ -31,7 +31,8 @@ class Asker:
     """One for all servers of the daemon. With `read`, it completes answers about Jobs without pods before it caches
     them, so that open pages share the requests to the API server."""
 
-    def __init__(self, scheduling: SchedulingThread, read: Read | None = None) -> None:
+    def __init__(self, scheduling: SchedulingThread, read: Read | None = None, caller_namespace: str = "") -> None:
+        self._caller_namespace = caller_namespace
         self._scheduling = scheduling
         self._complete: Complete = unchanged if read is None else partial(with_refused_pods, read)
         self.shown = Shown(self._ask_session, scheduling.news, complete=self._complete)
@@ -66,4 +67,4 @@ class Asker:
 
     async def listable(self, token: str, namespaces: Collection[str]) -> Collection[str] | None:
         """Return in which of these namespaces a token may list PodGroups; None for all."""
-        return await asyncio.to_thread(self._scheduling.io.listable, token, namespaces)
+        return await asyncio.to_thread(self._scheduling.io.listable, token, namespaces, self._caller_namespace)

@@ -25,7 +25,8 @@ _OFF = "job history is off: the scheduler has no --history-url, which the chart 
 class HistoryProxy:
     """`token_file` is read for each request, because the kubelet renews it."""
 
-    def __init__(self, url: str, token_file: str, listable: Listable) -> None:
+    def __init__(self, url: str, token_file: str, listable: Listable, verifies: bool = True) -> None:
+        self._verifies = verifies
         self._url = url.rstrip("/")
         self._token_file = token_file
         self._see = Sights(listable, self._namespaces).of
@@ -58,6 +59,7 @@ class HistoryProxy:
                 headers={"Authorization": f"Bearer {token}"} if token else {},
                 allow_redirects=False,
                 timeout=TIMEOUT,
+                ssl=self._verifies,
             ) as reply:
                 body = await reply.read()
         except (aiohttp.ClientError, OSError) as error:

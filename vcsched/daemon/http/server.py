@@ -20,6 +20,7 @@ from aiohttp import web
 
 from vcsched.daemon.http.connections import HEAD_S, Connections, Seldom
 from vcsched.kube.keys import TOKEN_HEADER
+from vcsched.kube.serving import bearer_token
 
 KEEP_ALIVE_S = 180.0
 GRACE_S = 3.0
@@ -28,6 +29,8 @@ LOOPBACK = ("", "localhost", "127.0.0.1", "[::1]")
 PROBES = ("/healthz", "/healthz/ping", "/readyz")
 RETRY_AFTER: Mapping[str, str] = MappingProxyType({"Retry-After": "1"})
 MAX_BODY_BYTES = 1 << 20
+_MAX_HEADER_BYTES = 32 << 10  # a token lists all groups of its user
+_MOST_HEADERS = 48
 
 LONG = 16 << 10
 """Answers of more bytes are compressed for whoever takes that, in a thread beside the loop."""
@@ -143,7 +146,13 @@ async def _prepare(routes: Mapping[str, Route]) -> tuple[web.AppRunner, Connecti
     errors = logging.getLogger(f"{__name__}.errors")
     errors.filters = [Seldom()]
     runner = web.AppRunner(
-        app, access_log=None, logger=errors, keepalive_timeout=KEEP_ALIVE_S, shutdown_timeout=GRACE_S
+        app,
+        access_log=None,
+        logger=errors,
+        keepalive_timeout=KEEP_ALIVE_S,
+        shutdown_timeout=GRACE_S,
+        max_field_size=_MAX_HEADER_BYTES,
+        max_headers=_MOST_HEADERS,
     )
     connections = Connections(lambda: runner.server())  # type: ignore[misc]
     for path, route in routes.items():
@@ -186,7 +195,6 @@ def _handler(route: Route, connections: Connections) -> Callable[[web.Request], 
 
 def _asked(request: web.Request, transport: asyncio.Transport, body: str) -> Asked:
     peer = transport.get_extra_info("peername")
-    kind, _, token = request.headers.get("Authorization", "").partition(" ")
     is_near = not isinstance(peer, tuple) or ip_address(peer[0].partition("%")[0]).is_loopback
     proxied = request.headers.get(TOKEN_HEADER, "").strip()
     is_local = is_near and not proxied and not _is_from_a_website(request)
@@ -194,7 +202,7 @@ def _asked(request: web.Request, transport: asyncio.Transport, body: str) -> Ask
     return Asked(
         request.query,
         is_local,
-        proxied or (token.strip() if kind.lower() == "bearer" else ""),
+        proxied or bearer_token(request),
         body,
         request.headers.get("Accept", ""),
         _is_cross_origin(request),

@@ -66,6 +66,11 @@ class Options:
     page_address: str
     history_url: str
     history_token_file: str
+    history_skip_tls_verify: bool = False
+    secure_address: str = ""
+    secure_cert_dir: str = ""
+    secure_only: bool = False
+    caller_namespace: str = ""
     enable_metrics: bool
     enable_pprof: bool
     priority_class: bool
@@ -148,6 +153,13 @@ FLAGS: tuple[Flag, ...] = (
     Flag("page-address", STRING, "", "address of the web page; off by default"),
     Flag("history-url", STRING, "", "URL of `vcsched history`, to which /history is forwarded"),
     Flag("history-token-file", STRING, "", "file with a token for the audience vcsched-history"),
+    Flag("history-skip-tls-verify", BOOL, False, "accept any certificate from an https --history-url"),
+    Flag("secure-address", STRING, "", "address of questions, page and metrics over TLS, for callers with a token"),
+    Flag("secure-cert-dir", STRING, "", "folder with its tls.crt and tls.key; default: a self-signed certificate"),
+    Flag(
+        "secure-only", BOOL, False, "refuse login tokens for questions, and plain HTTP from other machines but probes"
+    ),
+    Flag("caller-namespace", STRING, "", "namespace of the ServiceAccount vcsched-caller, whose tokens name a user"),
     Flag("enable-metrics", BOOL, False, "serve /metrics"),
     Flag("enable-pprof", BOOL, False, "serve /debug/pprof"),
     Flag("priority-class", BOOL, True, "watch PriorityClasses"),

@@ -83,11 +83,15 @@ class IOProcess:
         body: bytes = self._ask("read", path, timeout_s).result(timeout_s)
         return body
 
-    def listable(self, token: str, namespaces: Collection[str]) -> list[str] | None:
+    def listable(self, token: str, namespaces: Collection[str], caller_namespace: str = "") -> list[str] | None:
         """In which of these namespaces the owner of a token may list the PodGroups; None: in all that there are. Raises
         `ApiError`, TimeoutError."""
-        allowed: list[str] | None = self._ask("listable", token, tuple(namespaces)).result(_ANSWER_S)
+        allowed: list[str] | None = self._ask("listable", token, tuple(namespaces), caller_namespace).result(_ANSWER_S)
         return allowed
+
+    def may_scrape(self, token: str) -> bool:
+        """Return whether the owner of a token may get /metrics. Raises `ApiError`, TimeoutError."""
+        return bool(self._ask("may_scrape", token).result(_ANSWER_S))
 
     def elect(self, stopped: threading.Event) -> bool:
         """Wait until we lead; False if stopped first. At once True without leader election."""

@@ -1,6 +1,6 @@
 // Questions to the scheduler. Answers that cannot be had are errors with a sentence for people.
 
-// Whoever comes over the network needs a token of the API server. It is forgotten with the tab.
+// Whoever comes over the network needs a token. It is forgotten with the tab.
 export const identify = (token) => sessionStorage.setItem("token", token.trim());
 
 async function ask(path, options) {

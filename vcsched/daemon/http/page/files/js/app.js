@@ -55,7 +55,7 @@ function who(refusal) {
     <section class="sheet form">
       <form @submit=${enter}>
         <p>${refusal}</p>
-        <label for="token">A token of the API server, such as kubectl create token gives</label>
+        <label for="token">A token of the API server, such as kubectl create token NAME --audience vcsched gives</label>
         <input id="token" type="password" autocomplete="off" required />
         <button>Show what I may see</button>
       </form>

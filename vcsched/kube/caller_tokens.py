@@ -1,0 +1,76 @@
+"""Tokens that tell vcsched who asks, and that the API server does not accept as a login.
+
+The API server issues tokens only for ServiceAccounts. So a user requests one for the account `ACCOUNT`, which has no
+rights, and writes their own identity into its audiences. The chart's admission policy refuses a request that names
+anybody else. The scheduler then asks RBAC about that identity, exactly as it would about the owner of a login token.
+"""
+
+from __future__ import annotations
+
+import base64
+from collections.abc import Iterable, Mapping
+from typing import Any
+
+import msgspec
+
+ACCOUNT = "vcsched-caller"
+"""The ServiceAccount in the scheduler's namespace, where only administrators can run a pod that mounts its token."""
+AUDIENCE = "vcsched"
+LIFETIME_S = 600
+"""The shortest lifetime that the API server grants."""
+
+User = Mapping[str, Any]
+"""The API's UserInfo: `username`, `uid`, `groups` and `extra`."""
+
+
+class Claims(msgspec.Struct):
+    """What a token says about itself. It is true only if a TokenReview accepts the token."""
+
+    aud: list[str] | str = ""
+    iat: float = 0.0
+    exp: float = float("inf")
+
+    @property
+    def audiences(self) -> list[str]:
+        return [self.aud] if isinstance(self.aud, str) else self.aud
+
+
+def claims_of(token: str) -> Claims:
+    """Decode a JSON web token without checking its signature. Any other token has no claims."""
+    try:
+        _, payload, _ = token.split(".")
+        return msgspec.json.decode(base64.urlsafe_b64decode(payload + "=="), type=Claims)
+    except (ValueError, RecursionError):
+        return Claims()
+
+
+def is_for_vcsched(token: str) -> bool:
+    """Return whether a token claims vcsched's audience."""
+    return AUDIENCE in claims_of(token).audiences
+
+
+def token_request(namespace: str, user: User) -> tuple[str, dict[str, Any]]:
+    """Return the path and the body of the request for a token that names a user."""
+    fields = [f"user:{user.get('username', '')}", f"uid:{user.get('uid', '')}"]
+    fields += [f"group:{group}" for group in user.get("groups") or ()]
+    fields += [f"extra:{key}={value}" for key, values in (user.get("extra") or {}).items() for value in values or ()]
+    spec = {"audiences": [AUDIENCE, *(f"{AUDIENCE}:{field}" for field in fields)], "expirationSeconds": LIFETIME_S}
+    path = f"/api/v1/namespaces/{namespace}/serviceaccounts/{ACCOUNT}/token"
+    return path, {"apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest", "spec": spec}
+
+
+def named_user(audiences: Iterable[str]) -> User:
+    """Return the user that `token_request` has written into these audiences."""
+    user: dict[str, Any] = {"username": "", "uid": "", "groups": [], "extra": {}}
+    for audience in audiences:
+        match audience.split(":", 2):
+            case [_, "user", name]:
+                user["username"] = name
+            case [_, "uid", uid]:
+                user["uid"] = uid
+            case [_, "group", group]:
+                user["groups"].append(group)
+            case [_, "extra", pair]:
+                key, _, value = pair.partition("=")
+                user["extra"].setdefault(key, []).append(value)
+    return user

@@ -21,8 +21,9 @@ from click.testing import CliRunner
 
 from tests.e2e.installation import as_installed
 from tests.workloads.operators import definition, made, pod, samples, template
-from vcsched.cli import asking, deferral, leader
+from vcsched.cli import asking, deferral, failover, leader
 from vcsched.cli.main import _COMMANDS, main
+from vcsched.cli.page_proxy import PageProxy
 from vcsched.cli.targets import target
 from vcsched.kube import keys
 from vcsched.kube.selector_text import parse_selector
@@ -323,15 +324,38 @@ def test_a_user_without_port_forward_asks_through_the_proxy_past_a_standby(serve
     def api_server(request):
         if "selfsubjectaccessreviews" in request.path:
             return 201, b'{"status": {"allowed": false}}'
+        if "selfsubjectreviews" in request.path:
+            return 403, b'{"reason": "Forbidden"}'
         seen.append((request.path.partition("?")[0], request.headers[keys.TOKEN_HEADER]))
         return (200, b'{"jobs": []}') if seen[1:] else (503, b'{"message": "this replica stands by; b leads"}')
 
     (tmp_path / "config").write_text(kubeconfig(serve(api_server)))
     line = ["jobs", "--kubeconfig", str(tmp_path / "config")]
 
-    assert "no bearer token" in CliRunner().invoke(main, line).stderr
+    assert "give --token" in CliRunner().invoke(main, line).stderr
     assert CliRunner().invoke(main, [*line, "--token", "mine"]).exit_code == 0
     assert seen == [("/api/v1/namespaces/volcano-system/services/vcsched-questions/proxy/jobs", "mine")] * 2
+
+
+def test_a_port_forward_that_is_refused_during_a_failover_is_repeated(stage, monkeypatch):
+    refusals = [ConnectionRefusedError("connection refused")] * 3
+
+    def forward(*arguments):
+        if refusals:
+            raise refusals.pop()
+        return stage.forward(*arguments)
+
+    monkeypatch.setattr(leader, "port_forward", forward)
+    monkeypatch.setattr(failover, "_PAUSE_S", 0)
+
+    assert (stage.run("queues").exit_code, refusals) == (0, [])
+
+
+def test_an_impersonated_administrator_gets_the_page_of_the_leader_by_port_forward(stage, monkeypatch):
+    monkeypatch.setattr(PageProxy, "serve_forever", lambda _: None)
+
+    assert stage.run("ui --as=root --port=0").exit_code == 0
+    assert stage.forwards[-1] == "volcano-system/scheduler-b:8090"
 
 
 def test_a_proxied_question_is_judged_by_its_token_even_from_this_machine(stage):

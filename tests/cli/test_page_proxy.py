@@ -3,12 +3,12 @@
 import threading
 import urllib.error
 import urllib.request
-from functools import partial
 
 import pytest
 
 from tests.cli.test_kubectl import serve  # noqa: F401
 from vcsched.cli.page_proxy import PageProxy
+from vcsched.cli.service_proxy import PLAIN_PAGE, ServiceProxy
 from vcsched.kube import keys
 from vcsched.kube.http.login import Login
 from vcsched.simulator.cluster import kubeconfig
@@ -22,7 +22,8 @@ def test_only_the_page_s_own_requests_are_sent_with_the_user_s_token(serve, tmp_
 
     api_server = serve(lambda request: (200, f"{request.path} {request.headers[keys.TOKEN_HEADER]}".encode()))
     (config := tmp_path / "config").write_text(kubeconfig(api_server))
-    with PageProxy(("127.0.0.1", 0), partial(Login.load, str(config)), "home", "mine", "team") as proxy:
+    send = ServiceProxy(Login.load(str(config)), "home", "mine", PLAIN_PAGE).send
+    with PageProxy(("127.0.0.1", 0), send, "team") as proxy:
         threading.Thread(target=proxy.serve_forever, args=(0.01,), daemon=True).start()
 
         sent = get("/api/jobs?a=b").read()

@@ -16,7 +16,8 @@ from typing import Any
 import click
 import yaml
 
-from vcsched.cli.options import CLUSTER, SCHEDULER_NAMESPACE, default_namespace, given, together
+from vcsched.cli.failover import Request
+from vcsched.cli.options import CLUSTER, SCHEDULER_NAMESPACE, default_namespace, kubectl_flags, together
 from vcsched.formats import ANSWER, too_new
 from vcsched.kube.http.errors import LoginError
 from vcsched.kube.printable import printable, printable_lines
@@ -66,7 +67,7 @@ DAEMON = together(
         "--token",
         default="",
         envvar="VCSCHED_TOKEN",
-        help="Bearer token, for a daemon that is reached over the network; it must be allowed to list the PodGroups.",
+        help="Token to show the scheduler, as for a --daemon on another machine.",
     ),
 )
 SCHEDULER = together(CLUSTER, DAEMON)
@@ -94,7 +95,7 @@ def show(answer: Any, output: str, lines: Callable[[Any, bool], Iterable[str]]) 
 
 def is_direct(daemon: str) -> bool:
     """Return whether only --daemon is given, so that no kubeconfig is read."""
-    return bool(daemon) and not (given("kubeconfig") or given("context"))
+    return bool(daemon) and not kubectl_flags()
 
 
 def namespace_or_default(namespace: str, daemon: str) -> str:
@@ -133,7 +134,7 @@ def _found(token: str, method: str, target: str, data: bytes | None) -> tuple[in
     machine comes first; it is also that of a simulator."""
     ctx = click.get_current_context(silent=True)
     is_plugin = ctx is not None and ctx.command_path.startswith("kubectl ")
-    is_named = bool(is_plugin or given("kubeconfig") or given("context"))
+    is_named = bool(is_plugin or kubectl_flags())
     if not is_named and _listens(LOCAL):
         return _direct(LOCAL, token, method, target, data)
     from vcsched.cli import cluster, leader  # slow to import
@@ -144,7 +145,7 @@ def _found(token: str, method: str, target: str, data: bytes | None) -> tuple[in
         local = "" if is_named else f"no scheduler answers at {LOCAL}, and "
         raise click.ClickException(printable(f"{local}{error}; give --kubeconfig or --daemon")) from None
     try:
-        return leader.send(login, token, leader.Request(method, target, data, TIMEOUT_S))
+        return leader.send(login, token, Request(method, target, data, TIMEOUT_S))
     except leader.NoSchedulerError:
         if urllib.parse.urlsplit(login.server).hostname in ("127.0.0.1", "localhost") and _listens(LOCAL):
             return _direct(LOCAL, token, method, target, data)

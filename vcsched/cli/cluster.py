@@ -11,7 +11,7 @@ from typing import Any
 import click
 
 from vcsched.cli.asking import WrongUseError
-from vcsched.cli.options import given
+from vcsched.cli.options import given, given_groups
 from vcsched.kube.http import kubeconfig
 from vcsched.kube.http.client import JSON, MERGE_PATCH, Client
 from vcsched.kube.http.errors import ApiError, LoginError
@@ -48,7 +48,10 @@ class Cluster:
 
 def log_in() -> Login:
     """Return the login that the command's options name. Raises `LoginError`."""
-    return Login.load(given("kubeconfig") or kubeconfig.default_paths(), context=given("context"))
+    if not given("as") and (given("as_uid") or given_groups()):
+        raise WrongUseError("--as-group and --as-uid need a user in --as")
+    login = Login.load(given("kubeconfig") or kubeconfig.default_paths(), context=given("context"))
+    return login.impersonating(given("as"), given("as_uid"), given_groups()) if given("as") else login
 
 
 @contextmanager

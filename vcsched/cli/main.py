@@ -47,7 +47,17 @@ _COMMANDS = {
 }
 """Name -> the line in `vcsched --help`. The command is the function of that name in the module of that name."""
 
-_ANYWHERE = ("--kubeconfig", "--context", "-n", "--namespace", "-A", "--all-namespaces")
+_ANYWHERE = (
+    "--kubeconfig",
+    "--context",
+    "--as",
+    "--as-group",
+    "--as-uid",
+    "-n",
+    "--namespace",
+    "-A",
+    "--all-namespaces",
+)
 
 
 class _WrongUse(click.ClickException):

@@ -19,6 +19,18 @@ def given(name: str) -> str:
     return str(ctx.meta.get(f"vcsched.{name}") or "") if ctx is not None else ""
 
 
+def given_groups() -> tuple[str, ...]:
+    """Return the values of --as-group."""
+    ctx = click.get_current_context(silent=True)
+    return tuple(ctx.meta.get("vcsched.as_group") or ()) if ctx is not None else ()
+
+
+def kubectl_flags() -> list[str]:
+    """Return the cluster options of the running command, as kubectl takes them."""
+    single = [(name, given(name.replace("-", "_"))) for name in ("kubeconfig", "context", "as", "as-uid")]
+    return [f"--{name}={value}" for name, value in (*single, *(("as-group", each) for each in given_groups())) if value]
+
+
 def _keep(ctx: click.Context, param: click.Parameter, value: Any) -> None:
     ctx.meta[f"vcsched.{param.name}"] = value
 
@@ -48,6 +60,9 @@ def _kept(name: str, text: str, **more: Any) -> Decorator:
 CLUSTER = together(
     _kept("--kubeconfig", "Path of the kubeconfig, as for kubectl.", type=click.Path(exists=True, dir_okay=False)),
     _kept("--context", "Context of the kubeconfig, as for kubectl."),
+    _kept("--as", "User to impersonate, as for kubectl.", metavar="USER"),
+    _kept("--as-group", "Group to impersonate; repeatable.", metavar="GROUP", multiple=True),
+    _kept("--as-uid", "UID to impersonate.", metavar="UID"),
 )
 SCHEDULER_NAMESPACE = _kept(
     "--scheduler-namespace", "Namespace of the scheduler.  [default: volcano-system]", envvar="VCSCHED_NAMESPACE"

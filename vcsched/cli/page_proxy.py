@@ -1,4 +1,4 @@
-"""Serves the web page to a user of one namespace, through the API server's proxy and with the user's token."""
+"""Serves the web page by passing on each request of the browser in the user's name."""
 
 from __future__ import annotations
 
@@ -11,32 +11,22 @@ from urllib.parse import quote
 
 import click
 
-from vcsched.cli import leader
 from vcsched.cli.asking import TIMEOUT_S
-from vcsched.kube.http.errors import LoginError
-from vcsched.kube.http.login import Login
+from vcsched.cli.failover import Answer, Request, patiently
 
-SERVICE = "vcsched-page"
 _PATH = re.compile(r"/|(/[-\w]+)+(\.\w+)?", re.ASCII)  # no "..", which would lead to other paths of the API server
 
 
 class PageProxy(ThreadingHTTPServer):
-    """Passes requests on to the Service of the page in the namespace `home`. `own` is the user's namespace."""
+    """Passes requests on with `send`, which may raise `click.ClickException`. `own` is the user's namespace.
 
-    def __init__(
-        self, address: tuple[str, int], log_in: Callable[[], Login], home: str, token: str, own: str = ""
-    ) -> None:
-        self.own = own
-        self._log_in, self._login, self._home, self._token = log_in, log_in(), home, token
-        self.send(leader.Request("GET", "/", None, TIMEOUT_S))  # a missing grant ends the command at once
+    Only the first request waits for a failover: the page asks again by itself.
+    """
+
+    def __init__(self, address: tuple[str, int], send: Callable[[Request], Answer], own: str = "") -> None:
+        self.own, self.send = own, send
+        patiently(lambda: send(Request("GET", "/", None, TIMEOUT_S)))  # a missing grant ends the command at once
         super().__init__(address, _Handler)
-
-    def send(self, request: leader.Request) -> tuple[int, bytes]:
-        """Return status and body of the answer. Raises `click.ClickException` or `LoginError`."""
-        status, body = leader.proxied(self._login, self._home, self._token, request, SERVICE)
-        if status in (401, 403):  # the token may have expired; the page asks again by itself
-            self._login = self._log_in()
-        return status, body
 
 
 class _Handler(BaseHTTPRequestHandler):
@@ -70,8 +60,8 @@ class _Handler(BaseHTTPRequestHandler):
         body = self.rfile.read(int(length)) if length.isdecimal() else None
         hint = f"{'&' if '?' in self.path else '?'}own={quote(self.server.own)}" if self.server.own else ""
         try:
-            return self.server.send(leader.Request(self.command, self.path + hint, body, TIMEOUT_S))
-        except (click.ClickException, LoginError) as error:
+            return self.server.send(Request(self.command, self.path + hint, body, TIMEOUT_S))
+        except click.ClickException as error:
             return 502, str(error).encode()
 
     def handle(self) -> None:

@@ -19,7 +19,7 @@ from vcsched.cli.cluster import connected
 from vcsched.cli.explain.words import age
 from vcsched.cli.logs.command import find_job, kind_and_name
 from vcsched.cli.logs.progress import Progress, say
-from vcsched.cli.options import checked_name, default_namespace, given
+from vcsched.cli.options import checked_name, default_namespace, kubectl_flags
 from vcsched.cli.submit import launcher, manifest, options
 from vcsched.cli.submit.creation import create, say_start
 from vcsched.cli.submit.directives import CommandForSlurmUsers

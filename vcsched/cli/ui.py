@@ -1,7 +1,7 @@
 """`vcsched ui`: the page of a scheduler in a cluster, on this machine.
 
 The leader is reached through the API server, as `kubectl port-forward` does, with the caller's permissions. A user
-who may not read its lease gets `page_proxy` instead.
+who may not port-forward gets `page_proxy` instead.
 """
 
 from __future__ import annotations
@@ -12,59 +12,62 @@ import socketserver
 import sys
 import threading
 from collections.abc import Callable
-from functools import partial
-from pathlib import Path
+from dataclasses import replace
 from typing import Any
 
 import click
+
+from vcsched.cli.options import CLUSTER, checked_name, default_namespace, given
+from vcsched.kube.http.errors import LoginError
+from vcsched.kube.printable import printable
 
 CHUNK = 1 << 16
 
 
 @click.command(epilog="Example: vcsched ui --kubeconfig ~/.kube/config")
-@click.option(
-    "--kubeconfig",
-    type=click.Path(exists=True, dir_okay=False, path_type=Path),
-    help="Path of the kubeconfig, as for kubectl.",
-)
-@click.option("--context", help="Context of the kubeconfig, as for kubectl.")
+@CLUSTER
 @click.option("-n", "--namespace", default="volcano-system", show_default=True, help="Namespace of the scheduler.")
 @click.option("--lease", default="volcano", show_default=True, help="Name of the leader lease.")
 @click.option("--page-port", default=8090, show_default=True, help="Port of the scheduler's --page-address.")
 @click.option("--port", default=8090, show_default=True, help="Local port; 0 picks a free one.")
-@click.option(
-    "--token", default="", envvar="VCSCHED_TOKEN", help="Bearer token of a user of one namespace whose login has none."
-)
-def ui(
-    kubeconfig: Path | None, context: str | None, namespace: str, lease: str, page_port: int, port: int, token: str
-) -> None:
+@click.option("--token", default="", envvar="VCSCHED_TOKEN", help="Token to show the scheduler, instead of a new one.")
+def ui(namespace: str, lease: str, page_port: int, port: int, token: str) -> None:
     """Serve the web page of a cluster's scheduler, until Ctrl-C. Each connection goes to the current leader.
 
     The scheduler must run with --page-address, as the one in deploy/ does.
     """
+    from vcsched.cli import cluster  # slow to import
+    from vcsched.cli.leader import forwarded, may_forward
+    from vcsched.cli.page_proxy import PageProxy
+    from vcsched.cli.service_proxy import PLAIN_PAGE, ServiceProxy
+
+    try:
+        login, home = cluster.log_in(), checked_name(namespace, "namespace")
+    except LoginError as error:
+        raise click.ClickException(printable(f"the leader cannot be found: {error}")) from None
+    if not may_forward(login, home):
+        proxy = ServiceProxy(login, home, token, PLAIN_PAGE)
+        _serve(lambda at: PageProxy(at, proxy.send, default_namespace()), port, "the jobs that you may list")
+    elif login.impersonation:  # the official client cannot impersonate
+        _serve(lambda at: PageProxy(at, lambda it: forwarded(replace(login), home, it, lease, page_port)), port, home)
+    else:
+        _forward_connections(home, lease, page_port, port)
+
+
+def _forward_connections(namespace: str, lease: str, page_port: int, port: int) -> None:
     from kubernetes import client  # slow to import
     from kubernetes.client.exceptions import ApiException
     from kubernetes.config.config_exception import ConfigException
     from kubernetes.stream import portforward
     from urllib3.exceptions import HTTPError
 
-    from vcsched.cli.page_proxy import PageProxy
-    from vcsched.kube.http.errors import LoginError
-    from vcsched.kube.http.kubeconfig import default_paths, select
-    from vcsched.kube.http.login import Login
     from vcsched.kube.http.official import api_client
 
     try:
-        api = api_client(str(kubeconfig or ""), context or "")
+        api = api_client(given("kubeconfig"), given("context"))
         leases = client.CoordinationV1Api(api)
         pod = leader(leases, namespace, lease)
     except (ApiException, ConfigException, HTTPError, LoginError) as error:
-        if isinstance(error, ApiException) and error.status == 403:
-            paths = str(kubeconfig or default_paths())
-            log_in = partial(Login.load, paths, context=context or "")
-            own = select(paths, context or "").namespace or "default"
-            _serve(lambda at: PageProxy(at, log_in, namespace, token, own), port, "the jobs that you may list")
-            return
         raise click.ClickException(f"the leader cannot be found: {getattr(error, 'reason', '') or error}") from None
 
     def connect() -> socket.socket:

@@ -14,7 +14,7 @@ import ssl
 import tempfile
 import time
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path
 from urllib.parse import quote, urlsplit
@@ -67,6 +67,10 @@ class Login:
         except LoginError as error:
             source = kubeconfig or ("--master" if master else "the in-cluster service account")
             raise LoginError(f"cannot log in with {source}: {' '.join(str(error).split())}") from error
+
+    def impersonating(self, user: str, uid: str = "", groups: tuple[str, ...] = ()) -> Login:
+        """Return this login for acting as another user, in place of the kubeconfig's `as`. Raises `LoginError`."""
+        return replace(self, impersonation=_impersonation(User(as_user=user, as_uid=uid, as_groups=groups)))
 
     @property
     def header(self) -> str:

@@ -1,0 +1,91 @@
+"""Which token a command shows the scheduler, and how it waits for a leader. The API server is a stub."""
+
+import base64
+import json
+
+import pytest
+from click.testing import CliRunner
+
+from tests.stub_server import serving
+from vcsched.cli import failover
+from vcsched.cli.main import main
+from vcsched.kube.keys import TOKEN_HEADER
+from vcsched.kube.serving import tls_context
+
+ISSUED = f"head.{base64.urlsafe_b64encode(json.dumps({'aud': ['vcsched']}).encode()).decode().rstrip('=')}.signature"
+REFUSED = 503, {"reason": "ServiceUnavailable", "message": "error trying to reach service: connection refused"}
+
+
+class ApiServer:
+    """`proxied` has the Service and the token of each question. `refusals` are answered first."""
+
+    def __init__(self):
+        self.proxied, self.refusals, self.impersonated, self.issues_tokens = [], [], set(), True
+
+    def __call__(self, path, body, headers):
+        self.impersonated.add((headers["Impersonate-User"], *headers.get_all("Impersonate-Group", ())))
+        if path.endswith("reviews"):
+            return {"status": {"allowed": False, "userInfo": {"username": "ada"}}}
+        if path.endswith("/token"):
+            return {"status": {"token": ISSUED}} if self.issues_tokens else (403, {"reason": "Forbidden"})
+        self.proxied.append((path.split("/")[6], headers[TOKEN_HEADER]))
+        return self.refusals.pop(0) if self.refusals else {"jobs": []}
+
+    def jobs(self, *flags, **environment):
+        return CliRunner().invoke(main, [*flags, "jobs", f"--kubeconfig={self.kubeconfig}"], env=environment)
+
+
+@pytest.fixture
+def api(tmp_path, monkeypatch):
+    monkeypatch.setattr(failover, "_PAUSE_S", 0)
+    made = ApiServer()
+    with serving(made, tls_context("")) as url:
+        config = {
+            "current-context": "a",
+            "contexts": [{"name": "a", "context": {"cluster": "a", "user": "a"}}],
+            "clusters": [{"name": "a", "cluster": {"server": url, "insecure-skip-tls-verify": True}}],
+            "users": [{"name": "a", "user": {"token": "login"}}],
+        }
+        made.kubeconfig = tmp_path / "config"
+        made.kubeconfig.write_text(json.dumps(config))
+        yield made
+
+
+def test_the_login_token_is_not_sent_where_another_is_issued_even_if_the_user_allows_it(api):
+    assert api.jobs(VCSCHED_SEND_LOGIN_TOKEN="true").exit_code == 0
+    assert api.proxied == [("https:vcsched-tls:https", ISSUED)]
+
+
+def test_an_installation_that_issues_no_token_gets_the_login_token_only_at_the_user_s_wish(api):
+    api.issues_tokens = False
+
+    assert "VCSCHED_SEND_LOGIN_TOKEN" in api.jobs().stderr
+    assert api.jobs("--as=bob", VCSCHED_SEND_LOGIN_TOKEN="true").exit_code == 1
+    assert api.proxied == []
+    assert api.jobs(VCSCHED_SEND_LOGIN_TOKEN="true").exit_code == 0
+    assert api.proxied == [("vcsched-questions", "login")]
+
+
+def test_every_request_impersonates(api):
+    assert api.jobs("--as", "bob", "--as-group", "a", "--as-group=b").exit_code == 0
+    assert api.impersonated == {("bob", "a", "b")}
+    assert api.jobs("--as-group=a").exit_code == 2
+
+
+def test_a_question_is_repeated_until_a_scheduler_leads(api):
+    standby = 503, {"message": f"{failover.STANDBY}; b leads"}
+    api.refusals = [REFUSED, *[standby] * 13, (503, {"message": "no answer yet"}), (502, b"")]
+
+    done = api.jobs()
+
+    assert (done.exit_code, api.refusals, done.stderr.count("waiting")) == (0, [], 1)
+
+
+@pytest.mark.parametrize(
+    ("refusal", "seconds"),
+    [(REFUSED, "0"), ((503, {"message": "the history is unavailable"}), ""), ((403, {"message": "no"}), "")],
+)
+def test_a_question_is_not_repeated_after_the_time_limit_or_a_scheduler_s_own_refusal(api, refusal, seconds):
+    api.refusals = [refusal]
+
+    assert (api.jobs(VCSCHED_RETRY_SECONDS=seconds).exit_code, len(api.proxied)) == (1, 1)

@@ -1,0 +1,57 @@
+"""Repeats a question while no scheduler leads, so that a failover or an upgrade only delays a command."""
+
+from __future__ import annotations
+
+import os
+import time
+from collections.abc import Callable
+from typing import NamedTuple
+
+import click
+
+from vcsched.kube.printable import printable
+
+STANDBY = "this replica stands by"
+RETRY_S = 60
+"""Long enough for the lease to expire, and for a dead node's pod to leave the Service."""
+_PAUSE_S = 1.0
+_SILENT_TRIES = 2
+_HISTORY_IS_DOWN = b"the history is unavailable"  # a scheduler has answered, and commands go on without the history
+_GAVE_UP = "vcsched.gave_up"
+
+Answer = tuple[int, bytes]
+"""Status and body."""
+
+
+class Request(NamedTuple):
+    method: str
+    target: str  # path and query
+    body: bytes | None
+    timeout_s: float
+
+
+def patiently(send: Callable[[], Answer]) -> Answer:
+    """Return the first answer that does not say that the leader is missing, or the last one when time is up.
+
+    A command that has waited in full does not wait for its next questions, until one of them is answered.
+    """
+    ctx = click.get_current_context(silent=True)
+    notes = ctx.meta if ctx is not None else {}
+    give_up_at = time.monotonic() + (0 if notes.get(_GAVE_UP) else _retry_s())
+    tries = 0
+    while True:
+        status, body = send()
+        notes[_GAVE_UP] = is_missing = status in (502, 503) and not body.startswith(_HISTORY_IS_DOWN)
+        if not is_missing or time.monotonic() >= give_up_at:
+            return status, body
+        tries += 1
+        if tries == _SILENT_TRIES + 1 and ctx is not None and not ctx.resilient_parsing:
+            click.echo("waiting for a scheduler to lead", err=True)
+        time.sleep(_PAUSE_S)
+
+
+def _retry_s() -> int:
+    text = os.environ.get("VCSCHED_RETRY_SECONDS") or str(RETRY_S)
+    if not text.isdecimal():
+        raise click.ClickException(printable(f"VCSCHED_RETRY_SECONDS is {text!r}; write a whole number of seconds"))
+    return int(text)

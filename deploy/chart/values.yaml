@@ -127,6 +127,13 @@ custom:
 user_access:
   grants: []
 
+# Port 11253 of each pod serves questions, the page and metrics over TLS (docs/reference/security.md#tls).
+tls:
+  enable: false # a grant, `required` and `secret` also turn it on
+  # Close the ways of release 0.4.0: plain HTTP, metrics without a token, and questions with a login token.
+  required: false
+  secret: "" # a Secret with tls.crt and tls.key, which may be rotated; default: each pod makes a self-signed certificate
+
 service:
   ipFamilyPolicy: ""
   ipFamilies: []
@@ -151,5 +158,6 @@ monitoring:
   dashboard_labels:
     grafana_dashboard: "1"
   interval: 30s
+  tls_config: {} # the ServiceMonitors' tlsConfig with tls.required; default: insecureSkipVerify
   longest_wait_seconds: 3600 # threshold of VcschedGangWaitingLong
   runbook_url: "" # where docs/reference/runbook.md is published; alerts link to their section

@@ -14,6 +14,7 @@ from tests.cluster.kubectl import (
     IMAGE,
     JOBS,
     SLEEP,
+    SYSTEM,
     VCSCHED,
     apply,
     container,
@@ -53,7 +54,7 @@ class User:
 
 @pytest.fixture(scope="module")
 def user(empty_cluster, tmp_path_factory):
-    with granted(tmp_path_factory.mktemp("user") / "kubeconfig") as made:
+    with granted(tmp_path_factory.mktemp("user") / "kubeconfig", "--set=tls.required=true") as made:
         yield made
 
 
@@ -185,6 +186,14 @@ def test_the_user_reads_and_suspends_a_vcjob_and_finds_it_on_the_page(user):
     assert user.run("suspend mine").stdout == "vcjob/mine suspended\n"
     wait(lambda: phase("mine") == "Aborted")
     wait(lambda: "vcjob/mine" in user.run("jobs --state suspended").stdout)
+
+
+def test_questions_of_the_user_and_of_an_administrator_outlast_the_end_of_the_leader(user):
+    for command in user.command, [VCSCHED, f"--kubeconfig={os.environ['KUBECONFIG']}"]:
+        kubectl("delete", "pod", leader(), "--wait=false", namespace=SYSTEM)
+        for line in ["queues"], ["jobs", "-n", JOBS], ["usage", "-n", JOBS]:
+            done = subprocess.run([*command, *line], capture_output=True, text=True)
+            assert done.returncode == 0, done.stderr
 
 
 @pytest.mark.usefixtures("user")

@@ -24,6 +24,7 @@ import urllib.request
 from pathlib import Path
 from typing import Any
 
+from tests.certificates import Authority
 from tests.controlplane import audit
 from tests.controlplane.build import programs
 
@@ -49,6 +50,7 @@ class ControlPlane:
         self.admin = folder / "admin.kubeconfig"
         self._audit_log = folder / "audit.log"
         self._tokens = folder / "tokens.csv"
+        self._users = Authority()
 
     def start(self) -> None:
         """Start both and return when /readyz answers ok (about 5 seconds); builds the programs if need be.
@@ -60,6 +62,7 @@ class ControlPlane:
         tokens = self._tokens
         tokens.touch(mode=0o600)
         tokens.write_text(f'{self.token},admin,admin,"system:masters"\n')
+        (self.folder / "users.crt").write_bytes(self._users.pem)
         self._run(binaries, "etcd", self._etcd_flags())
         self._run(binaries, "kube-apiserver", self._apiserver_flags())
         try:
@@ -67,7 +70,7 @@ class ControlPlane:
         except BaseException:
             self.stop()
             raise
-        self.admin = self._write_kubeconfig("admin", self.token)
+        self.admin = self.write_kubeconfig("admin", {"token": self.token})
 
     def restart(self, down_s: float) -> None:
         """Kill the API server, start it again after so long, and return when it is ready; etcd runs on."""
@@ -96,7 +99,12 @@ class ControlPlane:
             f"/api/v1/namespaces/{namespace}/serviceaccounts/{name}/token",
             {**request, "spec": {"expirationSeconds": 24 * 3600}},
         )
-        return self._write_kubeconfig(f"{namespace}-{name}", reply["status"]["token"])
+        return self.write_kubeconfig(f"{namespace}-{name}", {"token": reply["status"]["token"]})
+
+    def certificate_kubeconfig(self, user: str, group: str) -> Path:
+        """A kubeconfig that logs in with a client certificate, as on kubeadm."""
+        certificate, key = self._users.issue(f"CN={user},O={group}", self.folder / "users" / user)
+        return self.write_kubeconfig(user, {"client-certificate": str(certificate), "client-key": str(key)})
 
     def request(self, method: str, path: str, body: Any = None) -> Any:
         """One call as the admin; the decoded reply. Raises `urllib.error.HTTPError` (its body says why)."""
@@ -156,6 +164,7 @@ class ControlPlane:
             f"--audit-policy-file={self._audit_policy()}",
             f"--audit-log-path={self._audit_log}",
             f"--token-auth-file={self._tokens}",
+            f"--client-ca-file={self.folder / 'users.crt'}",
             "--authorization-mode=RBAC",
             *self.flags,
             "--disable-admission-plugins=ServiceAccount,TaintNodesByCondition",
@@ -194,7 +203,8 @@ class ControlPlane:
     def _end_of_log(self, program: str) -> str:
         return "\n".join(self._log(program).read_text(errors="replace").splitlines()[-15:])
 
-    def _write_kubeconfig(self, user: str, token: str) -> Path:
+    def write_kubeconfig(self, user: str, login: dict[str, Any]) -> Path:
+        """A kubeconfig for this server; `login` is the user's entry."""
         path = self.folder / f"{user}.kubeconfig"
         path.touch(mode=0o600)
         cluster = {"server": self.url, "certificate-authority": str(self.ca)}
@@ -202,7 +212,7 @@ class ControlPlane:
             "apiVersion": "v1",
             "kind": "Config",
             "clusters": [{"name": "test", "cluster": cluster}],
-            "users": [{"name": user, "user": {"token": token}}],
+            "users": [{"name": user, "user": login}],
             "contexts": [{"name": "test", "context": {"cluster": "test", "user": user}}],
             "current-context": "test",
         }

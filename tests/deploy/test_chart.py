@@ -307,10 +307,11 @@ def test_the_schema_and_the_manual_know_every_value():
 def test_a_grant_opens_the_questions_and_no_port_forward():
     subjects = [{"kind": "Group", "name": "team"}]
     objects = chart(user_access={"grants": [{"namespace": "vision", "subjects": subjects}]})
-    (rule,) = objects["Role/vcsched-user-questions"]["rules"]
+    rule, token = objects["Role/vcsched-user-questions"]["rules"]
     service = objects[f"Service/{rule['resourceNames'][0]}"]["spec"]
 
     assert rule["resources"] == ["services/proxy"]
+    assert (token["resources"], token["resourceNames"]) == (["serviceaccounts/token"], ["vcsched-caller"])
     assert service["selector"] == objects[SCHEDULER]["spec"]["selector"]["matchLabels"]
     assert objects["RoleBinding/vcsched-user"]["metadata"]["namespace"] == "vision"
     assert {"ports": [{"port": 11251}]} in objects["NetworkPolicy/vcsched-scheduler"]["spec"]["ingress"]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import subprocess
 import sys
 import urllib.error
@@ -21,6 +22,8 @@ from vcsched.kube.keys import TOKEN_HEADER
 
 pytestmark = pytest.mark.controlplane
 
+AT_ONCE = {"VCSCHED_RETRY_SECONDS": "0"}
+
 
 def test_a_user_of_one_namespace_submits_asks_and_cancels(installed, cluster, daemon, kubectl, tmp_path):
     home = cluster.default_namespace
@@ -30,8 +33,8 @@ def test_a_user_of_one_namespace_submits_asks_and_cancels(installed, cluster, da
     scheduler = daemon()
     subjects = [{"kind": "ServiceAccount", "name": "user", "namespace": home}]
     rendered = chart(user_access={"grants": [{"namespace": home, "subjects": subjects}]})
-    granted = [obj for name, obj in rendered.items() if "vcsched-user" in name or "vcsched-questions" in name]
-    meta = {"name": "vcsched-questions", "namespace": "volcano-system"}
+    granted = [obj for name, obj in rendered.items() if re.search("/vcsched-(user|tls|caller)", name)]
+    meta = {"name": "vcsched-tls", "namespace": "volcano-system"}
     granted.append({"apiVersion": "v1", "kind": "Endpoints", "metadata": meta})  # no controller makes it here
     # This is enough for kubectl's port-forward, but not for a WebSocket, so the proxy must still be used.
     forwards = {"apiGroups": [""], "resources": ["pods/portforward"], "verbs": ["create"]}
@@ -42,13 +45,13 @@ def test_a_user_of_one_namespace_submits_asks_and_cancels(installed, cluster, da
     user = installed.service_account_kubeconfig(home, "user")
 
     def run(line, kubeconfig=user):
-        return CliRunner().invoke(main, [f"--kubeconfig={kubeconfig}", *line.split()])
+        return CliRunner().invoke(main, [f"--kubeconfig={kubeconfig}", *line.split()], env=AT_ONCE)
 
     try:
         submit = (
             f"vcsched submit --kubeconfig {user} -n {home} --image a --name t --pods 2 --gpus 1 --time 1h -- torchrun"
         )
-        path = {"PATH": f"{Path(sys.executable).parent}{os.pathsep}/usr/bin"}
+        path = {"PATH": f"{Path(sys.executable).parent}{os.pathsep}/usr/bin", **AT_ONCE}
         done = subprocess.run([program("kubectl"), *submit.split()], capture_output=True, text=True, env=path)
         assert (done.stdout, done.stderr.count("\n")) == ("job.batch/t created\n", 1)
         assert done.stderr.startswith("Warning: the scheduler has not checked the job: no endpoints available")

@@ -280,16 +280,22 @@ subjects: {{ toJson $subjects }}
 {{- define "vcsched.surroundings" -}}
 {{- $values := .root.Values }}
 {{- $metrics := index $values.custom (print .prefix "_metrics_enable") }}
+{{- $isClosed := ($values.tls).required }}
+{{- $ports := dict }}
+{{- if not $isClosed }}{{ $_ := set $ports "metrics" .port }}{{ end }}
+{{- if include "vcsched.hasTls" .root }}{{ $_ := set $ports "https" 11253 }}{{ end }}
 {{- $app := eq .component "scheduler" | ternary (dict "app" "volcano-scheduler") dict }}
 {{- if $metrics }}
 ---
 apiVersion: v1
 kind: Service
 {{ include "vcsched.metadata" (merge (dict "name" (include "vcsched.serviceName" (dict "root" .root "ending" (print .component "-service"))) "extra" $app) .) }}
+  {{- if not $isClosed }}
   annotations:
     prometheus.io/scrape: "true"
     prometheus.io/path: /metrics
     prometheus.io/port: {{ quote .port }}
+  {{- end }}
 spec:
   {{- with $values.service.ipFamilyPolicy }}
   ipFamilyPolicy: {{ . }}
@@ -300,7 +306,9 @@ spec:
   selector:
     {{- include "vcsched.selector" . | nindent 4 }}
   ports:
-    - { name: metrics, port: {{ .port }}, targetPort: metrics }
+    {{- range $name := keys $ports | sortAlpha | reverse }}
+    - { name: {{ $name }}, port: {{ get $ports $name }}, targetPort: {{ $name }} }
+    {{- end }}
 {{- if include "vcsched.monitors" (dict "root" .root "key" "service_monitor_enable") }}
 ---
 apiVersion: monitoring.coreos.com/v1
@@ -311,7 +319,16 @@ spec:
     matchLabels:
       {{- include "vcsched.selector" . | nindent 6 }}
   endpoints:
-    - { port: metrics, path: /metrics, interval: {{ quote $values.monitoring.interval }} }
+    - path: /metrics
+      interval: {{ quote $values.monitoring.interval }}
+      {{- if $isClosed }}
+      port: https
+      scheme: https
+      authorization: { credentials: { name: {{ print .root.Release.Name "-scraper" | quote }}, key: token } }
+      tlsConfig: {{ $values.monitoring.tls_config | default (dict "insecureSkipVerify" true) | toJson }}
+      {{- else }}
+      port: metrics
+      {{- end }}
 {{- end }}
 {{- end }}
 {{- if and $values.pod_disruption_budget.enable (gt (index $values.custom (print .prefix "_replicas") | int) 1) }}
@@ -329,7 +346,9 @@ spec:
 {{- if $values.network_policy.enable }}
 {{- $ingress := .ingress | default list }}
 {{- if and $metrics $values.network_policy.metrics_from }}
-{{- $ingress = append $ingress (dict "from" $values.network_policy.metrics_from "ports" (list (dict "port" .port))) }}
+{{- range $port := $ports }}
+{{- $ingress = append $ingress (dict "from" $values.network_policy.metrics_from "ports" (list (dict "port" $port))) }}
+{{- end }}
 {{- end }}
 ---
 apiVersion: networking.k8s.io/v1

@@ -26,8 +26,14 @@ data:
             {{- if $custom.controller_config_override }}
             - --configmap={{ .Release.Name }}-controllers-configmap
             {{- end }}
-            {{- if not $custom.controller_metrics_enable }}
+            {{- if or (not $custom.controller_metrics_enable) (.Values.tls).required }}
             - --listen-address=
+            {{- end }}
+            {{- if and $custom.controller_metrics_enable (include "vcsched.hasTls" .) }}
+            {{- include "vcsched.tlsFlags" . | nindent 12 }}
+            {{- end }}
+            {{- if (.Values.tls).required }}
+            - --secure-only=true
             {{- end }}
             {{- range $flag, $key := dict "kube-api-qps" "kube_api_qps" "kube-api-burst" "kube_api_burst" "worker-threads" "worker_threads" "v" "log_level" }}
             {{- $value := index $custom (print "controller_" $key) }}
@@ -44,17 +50,26 @@ data:
             - {{ quote . }}
             {{- end }}
           ports:
-            - { name: metrics, containerPort: 8081 }
+            {{- include "vcsched.metricsPorts" (dict "root" . "port" 8081) | trim | nindent 12 }}
             - { name: healthz, containerPort: 11251 }
 {{- $ingress := list }}
+{{- $secrets := dict }}
+{{- with (.Values.tls).secret }}{{ $_ := set $secrets "certificate" . }}{{ end }}
 {{- if $custom.webhook_enable }}
 {{- /* From anywhere: the API server's address is not known. */}}
 {{- $ingress = list (dict "ports" (list (dict "port" 8443))) }}
             - { name: webhook, containerPort: 8443 }
+{{- $_ := set $secrets "tls" (include "vcsched.serviceName" (dict "root" . "ending" "webhook")) }}
+{{- end }}
+{{- with $secrets }}
           volumeMounts:
-            - { name: tls, mountPath: /tls }
+            {{- range $name, $_ := . }}
+            - { name: {{ $name }}, mountPath: /{{ $name }} }
+            {{- end }}
       volumes:
-        - { name: tls, secret: { secretName: {{ include "vcsched.serviceName" (dict "root" . "ending" "webhook") | quote }} } }
+        {{- range $name, $secret := . }}
+        - { name: {{ $name }}, secret: { secretName: {{ quote $secret }} } }
+        {{- end }}
 {{- end }}
 {{ include "vcsched.surroundings" (merge (dict "port" 8081 "ingress" $ingress) $this) }}
 {{- end }}

@@ -1,4 +1,4 @@
-{{- /* The history lists and watches these of the scheduler's kinds, and reviews the scheduler's token. */}}
+{{- /* The history lists and watches these of the scheduler's kinds, and reviews the tokens of the scheduler and of scrapers. */}}
 {{- if include "vcsched.hasHistory" . }}
 {{- $watched := "^/(pods|nodes|namespaces)$|^(apps|batch|batch.volcano.sh)/|volcano.sh/(podgroups|queues)$|/(priorityclasses|resourceclaims|resourceslices)$" }}
 {{- $watched = print $watched "|^(jobset|leaderworkerset).x-k8s.io/|(kubeflow.org|ray.io|sparkoperator.k8s.io|grove.io|knative.dev|devfile.io|argoproj.io|tekton.dev)/" }}
@@ -7,6 +7,9 @@
 {{- end }}
 {{- $verbs := list "list" "watch" }}
 {{- $rules := list (dict "apiGroups" (list "authentication.k8s.io") "resources" (list "tokenreviews") "verbs" (list "create")) }}
+{{- if include "vcsched.hasTls" . }}
+{{- $rules = append $rules (dict "apiGroups" (list "authorization.k8s.io") "resources" (list "subjectaccessreviews") "verbs" (list "create")) }}
+{{- end }}
 {{- range .Values.custom.scheduler_workload_kinds }}
 {{- $rules = append $rules (dict "apiGroups" (list (dir .apiVersion)) "resources" (list .plural) "verbs" $verbs) }}
 {{- end }}

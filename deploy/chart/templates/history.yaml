@@ -10,6 +10,7 @@
 {{- end }}
 {{- $root := dict "Values" $values "Release" .Release "Chart" .Chart "Files" .Files "Capabilities" .Capabilities }}
 {{- $this := dict "root" $root "component" "history" "prefix" "history" }}
+{{- $port := (.Values.tls).required | default false | ternary 11253 11252 }}
 {{- $claim := include "vcsched.historyClaim" . }}
 {{- with $claim }}
 apiVersion: v1
@@ -29,7 +30,11 @@ spec:
   selector:
     {{- include "vcsched.selector" $this | nindent 4 }}
   ports:
+    {{- if (.Values.tls).required }}
+    - { name: answers, port: 11253, targetPort: https }
+    {{- else }}
     - { name: http, port: 11252, targetPort: healthz }
+    {{- end }}
 ---
 {{ include "vcsched.deployment" $this }}
       containers:
@@ -38,8 +43,11 @@ spec:
           args:
             - --address=:11252
             - --reader=system:serviceaccount:{{ .Release.Namespace }}:{{ .Release.Name }}-scheduler
-            {{- if $custom.history_metrics_enable }}
+            {{- if and $custom.history_metrics_enable (not (.Values.tls).required) }}
             - --listen-address=:8081
+            {{- end }}
+            {{- if include "vcsched.hasTls" . }}
+            {{- include "vcsched.tlsFlags" . | nindent 12 }}
             {{- end }}
             {{- with $custom.history_retention_days }}
             - --retention-days={{ int . }}
@@ -61,11 +69,14 @@ spec:
               value: sqlite:////data/history.db
               {{- end }}
           ports:
-            - { name: metrics, containerPort: 8081 }
+            {{- include "vcsched.metricsPorts" (dict "root" . "port" 8081) | trim | nindent 12 }}
             - { name: healthz, containerPort: 11252 }
           volumeMounts:
             - { name: {{ empty $claim | ternary "scratch" "data" }}, mountPath: /data }
             - { name: tmp, mountPath: /tmp }
+            {{- if (.Values.tls).secret }}
+            - { name: certificate, mountPath: /certificate }
+            {{- end }}
       volumes:
         {{- if $claim }}
         - { name: data, persistentVolumeClaim: { claimName: {{ print .Release.Name "-history" | quote }} } }
@@ -73,8 +84,11 @@ spec:
         - { name: scratch, emptyDir: {} }
         {{- end }}
         - { name: tmp, emptyDir: {} }
+        {{- with (.Values.tls).secret }}
+        - { name: certificate, secret: { secretName: {{ quote . }} } }
+        {{- end }}
 {{- $scheduler := dict "podSelector" (dict "matchLabels" (include "vcsched.selector" (dict "root" . "component" "scheduler") | fromYaml)) }}
-{{- $ingress := list (dict "from" (list $scheduler) "ports" (list (dict "port" 11252))) }}
+{{- $ingress := list (dict "from" (list $scheduler) "ports" (list (dict "port" $port))) }}
 {{ include "vcsched.surroundings" (merge (dict "port" 8081 "ingress" $ingress) $this) }}
 {{- if and .Values.network_policy.enable .Values.network_policy.egress }}
 ---
@@ -86,6 +100,6 @@ spec:
   policyTypes: [Egress]
   egress:
     - to: [{ podSelector: { matchLabels: {{ include "vcsched.selector" $this | fromYaml | toJson }} } }]
-      ports: [{ port: 11252 }]
+      ports: [{ port: {{ $port }} }]
 {{- end }}
 {{- end }}

@@ -1,6 +1,7 @@
 {{- if .Values.custom.scheduler_enable }}
 {{- $custom := .Values.custom }}
 {{- $this := dict "root" . "component" "scheduler" "prefix" "scheduler" }}
+{{- $isClosed := (.Values.tls).required }}
 {{- $names := include "vcsched.schedulerNames" . | fromJsonArray }}
 {{- if and $custom.scheduler_plugins_configmap (not $custom.scheduler_plugins_dir) }}
 {{- fail "custom.scheduler_plugins_configmap is set; set custom.scheduler_plugins_dir to where it is to be mounted" }}
@@ -40,7 +41,16 @@ data:
             {{- if $custom.scheduler_pprof_enable }}
             - --enable-pprof=true
             {{- end }}
-            - --page-address={{ empty .Values.user_access.grants | ternary "127.0.0.1" "" }}:8090
+            - --page-address={{ if or $isClosed (not .Values.user_access.grants) }}127.0.0.1{{ end }}:8090
+            {{- if include "vcsched.hasTls" . }}
+            {{- include "vcsched.tlsFlags" . | nindent 12 }}
+            {{- end }}
+            {{- if $isClosed }}
+            - --secure-only=true
+            {{- end }}
+            {{- if .Values.user_access.grants }}
+            - --caller-namespace={{ .Release.Namespace }}
+            {{- end }}
             - --leader-elect={{ $custom.leader_elect_enable }}
             - --leader-elect-resource-namespace={{ .Release.Namespace }}
             {{- if ne (include "vcsched.schedulerLease" .) "volcano" }}
@@ -71,7 +81,13 @@ data:
             - {{ print "--feature-gates=" . | quote }}
             {{- end }}
             {{- if include "vcsched.hasHistory" . }}
-            - --history-url=http://{{ include "vcsched.serviceName" (dict "root" . "ending" "history") }}.{{ .Release.Namespace }}.svc:11252
+            {{- $host := printf "%s.%s.svc" (include "vcsched.serviceName" (dict "root" . "ending" "history")) .Release.Namespace }}
+            {{- if $isClosed }}
+            - --history-url=https://{{ $host }}:11253
+            - --history-skip-tls-verify=true
+            {{- else }}
+            - --history-url=http://{{ $host }}:11252
+            {{- end }}
             - --history-token-file=/history/token
             {{- end }}
             - -v={{ int $custom.scheduler_log_level }}
@@ -84,11 +100,14 @@ data:
             - { name: POD_NAMESPACE, valueFrom: { fieldRef: { apiVersion: v1, fieldPath: metadata.namespace } } }
             - { name: POD_UID, valueFrom: { fieldRef: { apiVersion: v1, fieldPath: metadata.uid } } }
           ports:
-            - { name: metrics, containerPort: 8080 }
+            {{- include "vcsched.metricsPorts" (dict "root" . "port" 8080) | trim | nindent 12 }}
             - { name: healthz, containerPort: 11251 }
           volumeMounts:
             - { name: config, mountPath: /volcano.scheduler }
             - { name: tmp, mountPath: /tmp }
+            {{- if (.Values.tls).secret }}
+            - { name: certificate, mountPath: /certificate }
+            {{- end }}
             {{- if include "vcsched.hasHistory" . }}
             - { name: history, mountPath: /history }
             {{- end }}
@@ -98,6 +117,9 @@ data:
       volumes:
         - { name: config, configMap: { name: {{ print .Release.Name "-scheduler-configmap" | quote }} } }
         - { name: tmp, emptyDir: {} }
+        {{- with (.Values.tls).secret }}
+        - { name: certificate, secret: { secretName: {{ quote . }} } }
+        {{- end }}
         {{- if include "vcsched.hasHistory" . }}
         - { name: history, projected: { sources: [{ serviceAccountToken: { audience: vcsched-history, path: token } }] } }
         {{- end }}
@@ -105,12 +127,17 @@ data:
         - { name: plugins, configMap: { name: {{ quote . }} } }
         {{- end }}
 {{- $ingress := list }}
+{{- $ports := list }}
+{{- if not $isClosed }}{{ $ports = append $ports (dict "port" 11251) }}{{ end }}
+{{- if include "vcsched.hasTls" . }}{{ $ports = append $ports (dict "port" 11253) }}{{ end }}
 {{- with .Values.network_policy.questions_from }}
-{{- $ingress = list (dict "from" . "ports" (list (dict "port" 11251))) }}
+{{- $ingress = list (dict "from" . "ports" $ports) }}
 {{- end }}
 {{- if .Values.user_access.grants }}
 {{- /* No selector names the API server. A question over the network needs a token that may list PodGroups. */}}
-{{- $ingress = list (dict "ports" (list (dict "port" 11251))) (dict "ports" (list (dict "port" 8090))) }}
+{{- if not $isClosed }}{{ $ports = append $ports (dict "port" 8090) }}{{ end }}
+{{- $ingress = list }}
+{{- range $ports }}{{ $ingress = append $ingress (dict "ports" (list .)) }}{{ end }}
 {{- end }}
 {{ include "vcsched.surroundings" (merge (dict "port" 8080 "ingress" $ingress) $this) }}
 {{- end }}

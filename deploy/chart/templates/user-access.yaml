@@ -1,9 +1,16 @@
 {{- /* For users of `kubectl vcsched` with rights in one namespace. They reach the scheduler through the API server's
-proxy of two Services, and not by port-forward, which would show them every namespace. */}}
+proxy of a Service, and not by port-forward, which would show them every namespace. */}}
 {{- if and .Values.custom.scheduler_enable .Values.user_access.grants }}
 {{- $user := dict "root" . "component" "user" }}
 {{- $name := print .Release.Name "-user" }}
-{{- range $service, $port := dict "vcsched-questions" 11251 "vcsched-page" 8090 }}
+{{- $services := dict "vcsched-tls" (dict "name" "https" "port" 443 "targetPort" "https") }}
+{{- $proxied := list "https:vcsched-tls:https" }}
+{{- if not (.Values.tls).required }}
+{{- /* Clients of release 0.4.0 send their login token to these, over plain HTTP. */}}
+{{- $services = merge $services (dict "vcsched-questions" (dict "port" 11251) "vcsched-page" (dict "port" 8090)) }}
+{{- $proxied = concat (list "vcsched-questions" "vcsched-page") $proxied }}
+{{- end }}
+{{- range $service, $port := $services }}
 ---
 apiVersion: v1
 kind: Service
@@ -16,14 +23,16 @@ spec:
   selector:
     {{- include "vcsched.selector" (dict "root" $ "component" "scheduler") | nindent 4 }}
   ports:
-    - { port: {{ $port }} }
+    - {{ toJson $port }}
 {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 {{ include "vcsched.metadata" (merge (dict "suffix" "-questions") $user) }}
 rules:
-  - { apiGroups: [""], resources: [services/proxy], resourceNames: [vcsched-questions, vcsched-page], verbs: [get, create] }
+  - { apiGroups: [""], resources: [services/proxy], resourceNames: {{ toJson $proxied }}, verbs: [get, create] }
+  # caller.yaml
+  - { apiGroups: [""], resources: [serviceaccounts/token], resourceNames: [vcsched-caller], verbs: [create] }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

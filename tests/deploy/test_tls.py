@@ -1,0 +1,54 @@
+"""What the chart's values `tls` open and close."""
+
+import pytest
+
+from tests.deploy.rendering import chart, rights
+from tests.deploy.test_chart import MONITORING, container
+
+pytestmark = pytest.mark.slow
+
+GRANTED = {"grants": [{"namespace": "vision", "subjects": [{"kind": "Group", "name": "team"}]}]}
+COMPONENTS = "scheduler", "controllers", "history"
+
+
+def of_kind(objects, kind):
+    return [each["spec"] for each in objects.values() if each["kind"] == kind]
+
+
+def test_a_grant_adds_tls_and_keeps_the_ports_and_scrapers_of_earlier_releases():
+    objects = chart(MONITORING, user_access=GRANTED, tls=None)  # as after `helm upgrade --reuse-values`
+
+    proxied = {name for _, resource, _, name in rights(objects["Role/vcsched-user-questions"]) if "proxy" in resource}
+    assert proxied == {"vcsched-questions", "vcsched-page", "https:vcsched-tls:https"}
+    for name in COMPONENTS:
+        assert [each["name"] for each in objects[f"Service/vcsched-{name}-service"]["spec"]["ports"]] == [
+            "metrics",
+            "https",
+        ]
+        assert objects[f"ServiceMonitor/vcsched-{name}"] == chart(MONITORING)[f"ServiceMonitor/vcsched-{name}"]
+
+
+def test_with_tls_required_only_tls_ports_are_reachable_and_the_scraper_has_a_token():
+    tls = {"required": True, "secret": "ours"}
+    objects = chart(MONITORING, user_access=GRANTED, tls=tls, custom={"webhook_enable": True})
+
+    admitted = [
+        port for each in of_kind(objects, "NetworkPolicy") for rule in each["ingress"] for port in rule["ports"]
+    ]
+    assert {each["port"] for each in admitted} == {11253, 8443}
+    served = {port["targetPort"] for each in of_kind(objects, "Service") for port in each["ports"]}
+    assert served == {"https", "webhook"}
+    assert {name for *_, name in rights(objects["Role/vcsched-user-questions"])} == {
+        "https:vcsched-tls:https",
+        "vcsched-caller",
+    }
+    for name in COMPONENTS:
+        deployment = objects[f"Deployment/vcsched-{name}"]
+        (endpoint,) = objects[f"ServiceMonitor/vcsched-{name}"]["spec"]["endpoints"]
+        secret = objects[f"Secret/{endpoint['authorization']['credentials']['name']}"]
+        assert (endpoint["scheme"], secret["type"]) == ("https", "kubernetes.io/service-account-token")
+        assert {"name": endpoint["port"], "containerPort": 11253} in container(deployment)["ports"]
+        assert "--secure-cert-dir=/certificate" in container(deployment)["args"]
+        assert {"name": "certificate", "mountPath": "/certificate"} in container(deployment)["volumeMounts"]
+        volume = {"name": "certificate", "secret": {"secretName": "ours"}}
+        assert volume in deployment["spec"]["template"]["spec"]["volumes"]

@@ -36,6 +36,13 @@ def test_a_named_class_gives_a_claim_and_a_database_secret_none():
     assert container(objects[HISTORY])["env"][0]["valueFrom"] == {"secretKeyRef": {"name": "db", "key": "uri"}}
 
 
+@pytest.mark.parametrize("custom", [{}, {"history_storage_class": "ssd"}, {"history_database_secret": "db"}])
+def test_the_history_is_told_that_its_storage_is_temporary_only_without_a_claim_or_a_database(custom):
+    arguments = container(chart(custom=custom)[HISTORY])["args"]
+
+    assert history.make_context("history", [*arguments, "--database=x"]).params["temporary_storage"] == (not custom)
+
+
 def test_the_history_gets_the_schedulers_flags_that_define_a_job():
     objects = chart(custom={"scheduler_name": ["a", "b"], "scheduler_extra_args": ["--default-queue", "q"]})
 

@@ -27,6 +27,7 @@ def _names(_: click.Context, __: click.Parameter, texts: tuple[str, ...]) -> tup
     metavar="URL",
     help="sqlite:///PATH or postgresql://USER:PASSWORD@HOST/DATABASE.",
 )
+@click.option("--temporary-storage", is_flag=True, help="Warn users that the database is lost with this pod.")
 @click.option(
     "--retention-days",
     type=click.IntRange(1, 36500),

@@ -54,7 +54,7 @@ async def _run(settings: Settings) -> None:
         stack.push_async_callback(client.close)
         stack.callback(asyncio.create_task(login.keep_fresh()).cancel)
         admits = Reader(client, settings.reader).admits if settings.reader else is_local
-        answers = answer_routes(engine, admits, recording.unwritten_gap)
+        answers = answer_routes(engine, admits, recording.unwritten_gap, is_temporary=settings.temporary_storage)
         await _serve(stack, settings.address, [*answers, web.get("/healthz", health), web.get("/readyz", health)])
         await _serve(stack, settings.listen_address, [web.get("/metrics", _metrics)])
         if settings.secure_address is not None:

@@ -54,6 +54,7 @@ class Recording:
         self._observed: Observed | None = None  # None during a gap
         self._busy_since: float | None = None  # when the transaction in progress began
         self._outage: float | None = None  # since when the database fails
+        metrics.TEMPORARY.set(settings.temporary_storage)
         metrics.UNWRITTEN.set_function(lambda: self._unwritten.size())
 
     def lacking(self) -> str:

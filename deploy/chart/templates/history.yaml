@@ -49,6 +49,9 @@ spec:
             {{- if include "vcsched.hasTls" . }}
             {{- include "vcsched.tlsFlags" . | nindent 12 }}
             {{- end }}
+            {{- if not (or $claim $custom.history_database_secret) }}
+            - --temporary-storage
+            {{- end }}
             {{- with $custom.history_retention_days }}
             - --retention-days={{ int . }}
             {{- end }}

@@ -296,7 +296,7 @@ def serve():
     def start(answer):
         class Handler(BaseHTTPRequestHandler):
             def do_GET(self):
-                self.rfile.read(int(self.headers.get("Content-Length") or 0))
+                self.body = self.rfile.read(int(self.headers.get("Content-Length") or 0))
                 status, body = answer(self)
                 self.send_response(status)
                 self.send_header("Content-Length", str(len(body)))
@@ -323,7 +323,7 @@ def test_a_user_without_port_forward_asks_through_the_proxy_past_a_standby(serve
 
     def api_server(request):
         if "selfsubjectaccessreviews" in request.path:
-            return 201, b'{"status": {"allowed": false}}'
+            return 201, json.dumps({"status": {"allowed": b"portforward" not in request.body}}).encode()
         if "selfsubjectreviews" in request.path:
             return 403, b'{"reason": "Forbidden"}'
         seen.append((request.path.partition("?")[0], request.headers[keys.TOKEN_HEADER]))

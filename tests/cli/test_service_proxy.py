@@ -21,11 +21,13 @@ class ApiServer:
 
     def __init__(self):
         self.proxied, self.refusals, self.impersonated, self.issues_tokens = [], [], set(), True
+        self.has_old_way = True
 
     def __call__(self, path, body, headers):
         self.impersonated.add((headers["Impersonate-User"], *headers.get_all("Impersonate-Group", ())))
         if path.endswith("reviews"):
-            return {"status": {"allowed": False, "userInfo": {"username": "ada"}}}
+            is_allowed = self.has_old_way and "vcsched-questions" in str(body)
+            return {"status": {"allowed": is_allowed, "userInfo": {"username": "ada"}}}
         if path.endswith("/token"):
             return {"status": {"token": ISSUED}} if self.issues_tokens else (403, {"reason": "Forbidden"})
         self.proxied.append((path.split("/")[6], headers[TOKEN_HEADER]))
@@ -51,19 +53,26 @@ def api(tmp_path, monkeypatch):
         yield made
 
 
-def test_the_login_token_is_not_sent_where_another_is_issued_even_if_the_user_allows_it(api):
-    assert api.jobs(VCSCHED_SEND_LOGIN_TOKEN="true").exit_code == 0
+def test_the_login_token_is_not_sent_where_another_is_issued(api):
+    done = api.jobs()
+
+    assert (done.exit_code, "Warning" in done.stderr) == (0, False)
     assert api.proxied == [("https:vcsched-tls:https", ISSUED)]
 
 
-def test_an_installation_that_issues_no_token_gets_the_login_token_only_at_the_user_s_wish(api):
+def test_an_installation_that_issues_no_token_gets_the_login_token_with_a_warning(api):
     api.issues_tokens = False
 
-    assert "VCSCHED_SEND_LOGIN_TOKEN" in api.jobs().stderr
-    assert api.jobs("--as=bob", VCSCHED_SEND_LOGIN_TOKEN="true").exit_code == 1
-    assert api.proxied == []
-    assert api.jobs(VCSCHED_SEND_LOGIN_TOKEN="true").exit_code == 0
+    assert (api.jobs("--as=bob").exit_code, api.proxied) == (1, [])
+    done = api.jobs()
+    assert (done.exit_code, done.stderr.count("Warning")) == (0, 1)
     assert api.proxied == [("vcsched-questions", "login")]
+
+
+def test_the_login_token_is_not_sent_where_the_old_way_is_closed(api):
+    api.issues_tokens = api.has_old_way = False
+
+    assert (api.jobs().exit_code, api.proxied) == (1, [])
 
 
 def test_every_request_impersonates(api):

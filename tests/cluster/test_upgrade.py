@@ -7,6 +7,7 @@ import json
 import os
 import re
 import shutil
+import subprocess
 from pathlib import Path
 
 import pytest
@@ -29,6 +30,7 @@ from tests.cluster.kubectl import (
     wait,
 )
 from tests.cluster.test_helm import DEPLOYMENTS, helm, install, phase, trains, vcjob
+from tests.cluster.test_user import granted
 from tests.deploy.rendering import VERSION
 from tests.docs.blocks import Shell, blocks_of
 
@@ -181,6 +183,24 @@ def test_without_hooks_an_old_image_says_so_in_its_pods_and_the_running_release_
     assert leader() == old_leader
     follow("Upgrade with Helm")
     wait_for_image(IMAGE)
+
+
+def test_old_and_new_commands_of_a_user_work_until_the_old_ways_are_closed(follow, tmp_path):
+    def ask():
+        """Return the exit code of the previous release's command and of this one's, and whether the latter warns."""
+        command = [*user.command, "queues"]
+        old = subprocess.run(command, env=os.environ | {"PYTHONPATH": str(PREVIOUS)}, capture_output=True, check=False)
+        new = user.run("queues")
+        return old.returncode, new.returncode, "Warning" in new.stderr
+
+    with granted(tmp_path / "kubeconfig", SMALL, checkout=PREVIOUS, image=PREVIOUS_IMAGE) as user:
+        trains("first")
+        assert ask() == (0, 0, True)
+        follow("Upgrade with Helm")
+        wait_for_image(IMAGE)
+        assert ask() == (0, 0, False)
+        follow("Close the old ways")
+        assert ask() == (1, 0, False)
 
 
 def name_image(deploy, image):

@@ -59,7 +59,7 @@ def user(empty_cluster, tmp_path_factory):
 
 
 @contextmanager
-def granted(path, *flags, gpus=1):
+def granted(path, *flags, gpus=1, **release):
     """Install the chart, and yield a user whose kubeconfig is at `path`. Two nodes have `gpus` GPUs each."""
 
     def offer(count):
@@ -68,7 +68,8 @@ def granted(path, *flags, gpus=1):
 
     offer(str(gpus))
     grant = {"namespace": JOBS, "subjects": [{"kind": "ServiceAccount", "name": "user", "namespace": JOBS}]}
-    install("--set-json", f"user_access.grants={json.dumps([grant])}", "--set=custom.controller_replicas=1", *flags)
+    flags = "--set-json", f"user_access.grants={json.dumps([grant])}", "--set=custom.controller_replicas=1", *flags
+    install(*flags, **release)
     leader()
     kubectl("create", "serviceaccount", "user")
     config = json.loads(kubectl("config", "view", "--minify", "--flatten", "-o", "json"))

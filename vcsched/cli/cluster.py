@@ -45,6 +45,13 @@ class Cluster:
                 raise
         return None
 
+    def may(self, **attributes: str) -> bool:
+        """Return whether the user has a right, given as the `resourceAttributes` of an access review."""
+        review = {"apiVersion": "authorization.k8s.io/v1", "kind": "SelfSubjectAccessReview"}
+        path = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews"
+        answer = self.request("POST", path, review | {"spec": {"resourceAttributes": attributes}})
+        return bool(answer["status"]["allowed"])
+
 
 def log_in() -> Login:
     """Return the login that the command's options name. Raises `LoginError`."""

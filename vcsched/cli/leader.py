@@ -44,7 +44,9 @@ def send(login: Login, token: str, request: Request) -> Answer:
 def may_forward(login: Login, home: str) -> bool:
     """Return whether the user may port-forward to the pods of the scheduler's namespace."""
     with connected(login) as cluster:
-        return all(_may(cluster, home, verb) for verb in _VERBS)
+        return all(
+            cluster.may(namespace=home, verb=verb, resource="pods", subresource="portforward") for verb in _VERBS
+        )
 
 
 def forwarded(login: Login, home: str, request: Request, lease: str = "volcano", port: int = 0) -> Answer:
@@ -62,13 +64,6 @@ def forwarded(login: Login, home: str, request: Request, lease: str = "volcano",
                 return status, body
             refusals.append((status, body))
     return refusals[0] if refusals else (503, f"no scheduler pod in namespace {home} is running yet".encode())
-
-
-def _may(cluster: Cluster, home: str, verb: str) -> bool:
-    asked = {"namespace": home, "verb": verb, "resource": "pods", "subresource": "portforward"}
-    review = {"apiVersion": "authorization.k8s.io/v1", "kind": "SelfSubjectAccessReview"}
-    path = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews"
-    return bool(cluster.request("POST", path, review | {"spec": {"resourceAttributes": asked}})["status"]["allowed"])
 
 
 def _replicas(cluster: Cluster, home: str, lease_name: str) -> list[Any]:

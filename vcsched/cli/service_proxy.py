@@ -1,19 +1,18 @@
 """Reaches the scheduler through the API server's proxy of a Service, for a user who may not port-forward.
 
-The scheduler is shown a token that names the user and is of no use at the API server (`kube.caller_tokens`). A token
-that the API server accepts is sent only at the user's wish, and only to the plain Services of release 0.4.0. Where the
-chart has closed those, the API server refuses the request, so such a token never reaches the scheduler.
+The scheduler is shown a token that names the user and is of no use at the API server (`kube.caller_tokens`). A user
+who gets none, as on an installation of release 0.4.0, sends their login token to that release's plain Services, with a
+warning. Where the chart has closed those, the token never reaches the scheduler.
 """
 
 from __future__ import annotations
 
-import os
 import time
 from dataclasses import replace
 
 import click
 
-from vcsched.cli.cluster import connected
+from vcsched.cli.cluster import Cluster, connected
 from vcsched.cli.failover import STANDBY, Answer, Request
 from vcsched.kube import caller_tokens
 from vcsched.kube.http.errors import ApiError
@@ -23,9 +22,10 @@ from vcsched.kube.printable import printable
 
 PLAIN_QUESTIONS, PLAIN_PAGE = "vcsched-questions", "vcsched-page"
 _TLS_SERVICE = "https:vcsched-tls:https"
-_SEND_LOGIN_TOKEN = "VCSCHED_SEND_LOGIN_TOKEN"
 _TRIES = 12  # the proxy picks a replica at random
 _ASK_FOR_A_GRANT = "ask an administrator to add you to the chart's value user_access"
+_OLD_GRANT = "your access to the scheduler is that of release 0.4.0, which needs a login token"
+_ASK_TO_UPGRADE = "ask an administrator to upgrade the installation or your Role"
 
 
 class ServiceProxy:
@@ -85,19 +85,18 @@ class ServiceProxy:
             except ApiError as error:
                 if error.status not in (403, 404):
                     raise
-                return self._login_token(api.client.login, error)
+                return self._login_token(api, error)
         return str(issued["status"]["token"])
 
-    def _login_token(self, login: Login, refusal: ApiError) -> str:
-        """Return the user's own token, if they have allowed that. An impersonator's token names the wrong user."""
-        scheme, _, own = login.header.partition(" ")
-        has_token = scheme == "Bearer" and not login.impersonation
-        if has_token and os.environ.get(_SEND_LOGIN_TOKEN) == "true":
-            return own
-        old_way = f"set {_SEND_LOGIN_TOKEN}=true to send it your own token" if has_token else "give --token"
-        raise click.ClickException(
-            printable(
-                f"you may not port-forward in namespace {self._home}, and get no token for the scheduler: {refusal}; "
-                f"{_ASK_FOR_A_GRANT}. If the scheduler is of release 0.4.0 or older, upgrade it, or {old_way}"
-            )
-        )
+    def _login_token(self, api: Cluster, refusal: ApiError) -> str:
+        """Return the user's own token, if only the old way is open. An impersonator's token names the wrong user."""
+        scheme, _, own = api.client.login.header.partition(" ")
+        old_way = {"resource": "services", "subresource": "proxy", "name": self._plain_service}
+        if not api.may(namespace=self._home, verb="get", **old_way):
+            text = f"you may not port-forward in namespace {self._home}, and get no token for the scheduler: {refusal}"
+            raise click.ClickException(printable(f"{text}; {_ASK_FOR_A_GRANT}"))
+        if scheme != "Bearer" or api.client.login.impersonation:
+            raise click.ClickException(f"{_OLD_GRANT}, and you have none to send; give --token, or {_ASK_TO_UPGRADE}")
+        if (ctx := click.get_current_context(silent=True)) is not None and not ctx.resilient_parsing:
+            click.echo(f"Warning: {_OLD_GRANT}, so yours is sent over plain HTTP; {_ASK_TO_UPGRADE}", err=True)
+        return own

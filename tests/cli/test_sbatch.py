@@ -58,7 +58,8 @@ def test_the_tasks_of_an_array_have_their_variables_and_their_own_files(tmp_path
 
     assert [job.run(0), job.run(1)] == [("My $run 2 4 0\n", 0), ("My $run 2 7 1\n", 0)]
     assert (tmp_path / "out/My $run-7.txt").read_text().endswith("Z\nMy $run 2 7 1\n")
-    assert (job.job["metadata"]["name"][:7], job.done.stderr) == ("my-run-", "")
+    assert (job.job["metadata"]["name"][:7], "Warning" in job.done.stderr) == ("my-run-", False)
+    assert ["fence" in line for line in job.done.stderr.splitlines()] == [True]
 
 
 def test_numbers_in_the_name_of_the_output_are_padded(tmp_path):

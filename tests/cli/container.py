@@ -27,7 +27,7 @@ class Submitted:
             self.job = next(yaml.load_all(self.done.stdout, yaml.CSafeLoader))
             self.pod = self.job["spec"]["template"]["spec"]
             (self.container,) = self.pod["containers"]
-            self._uid = str(uuid.uuid4())
+            self.uid = str(uuid.uuid4())
 
     def start(self, index=0, shell="sh", in_last_pod=False, pod="pod"):
         assert self.done.exit_code == 0, self.done.output
@@ -45,7 +45,7 @@ class Submitted:
         env = {"PATH": os.environ["PATH"], "JOB_COMPLETION_INDEX": str(index)}
         fields = {
             "metadata.name": pod,
-            f"metadata.labels['{keys.BATCH_CONTROLLER_UID}']": self._uid,
+            f"metadata.labels['{keys.BATCH_CONTROLLER_UID}']": self.uid,
             f"metadata.annotations['{keys.COMPLETION_INDEX}']": str(index),
         }
         for each in self.container["env"]:

@@ -205,16 +205,24 @@ def test_the_record_may_lie_in_any_writable_folder_on_the_way_to_a_path_that_the
 
 
 @pytest.mark.slow
-def test_a_volume_whose_top_is_not_writable_is_fenced_in_a_later_folder(data):
-    job = Submitted(f"--volume root:/proc --volume d:{data} ./saves.py {data}")
+@SHELLS
+@pytest.mark.parametrize("own", ["ada", "users/ada"])
+def test_the_fence_finds_the_user_s_folder_on_a_volume_that_belongs_to_root(data, tmp_path, shell, own):
+    job = job_of(data)
+    (data / own).mkdir(parents=True)
+    (data / "a-link").symlink_to(tmp_path)
+    for folder in data, data / "a-colleague", data / "users":
+        (folder / f".vcsched-fence-{job.uid}-0").mkdir(parents=True)  # not even root can write the record there
 
-    with running(job, "old") as (old, _), running(job, "new"):
+    with running(job, "old", shell) as (old, _), running(job, "new", shell):
         assert old.wait() == KILLED
+
+    assert (data / own / f".vcsched-fence-{job.uid}-0").read_text() == "new\n"
 
 
 @pytest.mark.slow
 def test_a_job_that_can_write_no_record_runs_and_says_so(data):
-    log, code = Submitted("--volume root:/proc sh -c 'echo ran'").run()
+    log, code = job_of(data / "missing", "sh -c 'echo ran'").run()
 
     assert (code, log.splitlines()[1:]) == (0, ["ran"])
     assert "no fence" in log

@@ -19,11 +19,11 @@ _HOW = "a script or a command with --log-dir gets a fence"
 
 
 def decide(wanted: Obj) -> str:
-    """Set `fence` to the folders that may keep its record, and `no_force_delete` if a fence is needed and impossible.
+    """Set `fence` to each volume's folders for the record, and `no_force_delete` if a fence is needed and impossible.
 
     Returns a sentence on what applies, or "" if no volume is at stake. Raises `click.UsageError`.
     """
-    wanted["fence"] = []
+    wanted["fence"] = {}
     if wanted["force_delete"] and wanted["no_force_delete"]:
         raise click.UsageError("--force-delete and --no-force-delete contradict each other; give one")
     volumes = [each.path for each in wanted["volumes"] if not each.is_read_only]
@@ -32,7 +32,7 @@ def decide(wanted: Obj) -> str:
     if launcher.shell_for(wanted):
         own = (wanted["log_file"], wanted["workdir"])
         volumes.sort(key=lambda volume: not any(PurePosixPath(path).is_relative_to(volume) for path in own))
-        wanted["fence"] = [folder for volume in volumes for folder in _folders(PurePosixPath(volume), wanted)]
+        wanted["fence"] = {volume: _folders(PurePosixPath(volume), wanted) for volume in volumes}
         return "a pod on an unreachable node is replaced, and a fence on the volume stops the old copy"
     if wanted["force_delete"]:
         return f"Warning: a pod on an unreachable node is replaced, and the old copy may go on writing; {_HOW}"

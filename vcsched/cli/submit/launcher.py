@@ -142,14 +142,15 @@ def _preparation(wanted: Obj) -> Iterator[str]:
 
 def _start(wanted: Obj) -> Iterator[str]:
     """Run the command. A script is supervised, and a shell, as that passes on no signal."""
-    log_file, folders = wanted["log_file"], wanted["fence"]
-    if not (log_file or folders or wanted["script"] or any(map(_SHELL.fullmatch, wanted["command"]))):
+    log_file, fence = wanted["log_file"], wanted["fence"]
+    if not (log_file or fence or wanted["script"] or any(map(_SHELL.fullmatch, wanted["command"]))):
         yield 'exec "$@"'
         return
     yield from (part("processes"), part("terminate"))
-    if folders:
+    if fence:
+        folders = [folder for each in fence.values() for folder in each]
         times = {"poll_s": f"{POLL_S:g}", "patience": str(PATIENCE), "wait_s": f"{WAIT_S:g}"}
-        yield part("fence", folders=shlex.join(folders), **times)
+        yield part("fence", volumes=shlex.join(fence), folders=shlex.join(folders), **times)
     yield f"_log={_with_rank(log_file)}\n{part('open_log')}" if log_file else "exec 3>&1 4>&2"
     yield part("supervise")
     if log_file:

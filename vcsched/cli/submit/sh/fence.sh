@@ -1,6 +1,6 @@
 # Keeps a pod that Kubernetes has replaced from writing over the work of its successor.
 #
-# Each rank has a record in the first of `_folders` that is writable. It names the pod that has started last, followed
+# Each rank has a record in a writable folder of the `_volumes`. It names the pod that has started last, followed
 # by `ended` once that can write no more. A pod that finds another name there kills its program. A missing or empty
 # record says nothing, so that a user who deletes it ends no job.
 
@@ -44,12 +44,25 @@ _watch() {
   done
 }
 
-_claim() {
-  eval "set -- $_folders"
+# Takes the record in the first of these folders that is writable. A link that the search finds may lead off the volume.
+_claim_in() {
   for _folder; do
-    _record=$_folder/.vcsched-fence-$VCSCHED_JOB_UID-$JOB_COMPLETION_INDEX _former='' _has_ended=
+    _record=${_folder%/}/.vcsched-fence-$VCSCHED_JOB_UID-$JOB_COMPLETION_INDEX _former='' _has_ended=
+    case $_folder in */) [ ! -L "${_folder%/}" ] || continue;; esac
     read -r _former _has_ended <"$_record"
     echo "$VCSCHED_POD" >"$_record" && return
+  done
+  false
+}
+
+# A user's own folder, such as /data/ada or /data/users/ada, may be named only inside the program, and not among
+# the `_folders` that the job names.
+_claim() {
+  eval "_claim_in $_folders" && return
+  eval "set -- $_volumes"
+  for _volume; do
+    _claim_in "$_volume"/*/ && return
+    for _top in "$_volume"/*/; do [ ! -L "${_top%/}" ] && _claim_in "$_top"*/ && return; done
   done
   false
 }
@@ -64,10 +77,11 @@ _release() {
 if ! command -v sleep >/dev/null; then
   echo "vcsched: this pod has no fence, since the image has no sleep" >&2
 elif ! _claim 2>/dev/null; then
-  echo "vcsched: this pod has no fence, since it can write to none of these folders: $_folders" >&2
+  echo "vcsched: this pod has no fence, since it finds no writable folder in $_volumes; name one with --log-dir," \
+    "or mount the volume with :ro" >&2
 else
   if [ -n "$_former" ] && [ -z "$_has_ended" ]; then
-    echo "vcsched: pod $_former may still run; this one starts in $_wait_s seconds, when that has stopped" >&2
+    echo "vcsched: pod $_former has not recorded its end; in case it still runs, this one waits $_wait_s seconds" >&2
     trap 'kill $!; exit 143' TERM; sleep $_wait_s & wait $!
   fi
   _watch 2>/dev/null & _watcher=$!

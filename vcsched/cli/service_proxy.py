@@ -93,8 +93,8 @@ class ServiceProxy:
         scheme, _, own = api.client.login.header.partition(" ")
         old_way = {"resource": "services", "subresource": "proxy", "name": self._plain_service}
         if not api.may(namespace=self._home, verb="get", **old_way):
-            text = f"you may not port-forward in namespace {self._home}, and get no token for the scheduler: {refusal}"
-            raise click.ClickException(printable(f"{text}; {_ASK_FOR_A_GRANT}"))
+            text = f"you may not ask a scheduler in namespace {self._home}: {refusal}"
+            raise click.ClickException(printable(f"{text}; if it runs there, {_ASK_FOR_A_GRANT}"))
         if scheme != "Bearer" or api.client.login.impersonation:
             raise click.ClickException(f"{_OLD_GRANT}, and you have none to send; give --token, or {_ASK_TO_UPGRADE}")
         if (ctx := click.get_current_context(silent=True)) is not None and not ctx.resilient_parsing:

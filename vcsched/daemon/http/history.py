@@ -62,6 +62,8 @@ class HistoryProxy:
                 ssl=self._verifies,
             ) as reply:
                 body = await reply.read()
+        except aiohttp.ClientConnectorError as error:
+            raise Refused(f"the history is unavailable: no connection to {self._url}: {error.os_error}", 503) from None
         except (aiohttp.ClientError, OSError) as error:
             raise Refused(f"the history is unavailable: {str(error) or 'no answer in time'}", 503) from None
         finally:

@@ -150,7 +150,7 @@ def question_routes(ask: Ask, see: See) -> Mapping[str, Route]:
 
     async def record(asked: Asked) -> Any:
         if (await sight_of(asked, "", see)).hidden:
-            raise Refused("this token may not list the PodGroups of all namespaces, which a recording has", 403)
+            raise Refused("you may not list the PodGroups of all namespaces, which a recording has", 403)
         if asked.is_browser_get:  # a link or a prefetch must not start one
             raise Refused("a recording is started with POST, or with `vcsched record`", 405)
         seconds = asked.query.get("seconds", "")
@@ -249,5 +249,5 @@ async def sight_of(asked: Asked, namespace: str, see: See) -> Sight:
         raise Refused(str(error) or _NO_ANSWER, 503) from None
     if sight is None or (namespace and namespace in sight.hidden):
         where = f"namespace {namespace}" if namespace else "any namespace that has some, nor of your context's"
-        raise Refused(f"this token may not list the PodGroups of {where}", 403)
+        raise Refused(f"you may not list the PodGroups of {where}", 403)
     return sight

@@ -76,7 +76,7 @@ def _of_manifest(life: Life, args: Mapping[str, Any]) -> list[Planned]:
         )
         for entry in entries:
             if (own := entry.namespace) and own in life.hidden:
-                raise ForbiddenError(f"this token may not plan in namespace {own}; if it may list there, give -n {own}")
+                raise ForbiddenError(f"you may not plan in namespace {own}; if you may list there, give -n {own}")
         names, idle, created = apply(life, entries, has_podgroup_controller=args.get("has_podgroup_controller", False))
     except ManifestError as error:
         raise UnusableError(str(error)) from None

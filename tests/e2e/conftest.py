@@ -17,6 +17,7 @@ import pytest
 from tests.controlplane.kubectl import install
 from tests.controlplane.kubectl import kubectl as run_kubectl
 from tests.controlplane.launch import ControlPlane
+from tests.controlplane.tunnel import tunnel
 from tests.e2e.api import Api
 from tests.e2e.cluster import SYSTEM, Cluster
 from tests.e2e.controllers import process
@@ -36,7 +37,7 @@ _namespaces = itertools.count(1)
 @pytest.fixture(scope="session")
 def control_plane(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ControlPlane]:
     """A real kube-apiserver and etcd, with nothing of ours yet."""
-    with ControlPlane(tmp_path_factory.mktemp("controlplane")) as plane:
+    with tunnel() as flag, ControlPlane(tmp_path_factory.mktemp("controlplane"), flags=(flag,)) as plane:
         yield plane
 
 

@@ -1,23 +1,19 @@
-"""Users with the chart's grant ask through the real API server's proxy, and scrapers read metrics, over TLS.
-
-The proxy refuses loopback addresses, so the scheduler's TLS port is on this machine's own address.
-"""
+"""Users with the chart's grant ask through the real API server's proxy, and scrapers read metrics, over TLS."""
 
 import json
-import socket
 import subprocess
 import sys
 import urllib.error
 import urllib.request
 from contextlib import closing
 
-import psutil
 import pytest
 import yaml
 from click.testing import CliRunner
 
 from tests.certificates import UNVERIFIED
 from tests.controlplane.launch import ports_of, reserve_ports
+from tests.controlplane.tunnel import POD_IP
 from tests.deploy.rendering import chart
 from tests.deploy.test_chart import MONITORING, SCHEDULER, container
 from tests.e2e.cluster import SYSTEM
@@ -35,21 +31,14 @@ pytestmark = [pytest.mark.controlplane, WITHOUT_CONTROLLERS]
 ACCESS_FLAGS = ("--secure-", "--caller-", "--history-skip")
 
 
-def fetch(url, token="", header="Authorization"):
+def fetch(url, token="", header="Authorization", **more):
     headers = {header: f"Bearer {token}" if header == "Authorization" else token} if token else {}
     try:
-        with urllib.request.urlopen(urllib.request.Request(url, None, headers), context=UNVERIFIED) as reply:
+        with urllib.request.urlopen(urllib.request.Request(url, None, headers | more), context=UNVERIFIED) as reply:
             return reply.status, reply.read().decode()
     except urllib.error.HTTPError as error:
         with error:
             return error.code, error.read().decode()
-
-
-def own_address():
-    found = (each for interface in psutil.net_if_addrs().values() for each in interface)
-    usable = [each.address for each in found if each.family == socket.AF_INET]
-    usable = [each for each in usable if not each.startswith(("127.", "169.254."))]
-    return usable[0] if usable else pytest.skip("this machine has only a loopback address")
 
 
 class Site:
@@ -57,7 +46,7 @@ class Site:
 
     def __init__(self, plane, cluster, daemon, kubectl, folder):
         self.plane, self.kubectl, self.folder, self._daemon = plane, kubectl, folder, daemon
-        self.host, self._api, self._reserved, self._applied = own_address(), cluster.api, [], []
+        self._api, self._reserved, self._applied = cluster.api, [], []
         self.a, self.b, self.c = (cluster.default_namespace + ending for ending in ("", "-b", "-c"))
         cluster.nodes(1, cpu=4)
         cluster.namespace(self.b)
@@ -94,22 +83,22 @@ class Site:
     def scheduler(self, *flags):
         """Start a replica with the chart's flags for access."""
         port, plain = self.port(), self.port()
-        addresses = f"--secure-address={self.host}:{port}", f"--page-address={self.host}:{plain}"
+        addresses = f"--secure-address=127.0.0.1:{port}", f"--page-address=127.0.0.1:{plain}"
         made = self._daemon(*self.flags(SCHEDULER), *addresses, *flags)
-        made.port, made.url, made.page_port = port, f"https://{self.host}:{port}", plain
+        made.port, made.url, made.page_port = port, f"https://127.0.0.1:{port}", plain
         return made
 
     def route(self, service, *ports, name="https"):
         """Do the work of the Endpoints controller. The proxy demands a pod that has the address."""
         pod = {"containers": [{"name": "a", "image": "a"}], "schedulerName": "none"}
         meta = {"name": service, "namespace": SYSTEM}
-        address = {"ip": self.host, "targetRef": {"kind": "Pod", **meta}}
+        address = {"ip": POD_IP, "targetRef": {"kind": "Pod", **meta}}
         subsets = [{"addresses": [address], "ports": [{"name": name, "port": port}]} for port in ports]
         self.apply(
             {"apiVersion": "v1", "kind": "Pod", "metadata": meta, "spec": pod},
             {"apiVersion": "v1", "kind": "Endpoints", "metadata": meta, "subsets": subsets},
         )
-        status = json.dumps({"status": {"podIP": self.host, "podIPs": [{"ip": self.host}]}})
+        status = json.dumps({"status": {"podIP": POD_IP, "podIPs": [{"ip": POD_IP}]}})
         self.kubectl("-n", SYSTEM, "patch", "pod", service, "--subresource=status", "--type=merge", "-p", status)
 
     def lets_list(self, subject, namespace=None):
@@ -211,7 +200,7 @@ def test_every_login_sees_what_rbac_lets_it_list_and_nobody_gains_sight(site, ku
     assert [fetch(f"{scheduler.url}/jobs", each)[0] for each in ("", plane.token)] == [401, 401]
     assert "forbidden" in run(ada, "jobs --token", plane.token).stderr
     assert fetch(f"{scheduler.healthz}/jobs", plane.token, TOKEN_HEADER)[0] == 403
-    assert fetch(f"http://{site.host}:{scheduler.page_port}/api/jobs", plane.token)[0] == 403
+    assert fetch(f"http://127.0.0.1:{scheduler.page_port}/api/jobs", plane.token, Host=POD_IP)[0] == 403
     assert fetch(f"{scheduler.healthz}/jobs")[0] == 200  # as by port-forward
 
     # Without the policy anybody with a grant can forge a token, which the scheduler refuses.

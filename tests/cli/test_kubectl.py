@@ -337,6 +337,20 @@ def test_a_user_without_port_forward_asks_through_the_proxy_past_a_standby(serve
     assert seen == [("/api/v1/namespaces/volcano-system/services/vcsched-questions/proxy/jobs", "mine")] * 2
 
 
+@pytest.mark.slow
+def test_cancel_warns_only_of_the_job_whose_node_was_down(stage):
+    for name, reason in ("cut-off", keys.REASON_NODE_NOT_READY), ("healthy", "FailedScheduling"):
+        assert stage.run(f"submit --image a --name {name} --label trial=outage").exit_code == 0
+        (job,) = (each for each in stage.server.objects("Job", "batch/v1") if each["metadata"]["name"] == name)
+        about = {"involvedObject": {"uid": job["metadata"]["uid"]}, "reason": reason}
+        stage.server.create(made("v1", "Event", name, {}) | about)
+
+    done = stage.run("cancel -l trial=outage")
+
+    assert done.stdout.count("cancelled") == 2
+    assert [line.split()[1] for line in done.stderr.splitlines() if line.startswith("Warning")] == ["job/cut-off"]
+
+
 def test_a_port_forward_that_is_refused_during_a_failover_is_repeated(stage, monkeypatch):
     refusals = [ConnectionRefusedError("connection refused")] * 3
 

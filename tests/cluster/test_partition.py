@@ -74,7 +74,8 @@ def test_a_pod_on_a_node_that_is_cut_off_never_writes_over_its_successor(user, t
         assert user.run(f"suspend job/{job}").returncode == 0
     wait(lambda: all(writes(job)[-1]["why"] == "SIGTERM" for job in JOBS))
     run(NODES / "power.sh", STATE, "plug", 5)
-    assert user.run("cancel job/unfenced").returncode == 0  # when it has saved, the kubelet has seen all deletions
+    cancelled = user.run("cancel job/unfenced")  # when it has saved, the kubelet has seen all deletions
+    assert (cancelled.returncode, "Warning" in cancelled.stderr) == (0, True)
     wait(lambda: not get("pods", "-l", "job-name=unfenced"))
 
     for job in JOBS:

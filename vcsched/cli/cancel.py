@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+from functools import cache, partial
 from typing import Any
 
 import click
@@ -22,18 +24,36 @@ from vcsched.cli.workloads import (
     served_kinds,
 )
 from vcsched.kube.http.errors import ApiError
+from vcsched.kube.keys import REASON_NODE_NOT_READY
 from vcsched.kube.objects import KINDS, Pod
-from vcsched.kube.workloads.outline import at, items
+from vcsched.kube.workloads.outline import at, items, text
+
+_MAY_STILL_WRITE = (
+    "had a pod on a node that was not ready. Until that node is back or turned off, the pod may go on writing, "
+    "so give a new job other paths for its checkpoints and logs"
+)
 
 
 @click.command(epilog="Example: vcsched cancel job/train   or: vcsched cancel -l sweep=17")
 @WORKLOADS
 def cancel(**given: Any) -> None:
     """Delete jobs of any kind, with their pods and their logs. Ends with status 1 if one is not found."""
-    change_all(_delete, "cancelled", **given)
+    change_all(partial(_delete, cache(_hit_by_outages)), "cancelled", **given)
 
 
-def _delete(cluster: Cluster, found: Found, query: dict[str, str]) -> None:
+def _hit_by_outages(cluster: Cluster, namespace: str) -> set[str]:
+    """Return the uids of the workloads with a recent event about a node that was down. Users may not read nodes."""
+    query = {"fieldSelector": f"reason={REASON_NODE_NOT_READY}"}
+    try:
+        events = cluster.request("GET", f"/api/v1/namespaces/{namespace}/events", query=query)
+    except ApiError:  # the user may have no right to list events
+        return set()
+    return {text(event, "involvedObject.uid") for event in items(events, "items")}
+
+
+def _delete(
+    hit_by_outages: Callable[[Cluster, str], set[str]], cluster: Cluster, found: Found, query: dict[str, str]
+) -> None:
     if found.replica is not None:
         _remove_replica(cluster, found, query)
         return
@@ -55,6 +75,8 @@ def _delete(cluster: Cluster, found: Found, query: dict[str, str]) -> None:
         say(f"{found}: {job.kept_output()}")
     if others := [str(each) for each in objects if each is not found]:
         click.echo(f"{found} {deleted} together with {listed(others[::-1], 10)}", err=True)  # controllers first
+    if hit_by_outages(cluster, job.namespace) & {each.obj["metadata"]["uid"] for each in objects}:
+        say(f"Warning: {found} {_MAY_STILL_WRITE}")
 
 
 def _objects_of(cluster: Cluster, found: Found) -> list[Found]:

@@ -9,6 +9,8 @@ from tests.harness import SessionWorld
 from vcsched.cli.explain.waiting import lines
 from vcsched.daemon.questions.capacity import capacity
 from vcsched.daemon.questions.waiting import waiting
+from vcsched.daemon.trials.branch import Branch
+from vcsched.daemon.trials.listing import listing
 from vcsched.eviction.release.partial_gangs import recovers_in_s
 from vcsched.kube import keys
 from vcsched.kube.link import Evict
@@ -302,3 +304,16 @@ def test_kueues_annotation_counts_only_as_true_on_the_pod_of_an_unreachable_node
     delete_gracefully(world)
 
     assert deleted_after(world, 3600) == []
+
+
+@pytest.mark.parametrize("status", ["Unknown", "True"])
+def test_the_end_of_a_terminating_pod_is_not_listed_as_the_start_of_its_gang(status):
+    world = running()
+    world.get("Pod", "train-1")["metadata"]["finalizers"] = [keys.JOB_TRACKING]
+    set_ready(world, status, "n-1")
+    delete_gracefully(world)
+    world.session()
+
+    answer = Branch(lambda: listing(world.cache, world.scheduler, {"start": True})).answer(60.0)
+
+    assert [(job["state"], job["startsInSeconds"]) for job in answer["jobs"]] == [("Pending", None)]

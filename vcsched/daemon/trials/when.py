@@ -365,7 +365,7 @@ class Future:
                     self._passed += (max(at, self._passed) - self._passed) / (self.ended - before)  # a running mean
                 self.known += is_known
                 self.has_guessed |= not is_known or uid in self._learned
-                phase = "Failed" if _awaits_its_gang(task) else "Succeeded"
+                phase = "Failed" if task.status == RELEASING or _awaits_its_gang(task) else "Succeeded"
                 yield replace(task.pod, status=replace(task.pod.status, phase=phase))
             elif task.status == PENDING and task.job is not None and at > self._passed:
                 heapq.heappush(self._ends, (at, uid, is_known))  # it may still start in the next session

@@ -144,6 +144,14 @@ def test_usage_is_summed_by_any_group_over_any_period(run):
     assert json.loads(run("usage --by namespace -o json").stdout)["rows"][0]["gpuHours"] == pytest.approx(100)
 
 
+@pytest.mark.parametrize(
+    ("older", "younger"),
+    [("explain old/j1", "explain vision/train"), ("jobs --all -n old", "jobs --all -n vision")],
+)
+def test_only_a_job_that_is_older_than_the_records_comes_with_their_start(run, older, younger):
+    assert ["history begins" in run(line).stderr for line in (older, younger)] == [True, False]
+
+
 def test_csv_has_no_formulas(run):
     (row,) = csv.DictReader(run("usage --by user -n old -o csv").stdout.splitlines())
 

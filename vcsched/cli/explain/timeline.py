@@ -10,7 +10,7 @@ import click
 
 from vcsched.cli.asking import NotAllowedError, NotFoundError, ask, namespace_or_default, show
 from vcsched.cli.explain.words import number
-from vcsched.cli.past.questions import warn_of_gaps
+from vcsched.cli.past.questions import first_submission, warn_of_gaps
 from vcsched.cli.past.times import length, moment
 from vcsched.cli.tables import table
 from vcsched.cli.targets import Target
@@ -43,7 +43,7 @@ def find_timeline(about: Target | None, own_namespace: str, daemon: str, token: 
 def show_timeline(answer: dict[str, Any], output: str) -> None:
     """Print a timeline; a wide one has each pod's run."""
     show(answer, output, _lines)
-    warn_of_gaps(answer)
+    warn_of_gaps(answer, first_submission([answer["job"]]))
 
 
 def _lines(answer: dict[str, Any], wide: bool) -> Iterator[str]:

@@ -11,7 +11,7 @@ from typing import Any
 import click
 
 from vcsched.cli.asking import UnavailableError, ask, show
-from vcsched.cli.past.questions import paged, warn_of_gaps
+from vcsched.cli.past.questions import first_submission, paged, warn_of_gaps
 from vcsched.cli.past.times import length, moment
 from vcsched.cli.tables import table
 from vcsched.history.answers import ENDED
@@ -38,7 +38,7 @@ def show_history(daemon: str, token: str, output: str, query: dict[str, str], li
             if has_all_open and not (query["user"] or query["until"]):  # the scheduler cannot apply these filters
                 jobs[:0] = unrecorded
     show(answer, output, partial(_lines, query["namespace"]))
-    warn_of_gaps(answer, query["since"])
+    warn_of_gaps(answer, query["since"] or first_submission(jobs))
     if answer["next"]:
         click.echo("There are more jobs; give --limit 0 for all, or narrow the list with --state or --since.", err=True)
 

@@ -33,11 +33,17 @@ def paged(daemon: str, token: str, path: str, query: dict[str, str], limit: int 
 def gap_notes(answer: dict[str, Any], since: str = "") -> list[str]:
     """Return sentences about the parts of a period that were not recorded."""
     began, gaps = answer["recordedSince"], answer["gaps"]
-    notes = [f"the history begins at {moment(began)}"] if since and float(since) < began else []
+    is_earlier = since and float(since) < began
+    notes = [f"the history begins at {moment(began)}, so earlier jobs and runs may be missing"] if is_earlier else []
     for gap in gaps[-_NAMED_GAPS:]:
         until = "now" if gap["until"] is None else moment(gap["until"])
         notes.append(f"records may be missing from {moment(gap['since'])} to {until}: {gap['cause']}")
     return notes + ([f"these are the last of {len(gaps):,} gaps"] if len(gaps) > _NAMED_GAPS else [])
+
+
+def first_submission(jobs: list[dict[str, Any]]) -> str:
+    """Return the start of the period that these jobs span, or "". The API rounds a submission down to the second."""
+    return str(min(job["submitted"] for job in jobs) + 1) if jobs else ""
 
 
 def warn_of_gaps(answer: dict[str, Any], since: str = "") -> None:

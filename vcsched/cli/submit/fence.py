@@ -15,7 +15,8 @@ from vcsched.cli.submit.options import is_on_volume
 from vcsched.kube.workloads.outline import Obj
 
 _MOST_FOLDERS = 16  # of one volume
-_HOW = "a script or a command with --log-dir gets a fence"
+_IF_CUT_OFF = "if a node becomes unreachable, this job's pod there"
+_HOW = "if the image has sh, add --log-dir to get a fence that stops the old copy"
 
 
 def decide(wanted: Obj) -> str:
@@ -33,13 +34,13 @@ def decide(wanted: Obj) -> str:
         own = (wanted["log_file"], wanted["workdir"])
         volumes.sort(key=lambda volume: not any(PurePosixPath(path).is_relative_to(volume) for path in own))
         wanted["fence"] = {volume: _folders(PurePosixPath(volume), wanted) for volume in volumes}
-        return "a pod on an unreachable node is replaced, and a fence on the volume stops the old copy"
+        return f"{_IF_CUT_OFF} is replaced, and a fence on the volume stops the old copy"
     if wanted["force_delete"]:
-        return f"Warning: a pod on an unreachable node is replaced, and the old copy may go on writing; {_HOW}"
+        return f"Warning: {_IF_CUT_OFF} is replaced, and the old copy may go on writing; {_HOW}"
     wanted["no_force_delete"] = True
     return (
-        "Warning: a pod on an unreachable node is not replaced, since the old copy could go on writing to its volume; "
-        f"{_HOW}, and --force-delete does without"
+        f"Warning: {_IF_CUT_OFF} is not replaced, since the old copy could go on writing to its volume; "
+        f"{_HOW}, or accept the risk with --force-delete"
     )
 
 

@@ -12,7 +12,7 @@ from vcsched.history.collect.pods import TrackedPod
 from vcsched.history.records import DELETED, JobRecord, RunRecord
 from vcsched.kube import keys
 from vcsched.kube.workloads.defaults import TOLERATION_S
-from vcsched.model.waiting.recovery import after_toleration, with_deletion
+from vcsched.model.waiting.recovery import IF_HARMLESS, after_toleration, with_deletion
 from vcsched.model.work import unix_time
 
 
@@ -40,7 +40,7 @@ def follow(job: JobRecord, pods: Collection[TrackedPod], known: Catalogue, now: 
 def _remedy(pod: TrackedPod) -> str:
     taint = f"once the machine is off, an administrator can taint it with {keys.TAINT_OUT_OF_SERVICE}"
     if not pod.is_safe_to_delete:
-        remedy = f"to have its pods force-deleted, annotate them with {keys.SAFE_TO_FORCE_DELETE}=true; or, {taint}"
+        remedy = f"{IF_HARMLESS}, annotate its pods {keys.SAFE_TO_FORCE_DELETE}=true with --overwrite; or, {taint}"
         return with_deletion(remedy, pod.tolerated_s) if pod.tolerated_s > TOLERATION_S else remedy
     if pod.tolerated_s > TOLERATION_S:
         return after_toleration(pod.tolerated_s)

@@ -11,13 +11,13 @@ from vcsched.model.waiting.notes import Message
 from vcsched.model.waiting.words import wait_text
 
 POD_STRANDED: Final = Message(codes.INCOMPLETE, "pod {pod} is on node {node}, which is not ready; {remedy}")
+IF_HARMLESS: Final = "if a second copy does no harm"
 TAINT_NODE: Final = f"if the node is off, an administrator can taint it {TAINT_OUT_OF_SERVICE}:NoExecute"
 ANNOTATE_POD: Final = (
-    f"Kubernetes cannot end a pod there: if a second copy does no harm, annotate the pod {SAFE_TO_FORCE_DELETE}=true; "
-    f"or, {TAINT_NODE}"
+    f"Kubernetes cannot end a pod there: {IF_HARMLESS}, annotate the pod {SAFE_TO_FORCE_DELETE}=true; or, {TAINT_NODE}"
 )
 OPTED_OUT: Final = (
-    "its job forbids force deletion: if a second copy does no harm, annotate the pod "
+    f"its job forbids force deletion: {IF_HARMLESS}, annotate the pod "
     f"{SAFE_TO_FORCE_DELETE}=true with --overwrite; or, {TAINT_NODE}"
 )
 IS_TAINTED: Final = "the node is marked out of service, so Kubernetes ends the pod"
@@ -35,9 +35,10 @@ OVERRIDE: Final = f" (the annotation {KEEP_BROKEN_GANG}=false overrides this)"
 
 def after_toleration(tolerated_s: float) -> str:
     """Return the remedy for a pod that may be force-deleted, but tolerates the outage for this long."""
+    sooner = f"{IF_HARMLESS}, delete the pod during the outage, and the scheduler force-deletes it"
     if tolerated_s == inf:
-        return "the pod tolerates the outage without a limit: delete the pod, and the scheduler force-deletes it"
-    return f"{WILL_DELETE} within the {wait_text(tolerated_s)} that the pod tolerates; delete the pod to end that wait"
+        return f"the pod tolerates the outage without a limit: {sooner}"
+    return f"{WILL_DELETE} within the {wait_text(tolerated_s)} that the pod tolerates; {sooner}"
 
 
 def with_deletion(remedy: str, tolerated_s: float) -> str:

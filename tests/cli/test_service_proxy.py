@@ -75,6 +75,14 @@ def test_the_login_token_is_not_sent_where_the_old_way_is_closed(api):
     assert (api.jobs().exit_code, api.proxied) == (1, [])
 
 
+def test_ui_in_the_user_s_own_namespace_is_refused_with_the_meaning_of_that_option(api):
+    api.issues_tokens = api.has_old_way = False
+
+    done = CliRunner().invoke(main, ["ui", "-n", "vision", "--port=0", f"--kubeconfig={api.kubeconfig}"])
+
+    assert (done.exit_code, "-n" in done.stderr.split(), api.proxied) == (1, True, [])
+
+
 def test_every_request_impersonates(api):
     assert api.jobs("--as", "bob", "--as-group", "a", "--as-group=b").exit_code == 0
     assert api.impersonated == {("bob", "a", "b")}

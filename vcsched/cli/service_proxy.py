@@ -28,6 +28,10 @@ _OLD_GRANT = "your access to the scheduler is that of release 0.4.0, which needs
 _ASK_TO_UPGRADE = "ask an administrator to upgrade the installation or your Role"
 
 
+class NoAccessError(click.ClickException):
+    """The user has no grant, or has named a namespace in which no scheduler runs."""
+
+
 class ServiceProxy:
     """The way to the scheduler in the namespace `home`. `token` is that of --token, or "" to request one.
 
@@ -94,7 +98,7 @@ class ServiceProxy:
         old_way = {"resource": "services", "subresource": "proxy", "name": self._plain_service}
         if not api.may(namespace=self._home, verb="get", **old_way):
             text = f"you may not ask a scheduler in namespace {self._home}: {refusal}"
-            raise click.ClickException(printable(f"{text}; if it runs there, {_ASK_FOR_A_GRANT}"))
+            raise NoAccessError(printable(f"{text}; if it runs there, {_ASK_FOR_A_GRANT}"))
         if scheme != "Bearer" or api.client.login.impersonation:
             raise click.ClickException(f"{_OLD_GRANT}, and you have none to send; give --token, or {_ASK_TO_UPGRADE}")
         if (ctx := click.get_current_context(silent=True)) is not None and not ctx.resilient_parsing:

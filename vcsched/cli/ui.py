@@ -39,7 +39,7 @@ def ui(namespace: str, lease: str, page_port: int, port: int, token: str) -> Non
     from vcsched.cli import cluster  # slow to import
     from vcsched.cli.leader import forwarded, may_forward
     from vcsched.cli.page_proxy import PageProxy
-    from vcsched.cli.service_proxy import PLAIN_PAGE, ServiceProxy
+    from vcsched.cli.service_proxy import PLAIN_PAGE, NoAccessError, ServiceProxy
 
     try:
         login, home = cluster.log_in(), checked_name(namespace, "namespace")
@@ -47,7 +47,10 @@ def ui(namespace: str, lease: str, page_port: int, port: int, token: str) -> Non
         raise click.ClickException(printable(f"the leader cannot be found: {error}")) from None
     if not may_forward(login, home):
         proxy = ServiceProxy(login, home, token, PLAIN_PAGE)
-        _serve(lambda at: PageProxy(at, proxy.send, default_namespace()), port, "the jobs that you may list")
+        try:
+            _serve(lambda at: PageProxy(at, proxy.send, default_namespace()), port, "the jobs that you may list")
+        except NoAccessError as error:
+            raise click.ClickException(f"{error.message}; for ui, -n is the scheduler's namespace, not yours") from None
     elif login.impersonation:  # the official client cannot impersonate
         _serve(lambda at: PageProxy(at, lambda it: forwarded(replace(login), home, it, lease, page_port)), port, home)
     else:

@@ -30,11 +30,13 @@ LISTED = 10
 @click.argument("tests", nargs=-1)
 def main(baseline, expression, workers, tests):
     """Compare all writes of the scheduler with those of a baseline. Exit code 1 if one differs or a test fails."""
+    tests = tests or TESTS
+    if missing := [each for each in tests if not _has(ROOT, each)]:
+        raise click.UsageError(f"the work tree does not have {' or '.join(missing)}")
     tree = checkout(baseline, BASELINES)
     is_commit = tree.parent == BASELINES
     _prepare(tree)
-    tests = tests or TESTS
-    their_tests = [each for each in tests if (tree / each.partition("::")[0]).exists()]
+    their_tests = [each for each in tests if _has(tree, each)]
     if not their_tests:
         raise click.UsageError(f"{baseline} does not have {' or '.join(tests)}")
     selection, their_selection = [*tests, "-k", expression], [*their_tests, "-k", expression]
@@ -55,6 +57,10 @@ def main(baseline, expression, workers, tests):
     _report(comparison, baseline)
     if not have_passed:
         raise click.ClickException("tests have failed, so the records are incomplete")
+
+
+def _has(tree, test):
+    return (tree / test.partition("::")[0]).exists()
 
 
 def _prepare(tree):

@@ -42,7 +42,7 @@ def todays_surface():
 def test_nothing_public_is_lost(release, todays_surface):
     released = set((HERE / release / "surface.txt").read_text().splitlines())
 
-    assert sorted(released - todays_surface) == []
+    assert sorted(released - todays_surface) == [], "restore what was released; a renamed name keeps an alias"
 
 
 @pytest.mark.slow

@@ -222,6 +222,8 @@ def test_the_facts_of_an_unknown_message_are_unchecked(line):
         ("116", [16], False),
         ("2.67 by queue nlp", [8 / 3, "queue nlp"], True),
         ("2.67 by queue nlp-2", [8 / 3, "queue nlp"], False),
+        ("2111m", [19 / 9], True),
+        ("2112m", [19 / 9], False),
         ("1.5Ti", [1550 * 2**30], True),
         ("48Gi", [49 * 2**30], False),
         ("nvidia.com/gpu:h100 1,024 (8 taken)", ["nvidia.com/gpu:h100", 1024, 8], True),

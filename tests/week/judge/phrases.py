@@ -22,7 +22,8 @@ def numbers(text):
     found = []
     for digits, suffix in _NUMBER.findall(text):
         unit = quantities({"": f"1{suffix}"})[""]
-        found.append((float(digits.replace(",", "")) * unit, 0.0501 * unit))
+        error = 0.501 if suffix == "m" else 0.0501  # thousandths are written without a decimal
+        found.append((float(digits.replace(",", "")) * unit, error * unit))
     return found
 
 

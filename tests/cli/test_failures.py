@@ -46,13 +46,13 @@ def blames(request, monkeypatch):
     def name(pod):
         if request.param == "history":
             record = {"state": "Failed", "kind": "Job", "namespace": "default", "name": "t", "uid": "u"}
-            record |= {"queue": "q", "priority": 0, "gpuHours": 0, "cpuHours": 0}
+            record |= {"queue": "q", "priority": 0, "gpuHours": 0, "cpuHours": 0, "submitted": 0}
             said = f"pod {pod} failed (exit code 1)"
             entries = [
                 {"at": 0, "what": "ended", "message": f"Failed: {said}", "failedPods": [pod], "failureText": said}
             ]
-            monkeypatch.setattr(explain, "find_timeline", lambda *_: {"job": record, "entries": entries, "runs": []})
-            monkeypatch.setattr("vcsched.cli.explain.timeline.warn_of_gaps", lambda _: None)
+            timeline = {"job": record, "entries": entries, "runs": [], "recordedSince": 0, "gaps": []}
+            monkeypatch.setattr(explain, "find_timeline", lambda *_: timeline)
             return "explain t --history"
         said = f"pod {pod}: Error, exit code 1"
         trouble = {"sentence": f"it has failed; {said}", "pod": pod, "failedPods": [pod], "failureText": said}

@@ -22,6 +22,7 @@ from vcsched.simulator.cluster import ApiServer, kubeconfig
 from vcsched.simulator.workers.controllers import Controllers
 
 RUNS = {"phase": "Running", "containerStatuses": [{"name": "main", "state": {"running": {"startedAt": "2026"}}}]}
+BOUND = {"conditions": [{"type": "PodScheduled", "status": "True"}]}
 WAITS = {"phase": "Pending", "conditions": [{"type": "PodScheduled", "message": "no GPU is free"}]}
 
 
@@ -61,7 +62,7 @@ class Script:
         meta |= fields.get("pods", {})
         pods = [
             {"metadata": meta | {"name": f"t-{n}", "uid": str(n)}, "status": each}
-            | ({"spec": {"nodeName": f"n{n}"}} if "containerStatuses" in each else {})
+            | ({"spec": {"nodeName": f"n{n}"}, "status": BOUND | each} if "containerStatuses" in each else {})
             for n, each in enumerate(self.now[1:])
         ]
         answers = {

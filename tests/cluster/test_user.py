@@ -13,6 +13,7 @@ import pytest
 from tests.cluster.kubectl import (
     IMAGE,
     JOBS,
+    ROOT,
     SLEEP,
     SYSTEM,
     VCSCHED,
@@ -195,6 +196,19 @@ def test_questions_of_the_user_and_of_an_administrator_outlast_the_end_of_the_le
         for line in ["queues"], ["jobs", "-n", JOBS], ["usage", "-n", JOBS]:
             done = subprocess.run([*command, *line], capture_output=True, text=True)
             assert done.returncode == 0, done.stderr
+
+
+def test_an_upgrade_that_names_a_missing_certificate_changes_nothing(user):
+    def generations():
+        return [each["metadata"]["generation"] for each in get("deployments", namespace=SYSTEM)]
+
+    before = generations()
+
+    helm("upgrade", "vcsched", ROOT / "deploy/chart", "--reuse-values", "--set=tls.secret=x", "--timeout=40s", ok=False)
+
+    assert generations() == before
+    assert get("events", "--field-selector=reason=FailedMount", namespace=SYSTEM)
+    assert user.run("usage").returncode == 0
 
 
 @pytest.mark.usefixtures("user")

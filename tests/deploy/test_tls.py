@@ -28,6 +28,13 @@ def test_a_grant_adds_tls_and_keeps_the_ports_and_scrapers_of_earlier_releases()
         assert objects[f"ServiceMonitor/vcsched-{name}"] == chart(MONITORING)[f"ServiceMonitor/vcsched-{name}"]
 
 
+def test_an_upgrade_cannot_begin_without_the_secret_of_the_certificate():
+    hook = chart("--is-upgrade", tls={"secret": "ours"})["Pod/vcsched-check-scheduler-image"]["spec"]
+
+    (volume,), (mount,) = hook["volumes"], hook["containers"][0]["volumeMounts"]
+    assert (volume["secret"]["secretName"], volume["name"]) == ("ours", mount["name"])
+
+
 def test_with_tls_required_only_tls_ports_are_reachable_and_the_scraper_has_a_token():
     tls = {"required": True, "secret": "ours"}
     objects = chart(MONITORING, user_access=GRANTED, tls=tls, custom={"webhook_enable": True})

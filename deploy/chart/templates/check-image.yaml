@@ -4,6 +4,9 @@ runs in the image. It is no pre-rollback hook: after one has failed, Helm refuse
 
 Each Deployment repeats the check in an init container, for rollbacks, for tools that run no hooks, and for nodes that have
 cached another image under the same tag.
+
+The hook mounts tls.secret only so that it cannot start without it. Otherwise the history's pod would be replaced by one that
+cannot start.
 */}}
 {{- if .Release.IsUpgrade }}
 {{- $checked := list }}
@@ -15,6 +18,10 @@ cached another image under the same tag.
 ---
 {{ include "vcsched.hook" (merge (dict "events" "pre-upgrade" "annotations" (dict "helm.sh/hook-weight" "-1")) $this) }}
       {{- include "vcsched.checkImage" $this | nindent 6 }}
+      {{- with ($.Values.tls).secret }}
+      volumeMounts: [{ name: certificate, mountPath: /certificate }]
+  volumes: [{ name: certificate, secret: { secretName: {{ quote . }}, items: [{ key: tls.crt, path: tls.crt }] } }]
+      {{- end }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -122,6 +122,8 @@ def test_an_array_without_distinct_tasks_is_refused(array):
         ("--workdir /data ./train.sh", ""),
         ("/opt/train.sh", ""),
         ("nvidia-smi", ""),
+        ("--force-delete true -- nvidia-smi", "the command is `true`"),
+        ("true", ""),
         ("t.sh --gpus 1", "--gpus goes to the script"),
         ("t.sh --time=1h", "--time goes to the script"),
         ("--gpus 1 t.sh --gpus 1 --epochs 2", ""),

@@ -66,6 +66,8 @@ def take_script(wanted: Obj) -> Script | None:
         return script
     if not wanted["workdir"] and _is_absent(words[0], wanted["files"]):
         say(f"Warning: there is no local file {words[0]}; the job fails unless the image has it")
+    if words[0] in ("true", "false") and words[1:]:
+        say(f"Warning: the command is `{words[0]}`, which ignores the words after it; a switch takes no value")
     return None
 
 

@@ -25,7 +25,7 @@ MOST_RUNS = 1_000
 _TOGETHER_S = 10.0  # pods that start within this time are one entry
 _NAMED_NODES = 4
 _NO_FAILURES = ("", COMPLETED, EVICTED, DELETED, UNKNOWN)
-_MAY_RUN = "a force-deleted pod may still run, or may have finished, if its node was only cut off"
+_MAY_RUN = "such a pod may still run, or may have finished, if its node was only cut off"
 _CAUSES = {
     REASON_EVICTION_API: "a node drain or another eviction request",
     REASON_PREEMPTION: "a scheduler's preemption",

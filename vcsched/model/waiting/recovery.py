@@ -37,7 +37,8 @@ def after_toleration(tolerated_s: float) -> str:
     """Return the remedy for a pod that may be force-deleted, but tolerates the outage for this long."""
     sooner = f"{IF_HARMLESS}, delete the pod during the outage, and the scheduler force-deletes it"
     if tolerated_s == inf:
-        return f"the pod tolerates the outage without a limit: {sooner}"
+        again = "a replacement that tolerates all taints can be bound to that node again"
+        return f"the pod tolerates the outage without a limit: {sooner}; {again}"
     return f"{WILL_DELETE} within the {wait_text(tolerated_s)} that the pod tolerates; {sooner}"
 
 

@@ -45,7 +45,8 @@ def output(user, line):
     """Return what a command prints, which never names the other team's job."""
     done = user.run(line)
     print(line, done.stdout, done.stderr, sep="\n")
-    assert (done.returncode, "urgent" in done.stdout, "may be missing" in done.stderr) == (0, False, False)
+    has_gap = "records may be missing" in done.stderr
+    assert (done.returncode, "urgent" in done.stdout, has_gap) == (0, False, False)
     return done.stdout
 
 

@@ -1,7 +1,6 @@
 """Two pods of one rank run at once, as after a force deletion, and the older one overwrites nothing."""
 
 import os
-import shutil
 import signal
 import sys
 import time
@@ -239,7 +238,7 @@ def test_python_runs_in_an_image_without_a_shell(data, tmp_path):
 @pytest.mark.slow
 @pytest.mark.parametrize("line", ["python3 -c", "bash -c 'python3 -c \"$0\" $1'", "torchrun -c"])
 def test_a_fenced_command_keeps_variables_whose_names_sh_would_drop(data, tmp_path, line):
-    (tmp_path / "torchrun").symlink_to(shutil.which("python3"))
+    (tmp_path / "torchrun").symlink_to(sys.executable)
     program = "import os, sys; print(os.environ['api-key'], len(os.listdir(sys.argv[1])))"
 
     job = job_of(data, f'-e PATH={tmp_path}:{os.environ["PATH"]} -e api-key=k {line} "{program}"')

@@ -12,6 +12,6 @@ def test_a_job_of_any_type_must_fit_the_capabilities_of_the_types_together(pods,
     world.submit("a-first", gpus=4)
     world.submit("a-job", pods=pods, gpus=gpus)
 
-    obstacle = never(world.scheduler, world.job("a-job"), has_capabilities=True)
+    obstacle = never(world.scheduler, world.job("a-job"))
 
     assert obstacle == f"queue a may use {H100} 4, {T4} 4; the job needs {pods} x {gpus}" * is_refused

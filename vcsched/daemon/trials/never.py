@@ -17,13 +17,13 @@ from vcsched.model.amounts.resources import human
 
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
+    from vcsched.framework.queues.capabilities import Capability
     from vcsched.framework.scheduler import Scheduler
     from vcsched.model.job import Job
-    from vcsched.model.queue import Queue
     from vcsched.model.task import Task
 
 
-def never(scheduler: Scheduler, job: Job, *, has_capabilities: bool) -> str:
+def never(scheduler: Scheduler, job: Job) -> str:
     """Return the lasting obstacle of a job, or "". Amounts are checked only if all its pods are pending and equal."""
     if job.awaited is not None and job.queue_name in scheduler.cache.cluster_state.queues:
         return job.denial
@@ -38,23 +38,27 @@ def never(scheduler: Scheduler, job: Job, *, has_capabilities: bool) -> str:
     if any((each.request, each.pod.spec.node_selector) != kind for each in job.pending.values()):
         return ""
     state, pods = scheduler.cache.cluster_state, max(job.min_available, 1)
-    for name, amount in task.request.with_type_names().items() if has_capabilities else ():
-        limit = state.queue_table.cells.capability[state.space.index[name]][job.queue.row]
-        if limit < (needed := amount * pods) and (limit > 0 or is_typed(name)):
-            return f"queue {job.queue_name} may use {name} {human(name, limit)}; the job needs {human(name, needed)}"
-    over_types = _over_all_types(state, job.queue, task, pods) if has_capabilities else ""
-    return "" if scheduler.cache.autoscaler.is_on else over_types or _lack_of_nodes(state, task, pods)
+    capabilities = scheduler.diagnoser.capabilities.by_queue().get(job.queue_name, [])
+    for capability in capabilities:
+        owner = capability.queue + ("" if capability.queue == job.queue_name else f" (above {job.queue_name})")
+        for name, amount in task.request.with_type_names().items():
+            limit = capability.most[state.space.index[name]]
+            if limit < (needed := amount * pods) and (limit > 0 or is_typed(name)):
+                return f"queue {owner} may use {name} {human(name, limit)}; the job needs {human(name, needed)}"
+        if not scheduler.cache.autoscaler.is_on and (over := _over_all_types(state, capability, task, pods)):
+            return f"queue {owner} may use {over}"
+    return "" if scheduler.cache.autoscaler.is_on else _lack_of_nodes(state, task, pods)
 
 
-def _over_all_types(state: ClusterState, queue: Queue, task: Task, pods: int) -> str:
-    """Return that the capabilities of the GPU types which some equal pods accept do not hold them together, or ""."""
+def _over_all_types(state: ClusterState, capability: Capability, task: Task, pods: int) -> str:
+    """Return the limits on the GPU types that some equal pods accept, if together they are too low, or else ""."""
     names, scope = state.space.names, () if task.request.types is None else task.request.types.scope
     for base, types in state.gpu_types.columns.of_base.items():
-        limits = {names[c]: state.queue_table.cells.capability[c][queue.row] for c in types.intersection(scope)}
+        limits = {names[column]: capability.most[column] for column in types.intersection(scope)}
         each = task.request.get(names[base])
         if limits and each and sum([min(limit, pods * each) // each for limit in limits.values()]) < pods:
             allowed = ", ".join(f"{name} {human(name, limits[name])}" for name in sorted(limits))
-            return f"queue {queue.name} may use {allowed}; the job needs {pods} x {human(names[base], each)}"
+            return f"{allowed}; the job needs {pods} x {human(names[base], each)}"
     return ""
 
 

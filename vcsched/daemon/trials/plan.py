@@ -83,8 +83,7 @@ def _of_manifest(life: Life, args: Mapping[str, Any]) -> list[Planned]:
     keys = list(names)
     caveats = {f"{each.namespace}/{each.name}": caveat(each.given) for each in entries if each.is_workload}
     planned: list[Planned] = []
-    is_limited = "capability" not in ignored_fields(life.scheduler)
-    obstacle = never(life.scheduler, cluster_state.jobs[keys[0]], has_capabilities=is_limited) if len(keys) == 1 else ""
+    obstacle = never(life.scheduler, cluster_state.jobs[keys[0]]) if len(keys) == 1 else ""
 
     def told(key: str, found: Prediction) -> Planned:
         job = cluster_state.jobs[key]

@@ -324,7 +324,8 @@ class Usable:
         left = total - self.out_of_service
         if not (table.guarantee[:, : table.n].sum(axis=1) > left).any():
             return
-        top = [queue.row for queue in state.queues.values() if queue.name != ROOT and queue.obj.spec.parent in _TOP]
+        is_tree, queues = self._configuration.is_hierarchical("capacity"), state.queues.values()
+        top = [each.row for each in queues if each.name != ROOT and (not is_tree or each.obj.spec.parent in _TOP)]
         claimed = np.minimum(table.guarantee[:, top].sum(axis=1), total)
         np.divide(left, claimed, out=self.guarantee_scale, where=claimed > left)
 

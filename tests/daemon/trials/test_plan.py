@@ -220,3 +220,16 @@ def test_a_topology_annotation_that_would_not_be_read_is_refused(world: SessionW
 
     with pytest.raises(UnusableError, match=said):
         ask(world, manifest=job.replace(place, f"{place}, annotations: {{vcsched.io/{key}: rack}}"))
+
+
+@pytest.mark.parametrize("used", ["0", "4"])
+def test_a_forbidden_queue_is_a_lasting_obstacle_also_under_a_full_quota(world, used):
+    world.nodes(1, cpu=4)
+    world.get("Queue", "default")["spec"]["allowedNamespaces"] = ["speech"]
+    world.quota("q", {"cpu": 4})["status"] = {"hard": {"cpu": "4"}, "used": {"cpu": used}}
+    world.session()
+
+    (web,) = ask(world, manifest=REPLICAS % ("Deployment", 2), has_podgroup_controller=True)
+
+    assert "may not use queue default" in web["never"]
+    assert web["why"]["stage"] != "quota"

@@ -109,7 +109,8 @@ def _over_quota(life: Life, key: str, created: set[str]) -> Prediction | None:
     if job.has_started() or not (quotas := life.cache.cluster_state.quotas.get(job.namespace)):
         return None
     life.cache.dependencies.refresh()
-    if job.awaited is not None:  # that comes first, and the jobs that it waits for may be what fills the quota
+    life.cache.queue_access.refresh()
+    if job.denial or job.awaited is not None:  # both come first; the awaited jobs may be what fills the quota
         return None
     short = shortfall(
         quotas, [each.pod.spec for each in needed_tasks(job) if each.uid in created or each.is_placeholder]

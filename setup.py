@@ -16,6 +16,7 @@ PACKAGE = Path(__file__).parent / "vcsched"
 
 COMPILED = [
     "actions/**/*.py",
+    "autoscaling/*.py",
     "cache/*.py",
     "cache/affinity/*.py",
     "cache/gpu_types/*.py",
@@ -34,20 +35,27 @@ COMPILED = [
     "model/waiting/*.py",
     "placement/**/*.py",
     "plugins/*.py",
+    "plugins/_automatic/*.py",
     "plugins/capacity/*.py",
     "plugins/drf/*.py",
     "plugins/nodeorder/*.py",
     "plugins/predicates/*.py",
     "plugins/proportion/*.py",
     "plugins/reservation/*.py",
+    "queues/*.py",
+    "reporting/*.py",
     "search/**/*.py",
+    "shares/*.py",
+    "topology/*.py",
 ]
-"""The modules in which sessions spend their time, as patterns below vcsched/."""
+"""The modules in which sessions spend their time, as patterns below vcsched/. `scheduler.py` is not among them,
+because the watchdog finds the running session in its stack frames."""
 
 EXCLUDED = {
     "cache/tables.py": "the type of a cell differs from table to table",
+    "queues/table.py": "is such a table",
     "columns/table.py": "is the base class of those tables",
-    "framework/scheduler.py": "the watchdog finds the running session in its stack frames",
+    "framework/scheduler.py": "is only an alias",
     "metrics/kinds.py": "subclasses the classes of prometheus_client",
     "model/amounts/quantity.py": "returns ints as floats, and the conversion would lose digits",
 }

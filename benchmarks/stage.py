@@ -18,9 +18,9 @@ from vcsched.conf.loader import BUILT_IN
 from vcsched.conf.reader import parse
 from vcsched.daemon.gcpolicy import GcPolicy
 from vcsched.daemon.huge_pages import use_huge_pages
-from vcsched.framework.scheduler import Report, Scheduler
 from vcsched.kube.link import Bind, Evict, Outbound, Upsert
 from vcsched.kube.objects import KINDS, decode
+from vcsched.scheduler import Report, Scheduler
 from vcsched.simulator.world import World
 
 Obj = dict[str, Any]

@@ -44,11 +44,11 @@ _BY_MODULE = {
     "cache/writes/binder.py": "commit",
     "cache/writes/evictor.py": "commit",
     "kube/link.py": "commit",
-    "framework/reporting/statuses.py": OTHER,
-    "framework/reporting/reasons.py": OTHER,
+    "reporting/statuses.py": OTHER,
+    "reporting/reasons.py": OTHER,
     "cache/writes/status_writer.py": OTHER,
     "cache/cache.py": OTHER,
-    "framework/scheduler.py": OTHER,
+    "scheduler.py": OTHER,
 }
 
 

@@ -24,12 +24,12 @@ from vcsched.cache.verify import verify
 from vcsched.conf.configuration import Configuration, Tier
 from vcsched.conf.loader import BUILT_IN
 from vcsched.conf.reader import parse
-from vcsched.framework.scheduler import Report, Scheduler
 from vcsched.framework.session import Session
 from vcsched.kube.link import Bind, Deleted, Event, Evict, Outbound, PodGroupStatus, PodStatus, Upsert, Wrote
 from vcsched.kube.objects import KINDS, decode
 from vcsched.model.job import Job
 from vcsched.model.task import Task
+from vcsched.scheduler import Report, Scheduler
 from vcsched.simulator.storage.registry import stamp_of
 from vcsched.simulator.world import World
 

@@ -22,10 +22,10 @@ from vcsched.cache.options import CacheOptions
 from vcsched.conf.reader import parse
 from vcsched.daemon.gcpolicy import GcPolicy
 from vcsched.daemon.loop import Loop
-from vcsched.framework.scheduler import Scheduler
 from vcsched.kube.link import Bind, Deleted, Evict, Outbound, Upsert
 from vcsched.kube.objects import decode
 from vcsched.kube.workloads import kinds
+from vcsched.scheduler import Scheduler
 
 EVICTING = {"none": "", "pods": " reclaim, preempt,", "gangs": " gangreclaim, gangpreempt,"}
 SEED, AGEING, STEADY = 7, 12, 60

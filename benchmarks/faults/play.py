@@ -21,8 +21,8 @@ from vcsched.cli import shipped
 from vcsched.conf.reader import parse
 from vcsched.daemon.options import settings
 from vcsched.daemon.options.flags import parse_options
-from vcsched.framework.scheduler import Scheduler
 from vcsched.kube.link import Bind, Evict
+from vcsched.scheduler import Scheduler
 
 # A session runs at each change, and otherwise after these times.
 DISRUPTED_PERIOD_S, DISRUPTED_FOR_S = 15, 420

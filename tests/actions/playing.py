@@ -22,12 +22,12 @@ from typing import Any, NamedTuple
 
 from tests.harness import SessionWorld, start_pod
 from vcsched.cache.writes.evictions import Evicted
-from vcsched.framework.scheduler import Report
 from vcsched.kube import keys
 from vcsched.kube.link import Bind, Evict, Outbound, PodGroupStatus, PodStatus, QueueStatus, Wrote
 from vcsched.kube.write.bodies import podgroup_status
 from vcsched.model.queue import Queue
 from vcsched.model.task import Task
+from vcsched.scheduler import Report
 
 Obj = dict[str, Any]
 

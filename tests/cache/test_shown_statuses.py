@@ -11,8 +11,8 @@ from tests.harness import SessionWorld
 from tests.stories.story import Story
 from vcsched.conf.loader import BUILT_IN
 from vcsched.conf.reader import parse
-from vcsched.framework.queues.statuses import REST_S
 from vcsched.kube.link import PodGroupStatus, QueueStatus
+from vcsched.reporting.queue_statuses import REST_S
 
 
 def go_on(story: Story, sessions: int = 3) -> None:

@@ -23,14 +23,14 @@ from vcsched.cache.verify import verify
 from vcsched.conf.configuration import Configuration
 from vcsched.conf.reader import parse
 from vcsched.framework.registry import Registry
-from vcsched.framework.reporting.phases import phase_of
-from vcsched.framework.scheduler import Scheduler
 from vcsched.framework.session import Session
 from vcsched.kube.link import Bind, Deleted, Evict, Outbound, ReserveClaim, SwapIntents, Upsert, Wrote
 from vcsched.kube.objects import KINDS, decode
 from vcsched.metrics.metrics import Metrics
 from vcsched.model.load import NodeLoad
 from vcsched.model.status import ALLOCATED, NAMES, PENDING, PIPELINED
+from vcsched.reporting.phases import phase_of
+from vcsched.scheduler import Scheduler
 
 from .hypernodes import binds_per_hyper_node
 from .loader import Case

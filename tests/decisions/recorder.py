@@ -11,8 +11,8 @@ import msgspec
 import pytest
 
 from tests.decisions import record
-from vcsched.framework.scheduler import Scheduler
 from vcsched.kube.link import Link
+from vcsched.scheduler import Scheduler
 
 
 def pytest_addoption(parser):

@@ -94,7 +94,9 @@ def _silent_arguments() -> set[str]:
 def silent_points() -> str:
     """The points that neither the framework nor an action asks."""
     asked: set[str] = set()
-    for text in sources("search", "framework", "placement", "eviction", "actions"):
+    for text in sources(
+        "search", "framework", "shares", "reporting", "autoscaling", "placement", "eviction", "actions"
+    ):
         if "class Points:" not in text:
             asked |= set(re.findall(r"\.(\w+)\b(?!\.add\()", text))
     names = [f"`{name}`" for name, value in vars(Points()).items() if isinstance(value, Point) and name not in asked]

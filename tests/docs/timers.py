@@ -25,7 +25,7 @@ ROWS = {
     },
     "[Evictions](eviction.md#how-evictions-are-carried-out)": {
         "eviction.patience.AT_ONCE_S": "Reclaim is not deferred if it loses less work than a wait of this length",
-        "framework.queues.requests.REMEMBERED_S": "Least time for which lost pods count for a queue's share in reclaim",
+        "shares.request_peaks.REMEMBERED_S": "Least time for which lost pods count for a queue's share in reclaim",
         "cache.writes.evictions._AFTER_REFUSAL": "Pause after the API server has refused an eviction",
         "cache.writes.evictions._TRUCE": "Pause before a queue takes back what was reclaimed from it",
         "cache.writes.overtaken._BACK_OFF": "Pause in a job's evictions after another scheduler took what they freed",
@@ -93,7 +93,7 @@ ROWS = {
         "model.maintenance.MARGIN_S": "Least time between a pod's end and the maintenance of its node",
     },
     "[Node autoscalers](../tasks/autoscaling.md)": {
-        "framework.autoscaling.scale_ups.ANSWER_S": "Wait of a job of a fixed pool for the autoscaler's answer",
+        "autoscaling.scale_ups.ANSWER_S": "Wait of a job of a fixed pool for the autoscaler's answer",
         "model.scale_up.BACK_OFF": "Pause of a gang for which no node was bought",
         "model.scale_up.SHORT_PAUSE_S": "First pause of a gang for which the pool should have room",
         "cache.autoscaling.request_pods.MOST": "Request pods of all jobs together",

@@ -8,7 +8,8 @@ import pytest
 
 from tests.harness import SessionWorld
 from vcsched.columns.live import LiveQueue
-from vcsched.framework import losing, orders
+from vcsched.framework import orders
+from vcsched.framework import victim_order as losing
 
 TREE = """\
 actions: "allocate, reclaim"

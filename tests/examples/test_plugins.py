@@ -10,7 +10,7 @@ import pytest
 from tests.harness import SessionWorld
 from tests.plugins.asking import tasks
 from vcsched.framework.registry import Registry
-from vcsched.framework.scheduler import Scheduler
+from vcsched.scheduler import Scheduler
 
 DIRECTORY = Path(__file__).parents[2] / "examples" / "plugins"
 

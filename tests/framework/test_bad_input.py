@@ -8,7 +8,7 @@ import pytest
 
 from tests.generators.faults import no_faults
 from tests.harness import SessionWorld
-from vcsched.framework.reporting.notices import INCOMPLETE_S
+from vcsched.reporting.notices import INCOMPLETE_S
 
 
 @pytest.fixture

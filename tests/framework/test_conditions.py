@@ -9,8 +9,8 @@ import pytest
 from tests.harness import SessionWorld
 from tests.stories.story import Story
 from vcsched.conf.loader import BUILT_IN
-from vcsched.framework.reporting.notices import INCOMPLETE_S
 from vcsched.kube.write.bodies import podgroup_status
+from vcsched.reporting.notices import INCOMPLETE_S
 from vcsched.simulator.world import World
 
 GPU = {"nvidia.com/gpu": 2}

@@ -11,14 +11,14 @@ from tests.actions.playing import LiveWorld
 from tests.actions.situations import SHIPPED
 from tests.plugins.test_reservation import START
 from vcsched.framework.api import Needs
-from vcsched.framework.reporting import review
-from vcsched.framework.reporting.notices import HOLDS_S
-from vcsched.framework.reporting.review import BATCH
 from vcsched.kube.keys import NVIDIA_GPU as GPU
 from vcsched.kube.keys import RUNNING_ESTIMATE, TASK_SPEC, TOPOLOGY_REQUIRED
 from vcsched.model.amounts.resources import human
 from vcsched.model.waiting import codes, messages
 from vcsched.model.waiting.notes import Message
+from vcsched.reporting import review
+from vcsched.reporting.notices import HOLDS_S
+from vcsched.reporting.review import BATCH
 
 H100 = {"model": "h100"}
 RESERVING = SHIPPED.replace("preempt, reclaim, ", "") + "  - {name: reservation, arguments: {after: 1m}}\n"

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.framework.test_diagnosis import GPU, H100, cluster
-from vcsched.framework.reporting.findings import Findings
+from vcsched.reporting.findings import Findings
 
 
 def backlog(**difference):

@@ -12,7 +12,6 @@ from vcsched.conf.loader import BUILT_IN
 from vcsched.framework.combining import Opening
 from vcsched.framework.faults import Faults
 from vcsched.framework.plugin import Plugin
-from vcsched.framework.reporting.notices import HOLDS_S, INCOMPLETE_S
 from vcsched.framework.session import Session
 from vcsched.kube.link import Bind, Event, PodGroupStatus, PodStatus, Wrote
 from vcsched.kube.write.bodies import podgroup_status
@@ -20,6 +19,7 @@ from vcsched.model.job import Job
 from vcsched.model.status import ALLOCATED, PIPELINED
 from vcsched.model.task import Task
 from vcsched.model.waiting.notes import Invalid
+from vcsched.reporting.notices import HOLDS_S, INCOMPLETE_S
 
 
 class Moody(Plugin):

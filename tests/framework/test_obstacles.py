@@ -11,8 +11,8 @@ import pytest
 
 from tests.stories.story import Story
 from vcsched.conf.loader import BUILT_IN
-from vcsched.framework.reporting.notices import HOLDS_S, INCOMPLETE_S
 from vcsched.kube.link import Event
+from vcsched.reporting.notices import HOLDS_S, INCOMPLETE_S
 from vcsched.simulator.world import World
 
 Obj = dict[str, Any]

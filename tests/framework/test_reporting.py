@@ -8,10 +8,10 @@ import pytest
 
 from tests.harness import SessionWorld
 from vcsched.conf.loader import BUILT_IN
-from vcsched.framework.reporting.notices import HOLDS_S, REPEAT_S
 from vcsched.kube.link import Event, PodGroupStatus, PodStatus
 from vcsched.kube.write.bodies import podgroup_status
 from vcsched.model.waiting.blocked import RETRY_S
+from vcsched.reporting.notices import HOLDS_S, REPEAT_S
 
 
 def news(world: SessionWorld) -> list[str]:

@@ -27,11 +27,11 @@ from vcsched.cache.compaction import compact
 from vcsched.cache.verify import verify
 from vcsched.columns.space import PODS
 from vcsched.framework.blocked_jobs import BlockedJobs, RetryCandidates
-from vcsched.framework.reporting.notices import HOLDS_S
 from vcsched.kube.link import Bind, Evict
 from vcsched.model import readiness
 from vcsched.model.job import Job
 from vcsched.model.status import FAILED, SUCCEEDED, status_of
+from vcsched.reporting.notices import HOLDS_S
 
 KINDS = ("Node", "Pod", "PodGroup", "Queue", "PriorityClass", "Service", "Namespace")
 

@@ -1,4 +1,4 @@
-"""What built-in plugins reach of the cache: `ssn.cluster` and the sums, so that mypy sees to it that they only read."""
+"""Configurable plugins reach only `ssn.cluster` and the sums, so that mypy can check that they change nothing."""
 
 from __future__ import annotations
 
@@ -11,5 +11,5 @@ BEHIND = re.compile(r"\b_?ssn\.(cluster_state|picture|world|cache|accounting)\b"
 
 
 def test_plugins_reach_nothing_that_changes_the_cluster_state() -> None:
-    files = Path(plugins.__path__[0]).rglob("*.py")
+    files = [path for path in Path(plugins.__path__[0]).rglob("*.py") if path.parent.name != "_automatic"]
     assert [path.name for path in files if BEHIND.search(path.read_text())] == []

@@ -12,8 +12,8 @@ from collections import deque
 from functools import cmp_to_key
 from typing import TYPE_CHECKING, ClassVar
 
+from vcsched.actions._rotation import Turns
 from vcsched.framework import orders
-from vcsched.framework.turns import Turns
 from vcsched.model.hypernode import ROOT
 from vcsched.model.status import PIPELINED
 from vcsched.placement.eligibility import is_due, may_be_placed

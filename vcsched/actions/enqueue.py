@@ -13,11 +13,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, ClassVar
 
+from vcsched.actions._rotation import Turns
+from vcsched.autoscaling.admission import could_get_nodes
 from vcsched.eviction.admission import EvictionProspects
 from vcsched.eviction.entitlements import Entitlements
 from vcsched.eviction.obtainable import Obtainable
-from vcsched.framework.autoscaling.admission import could_get_nodes
-from vcsched.framework.turns import Turns
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session

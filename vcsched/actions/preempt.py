@@ -23,9 +23,9 @@ from vcsched.eviction.search import VictimSearch
 from vcsched.eviction.shares import under_limit
 from vcsched.eviction.victims import PreemptionContext
 from vcsched.framework.orders import queue_of_queues, waiting_tasks
-from vcsched.framework.topology.topology import has_network_topology
 from vcsched.model.status import EVICTABLE
 from vcsched.placement.fit import may_hold
+from vcsched.topology.topology import has_network_topology
 
 if TYPE_CHECKING:
     from collections.abc import Hashable, Iterable

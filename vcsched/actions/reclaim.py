@@ -26,11 +26,11 @@ from vcsched.eviction.shares import is_claimed_back, may_take, predictors, under
 from vcsched.eviction.victims import PreemptionContext
 from vcsched.eviction.whole_gangs.own_types import OwnTypes
 from vcsched.framework.orders import queue_of_queues
-from vcsched.framework.queues.crowding import may_have_pool
 from vcsched.model import readiness
 from vcsched.model.job import Deferral
 from vcsched.model.waiting import messages
 from vcsched.model.waiting.words import time_text
+from vcsched.shares.crowding import may_have_pool
 
 if TYPE_CHECKING:
     from collections.abc import Hashable, Iterable, Iterator

@@ -16,7 +16,7 @@ from mypy_extensions import mypyc_attr
 
 from vcsched.cache.health.tracker import NodeHealth
 from vcsched.cache.numa import NumaNodes
-from vcsched.cache.tables import JobTable, NodeTable, QueueTable
+from vcsched.cache.tables import JobTable, NodeTable
 from vcsched.cache.topology.domains import Domains
 from vcsched.columns.change_log import ChangeLog
 from vcsched.columns.distinct_rows import DistinctRows
@@ -27,6 +27,7 @@ from vcsched.columns.sparse import shrink
 from vcsched.columns.table import FloatArray
 from vcsched.model.lengths import Lengths
 from vcsched.model.waiting.passed_over import PassedOver
+from vcsched.queues.table import QueueTable
 
 if TYPE_CHECKING:
     from vcsched.cache.affinity.counters import PodCounters

@@ -1,4 +1,4 @@
-"""The tables of the cluster state: nodes, jobs, queues (docs/design.md#tables). Written by `cache.accounting`.
+"""The tables of the cluster state: nodes and jobs (docs/design.md#tables). Written by `cache.accounting`.
 
 A node has two sets of sums. The scheduler's own (`alloc` … `pipelined`) says what may be given out; the Kubernetes
 view (`view_*`) says what filters and scorers of Kubernetes would see: status allocatable without oversubscription,
@@ -7,10 +7,8 @@ and the pods on the node without those evicted in this session.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any, Generic, Protocol
-
-import numpy as np
 
 from vcsched.columns.intern import InternColumn
 from vcsched.columns.space import Space
@@ -18,10 +16,8 @@ from vcsched.columns.table import (
     Amounts,
     BoolArray,
     Cells,
-    Count,
     Flag,
     FloatArray,
-    IntArray,
     Number,
     Sums,
     Table,
@@ -89,46 +85,6 @@ class JobTable(Table, JobSums, columns=JobColumns):
     """`JobSums`, to be written by `cache.accounting`."""
 
     BY_ROW = True  # jobs are mostly read one by one
-
-
-class QueueColumns(Generic[Amounts, Number, Count, Flag]):
-    """Every column of the queue table; sums over the jobs attached to a queue (not to its children)."""
-
-    alloc: Amounts
-    charged: Amounts
-    requested: Amounts
-    inqueue: Amounts  # reserved for admitted jobs: what their minimum still lacks (spec 05 §1.2)
-    admitted: Amounts  # whole minimum of jobs in phase Inqueue (overcommit counts that)
-    running_reserve: Amounts  # what running jobs still lack of their minimum
-    elastic: Amounts  # what jobs hold beyond their minimum
-    capability: Amounts  # spec.capability; +inf where unlimited
-    guarantee: Amounts
-    deserved: Amounts  # spec.deserved
-    alive: Flag
-    jobs: Count
-    weight: Number
-
-
-class QueueSums(Sums, QueueColumns[FloatArray, FloatArray, IntArray, BoolArray]):
-    """One row a queue."""
-
-    cells: QueueColumns[Cells, memoryview[float], memoryview[int], memoryview[int]]
-
-    def guaranteed_columns(self, row: int, request: Iterable[tuple[int, float]], pods: int) -> list[int]:
-        """Return the requested columns in which a queue stays within its guarantee with so many further pods."""
-        charged, guarantee = self.cells.charged, self.cells.guarantee
-        return [c for c, amount in request if amount and charged[c][row] + pods * amount <= guarantee[c][row]]
-
-
-class QueueTable(Table, QueueSums, columns=QueueColumns):
-    """`QueueSums`, to be written by `cache.accounting`."""
-
-    BY_ROW = True  # as jobs
-
-    def _widen(self, width: int) -> None:
-        before = len(self.capability)
-        super()._widen(width)
-        self.capability[before:, self.alive] = np.inf  # no queue limits a new resource yet
 
 
 class Cluster(Protocol):

@@ -17,15 +17,15 @@ from vcsched.daemon.gcpolicy import GcPolicy
 from vcsched.daemon.huge_pages import ask_for_huge_pages, use_huge_pages
 from vcsched.daemon.questions.questions import Questions
 from vcsched.daemon.task_counts import TaskCounts
-from vcsched.framework.scheduler import Report
 from vcsched.kube.link import Question
+from vcsched.scheduler import Report
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
     from vcsched.daemon.at_once import AtOnce
     from vcsched.daemon.reload import InForce
     from vcsched.daemon.watchdog import Watchdog
-    from vcsched.framework.scheduler import Scheduler
+    from vcsched.scheduler import Scheduler
 
 log = logging.getLogger(__name__)
 _V3 = logging.INFO - 3

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
     from vcsched.cache.cache import SchedulerCache
     from vcsched.cache.writes.evictions import Evicted
-    from vcsched.framework.scheduler import Report, Scheduler
+    from vcsched.scheduler import Report, Scheduler
 
 KEPT = 1440
 

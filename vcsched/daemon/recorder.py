@@ -28,8 +28,8 @@ from vcsched.kube.objects import KINDS, HyperNode, Node, Object, Pod, PodGroup, 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
     from vcsched.cache.held.kind import HeldResource
-    from vcsched.framework.scheduler import Scheduler
     from vcsched.kube.link import Inbound
+    from vcsched.scheduler import Scheduler
 
 log = logging.getLogger(__name__)
 

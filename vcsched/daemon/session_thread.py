@@ -32,7 +32,6 @@ from vcsched.daemon.reload import InForce
 from vcsched.daemon.standby import Standby
 from vcsched.daemon.watchdog import Watchdog, progress_of
 from vcsched.framework.registry import Registry
-from vcsched.framework.scheduler import Scheduler
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.keys import REASON_CONFIGURATION_REFUSED
 from vcsched.kube.link import Event, Link
@@ -40,6 +39,7 @@ from vcsched.kube.objects import KINDS, Object, Workload
 from vcsched.kube.process.parent import IOProcess
 from vcsched.kube.workloads import described
 from vcsched.metrics.metrics import Metrics
+from vcsched.scheduler import Scheduler
 
 if TYPE_CHECKING:
     from vcsched.daemon.options.flags import Options

@@ -12,8 +12,8 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from vcsched.cache.cache import SchedulerCache
-    from vcsched.framework.queues.usable import Usable
     from vcsched.model.task import Task
+    from vcsched.shares.usable import Usable
 
 
 def is_guaranteed(cache: SchedulerCache, usable: Usable, gang: Sequence[Task], reclaimer: Task | None) -> bool:

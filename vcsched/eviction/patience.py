@@ -11,11 +11,11 @@ from typing import TYPE_CHECKING, Final
 
 from vcsched.columns.journal import EVICT
 from vcsched.eviction.cost import loss_of
-from vcsched.framework.queues.borrowing import is_own, main_resource, total_of
 from vcsched.model.job import Deferral
 from vcsched.model.waiting import messages
 from vcsched.model.waiting.words import time_text
 from vcsched.model.work import MINUTE_S, hours_lost, hours_text, min_runtime_s
+from vcsched.shares.borrowing import is_own, main_resource, total_of
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session

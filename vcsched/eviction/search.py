@@ -37,13 +37,13 @@ from vcsched.eviction.victims import Unit, by_preference, rows_to_try
 from vcsched.eviction.whole_gangs.one_type import prefer_one_type
 from vcsched.eviction.whole_gangs.planner import GangPlanner
 from vcsched.framework.orders import waiting_tasks
-from vcsched.framework.queues.crowding import may_have_pool
 from vcsched.framework.search_budget import steps_taken
 from vcsched.framework.signatures import job_signature, standing, task_signature
 from vcsched.model.status import PIPELINED
 from vcsched.placement.backtracking import order_matters
 from vcsched.placement.fit import free_node, has_room
 from vcsched.search.summary import EPSILON
+from vcsched.shares.crowding import may_have_pool
 
 if TYPE_CHECKING:
     from vcsched.columns.table import FloatArray, IntArray

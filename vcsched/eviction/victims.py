@@ -17,7 +17,8 @@ from vcsched.eviction import gangs
 from vcsched.eviction.cost import loss_of, minutes_since, priorities_of
 from vcsched.eviction.guaranteed import is_guaranteed
 from vcsched.eviction.shares import all_go, knows_shares, share_lets_go
-from vcsched.framework import losing, orders
+from vcsched.framework import orders
+from vcsched.framework import victim_order as losing
 from vcsched.framework.combining import ABSTAIN
 from vcsched.framework.points import EvictionContext
 from vcsched.framework.rule_points import VictimPolicyTraits

@@ -13,7 +13,6 @@ from vcsched.conf.arguments import Arguments
 from vcsched.framework.combining import ABSTAIN, PERMIT, REJECT
 from vcsched.framework.plugin import Plugin, compare
 from vcsched.framework.points import EvictionContext
-from vcsched.framework.reporting.needs import Needs
 from vcsched.framework.rule_points import VictimPolicyTraits
 from vcsched.framework.session import Session
 from vcsched.kube.objects import Pod
@@ -26,6 +25,7 @@ from vcsched.model.subjob import SubJob
 from vcsched.model.task import Request, Task
 from vcsched.model.waiting.blocked import STANDS, RetryCondition, RetryHint
 from vcsched.model.waiting.notes import Invalid, Why
+from vcsched.queues.demand import Needs
 from vcsched.search.nodes import Nodes
 from vcsched.search.openings import Openings
 from vcsched.search.rules import Ask, Verdict, shared_by

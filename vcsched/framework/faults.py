@@ -69,7 +69,8 @@ class Faults:
 
 def _root(module: str) -> str:
     """Return the module that contains all of a plugin's code; a built-in plugin may be a package."""
-    return ".".join(module.split(".")[:3]) if module.startswith("vcsched.plugins.") else module
+    is_listed = module.startswith("vcsched.plugins.") and not module.startswith("vcsched.plugins._")
+    return ".".join(module.split(".")[:3]) if is_listed else module
 
 
 class Guard:

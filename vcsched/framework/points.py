@@ -66,9 +66,9 @@ from vcsched.framework.combining import (
     Turn,
     Vote,
 )
-from vcsched.framework.losing import VictimQueueOrder
 from vcsched.framework.orders import Order
 from vcsched.framework.rule_points import Filters, Scores, Union, Victims
+from vcsched.framework.victim_order import VictimQueueOrder
 
 if TYPE_CHECKING:
     from vcsched.model.job import Job

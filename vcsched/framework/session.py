@@ -21,48 +21,43 @@ from vcsched.columns.journal import Op
 from vcsched.columns.node_set import ALL_NODES, NodeSet
 from vcsched.framework import orders
 from vcsched.framework.combining import Opening
+from vcsched.framework.conditions import Conditions
 from vcsched.framework.faults import FAULTS, Faults, Guard
 from vcsched.framework.plugin import Plugin
-from vcsched.framework.reporting import statuses
-from vcsched.framework.reporting.conditions import Conditions
-from vcsched.framework.reporting.notices import Reminders
-from vcsched.framework.reporting.refusals import Refusals
-from vcsched.framework.reporting.session_holds import report_placements
+from vcsched.framework.refusals import Refusals
 from vcsched.framework.search_budget import SearchBudget
 from vcsched.framework.session_aliases import SessionAliases
 from vcsched.framework.statement import Ledgers, Statement, dismiss_expected, settle
-from vcsched.framework.topology.topology import Topology
 from vcsched.kube.link import Event
 from vcsched.kube.printable import printable
 from vcsched.model.amounts.reserve import admission_minimum
 from vcsched.model.hypernode import ROOT
 
 if TYPE_CHECKING:
+    from vcsched.autoscaling.scale_ups import ScaleUps
     from vcsched.cache.cache import SchedulerCache
     from vcsched.cache.cluster_view import ClusterView
-    from vcsched.cache.gpu_types.columns import TypeColumns
-    from vcsched.cache.tables import JobSums, NodeSums, QueueSums
+    from vcsched.cache.tables import JobSums, NodeSums
     from vcsched.columns.table import BoolArray, FloatArray, IntArray
     from vcsched.conf.compat import Compatibility
     from vcsched.conf.configuration import Configuration
     from vcsched.conf.eviction_policy import EvictionPolicy
-    from vcsched.framework.autoscaling.scale_ups import ScaleUps
     from vcsched.framework.blocked_jobs import BlockedJobs
-    from vcsched.framework.queues.admitted import AdmittedJobs
-    from vcsched.framework.queues.statuses import QueueStatuses
-    from vcsched.framework.queues.usable import Usable
-    from vcsched.framework.reporting.node_requests import NodeRequests
-    from vcsched.framework.reporting.reasons import Diagnoser
-    from vcsched.framework.reporting.review import Review
     from vcsched.metrics.metrics import Metrics
+    from vcsched.model.amounts.type_columns import TypeColumns
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
     from vcsched.model.subjob import SubJob
     from vcsched.model.task import Task
     from vcsched.model.waiting.blocked import RetryCondition, RetryHint
     from vcsched.model.waiting.hold import Hold
+    from vcsched.queues.table import QueueSums
+    from vcsched.reporting.reporter import Reporter
     from vcsched.search.rules import Ask
     from vcsched.search.search import NodeSearch
+    from vcsched.shares.admitted import AdmittedJobs
+    from vcsched.shares.usable import Usable
+    from vcsched.topology.topology import Topology
 
 log = logging.getLogger(__name__)
 
@@ -80,17 +75,14 @@ class Session(SessionAliases):
         metrics: Metrics,
         rng: random.Random,
         uid: str,
-        reminders: Reminders,
         faults: Faults,
         eviction_policy: EvictionPolicy,
         blocked_jobs: BlockedJobs,
-        queue_statuses: QueueStatuses,
+        search_budget: SearchBudget,
         usable: Usable,
         admitted_jobs: AdmittedJobs,
-        node_requests: NodeRequests,
-        diagnoser: Diagnoser,
-        review: Review,
-        search_budget: SearchBudget | None = None,
+        reporter: Reporter,
+        topology_of: Callable[[Session], Topology],
     ) -> None:
         compat: Compatibility = configuration.compatibility
         super().__init__(victim_restart=compat.victim_restart)
@@ -102,7 +94,7 @@ class Session(SessionAliases):
         self.metrics = metrics
         self.rng = rng
         self.search = search
-        self.search_budget = search_budget or SearchBudget()
+        self.search_budget = search_budget
         self.uid = uid
         self.now = cache.clock()  # unix seconds, to compare with what objects say
         self.steady = cache.steady()  # seconds that only go forward, to measure waits
@@ -129,18 +121,16 @@ class Session(SessionAliases):
         self.domain_decisions: dict[str, tuple[str, dict[str, str]]] = {}
         self.wake: float | None = None
         self._has_offered = False  # whether a job was passed over, which frees admission capacity
-        self.reminders = reminders
         self.faults = faults
         self.turn.faults = faults
         self.blocked_jobs = blocked_jobs
         self._conditions_of: dict[str, list[RetryCondition]] = {}  # by job, of its refusals in this session
-        self._queue_statuses = queue_statuses
         self.usable = usable
         self.admitted_jobs = admitted_jobs
-        self.node_requests = node_requests
-        self.diagnoser = diagnoser
-        self.limited.over_capabilities = diagnoser.over_capabilities
-        self.review = review
+        self._reporter = reporter
+        self.diagnoser, self.reminders = reporter.diagnoser, reporter.reminders
+        self.node_requests, self.review = reporter.node_requests, reporter.review
+        self.limited.over_capabilities = self.diagnoser.over_capabilities
         self.reserved_in: Callable[[Container[str], Task], tuple[dict[int, float], str]] | None = None
         self.scale_ups: ScaleUps | None = None  # set on a cluster with an autoscaler
         self.keeps_minimum: Callable[[Job], bool] | None = None  # a plugin's exception to `pass_over`
@@ -171,7 +161,7 @@ class Session(SessionAliases):
         self.plugin_state = cache.plugin_state
         self._plugins = plugins
         self.refusals = Refusals(self)
-        self.topology = Topology(self)
+        self.topology = topology_of(self)
 
     # ------------------------------------------------------------------ life
 
@@ -214,7 +204,7 @@ class Session(SessionAliases):
                 self.after_actions(self)
         except FAULTS as error:
             self.faults.caught(error, "no partially bound gang is released in this session")
-        unbound = report_placements(self)
+        unbound = self._reporter.report_holds(self)
         dismiss_expected(self)
         for opening, plugin in reversed(self._plugins):
             began = time.perf_counter()
@@ -224,10 +214,7 @@ class Session(SessionAliases):
                 self.faults.caught(error, f"plugin {opening.plugin} did not close")
             self.metrics.observe_plugin(opening.plugin, "OnSessionClose", time.perf_counter() - began)
         try:
-            self.admitted_jobs.update(self)
-            cache.withheld.publish(unbound)
-            statuses.write_statuses(self)
-            self._queue_statuses.write(self)
+            self._reporter.write(self, unbound)
             self.metrics.observe_tasks("Assumed", self.assumed, self.now)
             for job in self.placed.values():
                 self.metrics.jobs.placed(job.key, job.queue_name, job.created, self.now)

@@ -152,7 +152,7 @@ class Job:
         self.priority = 0
         self.priority_class = ""
         self.is_over_class_quota = False  # then `priority` is that of its pods; see `cache.class_quotas`
-        self.is_over_protected_share = False  # its next pods alone are; see `framework.protected_share`
+        self.is_over_protected_share = False  # its next pods alone are; see `plugins._automatic.protected_share`
         self.preemptable = False
         self.waiting_time: float | None = None  # seconds
         self.min_available = 0

@@ -1,4 +1,4 @@
-"""What a job has asked of a node autoscaler, and what came of it. `framework.autoscaling` decides on it."""
+"""What a job has asked of a node autoscaler, and what came of it. `autoscaling` decides on it."""
 
 from __future__ import annotations
 

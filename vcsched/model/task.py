@@ -196,7 +196,7 @@ class Task:
         self.role = ""
         self.priority = 1
         self.preemptable = True
-        self.is_exposed = False  # to reclaim, despite its protections; see `framework.protected_share`
+        self.is_exposed = False  # to reclaim, despite its protections; see `plugins._automatic.protected_share`
         self.flaw = ""  # why its pod cannot be read and is not scheduled
         self.gated = False  # held back, by gates or by its flaw
         self.gates: tuple[str, ...] = ()

@@ -14,10 +14,10 @@ from vcsched.search.summary import EPSILON
 if TYPE_CHECKING:
     from vcsched.columns.table import BoolArray, FloatArray
     from vcsched.framework.session import Session
-    from vcsched.framework.topology.layout import Constraint
     from vcsched.model.form import Shape
     from vcsched.model.task import Task
     from vcsched.model.topology.tree import Domain
+    from vcsched.topology.layout import Constraint
 
 
 class EqualPods:

@@ -13,10 +13,10 @@ from vcsched.placement.domain_packing import fill_order
 if TYPE_CHECKING:
     from vcsched.columns.table import BoolArray, IntArray
     from vcsched.framework.session import Session
-    from vcsched.framework.topology.layout import Constraint, GangPart
     from vcsched.model.job import Job
     from vcsched.model.topology.tree import Domain
     from vcsched.placement.demand import Demand
+    from vcsched.topology.layout import Constraint, GangPart
 
 
 def open_domains(part: GangPart, inside: Domain | None) -> tuple[BoolArray, BoolArray]:

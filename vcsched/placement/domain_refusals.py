@@ -19,12 +19,12 @@ from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
-    from vcsched.framework.topology.layout import GangPart
     from vcsched.model.task import Request, Task
     from vcsched.model.topology.tree import Domain
     from vcsched.placement.demand import EqualPods
     from vcsched.placement.domain_search import Miss
     from vcsched.placement.reasons import Reasons
+    from vcsched.topology.layout import GangPart
 
 
 def explain_miss(ssn: Session, reasons: Reasons, gang: GangPart, tasks: list[Task], miss: Miss | None) -> None:

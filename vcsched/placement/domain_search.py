@@ -31,13 +31,13 @@ from vcsched.placement.pod_run import Mode, PodRun, give_up
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.framework.statement import Plan, Statement
-    from vcsched.framework.topology.layout import Constraint, GangPart
     from vcsched.model.job import Job
     from vcsched.model.subjob import SubJob
     from vcsched.model.task import Task
     from vcsched.model.topology.tree import Domain
     from vcsched.model.waiting.fit_errors import FitRecord
     from vcsched.placement.reasons import Reasons
+    from vcsched.topology.layout import Constraint, GangPart
 
 
 class Miss:

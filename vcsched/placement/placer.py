@@ -20,9 +20,9 @@ from vcsched.placement.reasons import Reasons
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.framework.statement import Statement
-    from vcsched.framework.topology.layout import GangLayout
     from vcsched.model.job import Job
     from vcsched.model.task import Task
+    from vcsched.topology.layout import GangLayout
 
 
 class Placement(NamedTuple):

@@ -16,11 +16,11 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin
-from vcsched.framework.reporting.limits import (
-    held_for_admitted,
-)
 from vcsched.model.amounts.limits import excesses, listed
 from vcsched.model.waiting.blocked import RetryHint
+from vcsched.queues.reasons import (
+    held_for_admitted,
+)
 
 if TYPE_CHECKING:
     from vcsched.conf.arguments import Arguments

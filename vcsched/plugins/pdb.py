@@ -15,11 +15,11 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from vcsched.eviction.victims import add_protection
 from vcsched.framework.plugin import EVICT, PERMIT, Ledger, Op, Plugin
-from vcsched.framework.reporting.needs import needs_of
 from vcsched.kube.objects import PodDisruptionBudget
 from vcsched.model import readiness
 from vcsched.model.protection import is_waived
 from vcsched.model.rules.selectors import EVERYBODY, LabelRule, compile_label_selector
+from vcsched.queues.demand import needs_of
 
 if TYPE_CHECKING:
     from vcsched.conf.arguments import Arguments

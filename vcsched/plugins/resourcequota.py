@@ -17,8 +17,6 @@ from fractions import Fraction
 from typing import TYPE_CHECKING, NamedTuple
 
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin
-from vcsched.framework.queues.admitted import holds_minimum, lacks_pods
-from vcsched.framework.reporting.needs import Needs
 from vcsched.kube.keys import CPU, MEMORY
 from vcsched.model.amounts import resources
 from vcsched.model.rules import quota as rules
@@ -27,6 +25,8 @@ from vcsched.model.status import RELEASING, TERMINATED
 from vcsched.model.waiting import messages
 from vcsched.model.waiting.notes import Why
 from vcsched.model.waiting.words import named
+from vcsched.queues.demand import Needs
+from vcsched.shares.admitted import holds_minimum, lacks_pods
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session

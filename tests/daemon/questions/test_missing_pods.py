@@ -17,9 +17,9 @@ from vcsched.daemon.questions.explain import explain
 from vcsched.daemon.trials.branch import Branch
 from vcsched.daemon.trials.listing import listing
 from vcsched.daemon.trials.when import when
-from vcsched.framework.reporting.notices import HOLDS_S
 from vcsched.kube import keys
 from vcsched.kube.link import Evict, Wrote
+from vcsched.reporting.notices import HOLDS_S
 from vcsched.simulator.minting import owner_reference
 from vcsched.simulator.storage.registry import stamp_of
 

@@ -13,7 +13,7 @@ from tests.plugins.capacity.worlds import GPU, firm, world_of
 from vcsched.columns.space import CPU
 from vcsched.plugins.capacity.plugin import Capacity
 from vcsched.plugins.capacity.sums import TreeUsage
-from vcsched.plugins.capacity.tree import grow
+from vcsched.queues.tree import grow
 
 
 def family(world: SessionWorld, **parents: object) -> None:

@@ -11,7 +11,7 @@ from tests.harness import SessionWorld
 from tests.plugins.capacity.worlds import GPU, world_of
 from vcsched.model.amounts.algebra import tolerance
 from vcsched.plugins.capacity.limits import Limits, flat_limits, tree_limits
-from vcsched.plugins.capacity.tree import grow
+from vcsched.queues.tree import grow
 
 INF = float("inf")
 Queues = Mapping[str, Mapping[str, object]]

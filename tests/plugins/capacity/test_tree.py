@@ -6,7 +6,7 @@ import numpy as np
 
 from tests.plugins.capacity.worlds import world_of
 from vcsched.model.queue import Queue
-from vcsched.plugins.capacity.tree import Tree, grow
+from vcsched.queues.tree import Tree, grow
 
 
 def tree_of(**parents: str) -> tuple[Tree, dict[str, Queue]]:

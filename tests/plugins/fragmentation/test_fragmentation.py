@@ -6,7 +6,7 @@ import pytest
 
 from tests.harness import SessionWorld
 from tests.plugins.asking import world_with
-from vcsched.framework.scheduler import Scheduler
+from vcsched.scheduler import Scheduler
 from vcsched.simulator.fragments import NodeOptions
 
 GPU = "nvidia.com/gpu"

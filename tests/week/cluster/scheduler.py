@@ -19,7 +19,6 @@ from vcsched.daemon.trials import outcome
 from vcsched.daemon.trials.estimates import Estimates
 from vcsched.daemon.trials.listing import listing
 from vcsched.daemon.trials.plan import plan
-from vcsched.framework.scheduler import Scheduler
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.link import Event, Wrote
 from vcsched.kube.objects import Pod, PodGroup, Workload
@@ -31,6 +30,7 @@ from vcsched.kube.workloads import kinds as workloads
 from vcsched.kube.write import bodies
 from vcsched.kube.write.apply import Applier, WriteResult
 from vcsched.kube.write.lanes import PendingWrite
+from vcsched.scheduler import Scheduler
 
 _FLAGS = shipped.scheduler_flags()
 _SHIPPED = shipped.CONFIGURATION.read_text()

@@ -10,7 +10,6 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final, NamedTuple
 from weakref import WeakValueDictionary
 
-from vcsched.cache.gpu_types.columns import TypeColumns
 from vcsched.cache.gpu_types.offers import offer_by_type
 from vcsched.cache.gpu_types.scopes import Scopes, TypeRules
 from vcsched.cache.gpu_types.templates import constraints_in
@@ -18,6 +17,7 @@ from vcsched.cache.handlers.nodes import show_capacity
 from vcsched.kube.keys import GPU_NODES
 from vcsched.kube.objects import Taint
 from vcsched.model.amounts.gpu_types import UNKNOWN, is_typed, split_name, type_of_device, typed_name
+from vcsched.model.amounts.type_columns import TypeColumns
 from vcsched.model.task import Request, RequestTypes
 
 if TYPE_CHECKING:

@@ -23,9 +23,9 @@ if TYPE_CHECKING:
     from collections.abc import Collection, Iterable
 
     from vcsched.cache.cluster_state import ClusterState
-    from vcsched.cache.gpu_types.columns import TypeColumns
     from vcsched.columns.table import BoolArray
     from vcsched.kube.objects import Taint, Toleration
+    from vcsched.model.amounts.type_columns import TypeColumns
     from vcsched.model.job import Job
     from vcsched.model.node import Node
     from vcsched.model.rules.devices.selectors import Selector

@@ -19,10 +19,10 @@ from vcsched.cache.cache import SchedulerCache
 from vcsched.cache.options import CacheOptions
 from vcsched.daemon.gcpolicy import GcPolicy
 from vcsched.daemon.trials.life import made_anew
-from vcsched.framework.scheduler import Scheduler
 from vcsched.kube.link import Bind, Deleted, Evict, Upsert, Wrote
 from vcsched.kube.objects import Pod, PodGroup, key_of
 from vcsched.model.waiting.diagnosis import Diagnosis
+from vcsched.scheduler import Scheduler
 
 if TYPE_CHECKING:
     from vcsched.cli.replay.workload import Arrival, Workload

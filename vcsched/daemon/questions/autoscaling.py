@@ -4,17 +4,17 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from vcsched.autoscaling.arrivals import LOSES_NODE
+from vcsched.autoscaling.competing_requests import compete
+from vcsched.autoscaling.node_pools import Obstacle, ceilings_of, obstacle_of
 from vcsched.cache.autoscaling.autoscaler import removal_warning
 from vcsched.cache.writes.nominations import nominated_node_name
-from vcsched.framework.autoscaling.arrivals import LOSES_NODE
-from vcsched.framework.autoscaling.node_pools import Obstacle, ceilings_of, obstacle_of
-from vcsched.framework.autoscaling.rivals import compete
 from vcsched.model.status import EVICTABLE
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
-    from vcsched.framework.scheduler import Scheduler
     from vcsched.model.job import Job
+    from vcsched.scheduler import Scheduler
 
 MOST_VALUES = 10
 CONTESTED = "the pool has too few nodes for all jobs, so a job that could evict this one may get them first"

@@ -28,8 +28,8 @@ from vcsched.model.status import RELEASING
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
     from vcsched.cache.cluster_state import ClusterState
-    from vcsched.framework.scheduler import Scheduler
     from vcsched.model.job import Job
+    from vcsched.scheduler import Scheduler
 
 PAGE = 100
 """Jobs in one answer."""

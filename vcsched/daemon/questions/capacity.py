@@ -17,8 +17,8 @@ from vcsched.model.rules.selectors import compile_label_selector
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
-    from vcsched.framework.scheduler import Scheduler
     from vcsched.model.node import Node
+    from vcsched.scheduler import Scheduler
 
 _BOOTING, _LEAVING = "booting", "marked for removal"
 

@@ -5,13 +5,13 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from vcsched.cache.topology.domains import HYPERNODES, TreeKey
-from vcsched.framework.topology.by_label import LabelLayouts
-from vcsched.framework.topology.topology import PLUGIN, asks_for_topology, has_network_topology
+from vcsched.topology.by_label import LabelLayouts
+from vcsched.topology.topology import PLUGIN, asks_for_topology, has_network_topology
 
 if TYPE_CHECKING:
-    from vcsched.framework.scheduler import Scheduler
     from vcsched.model.job import Job
     from vcsched.model.topology.tree import Domain, DomainTree
+    from vcsched.scheduler import Scheduler
 
 SHOWN = 3
 

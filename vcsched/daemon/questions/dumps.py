@@ -16,8 +16,8 @@ from vcsched.kube.link import Question
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
-    from vcsched.framework.scheduler import Scheduler
     from vcsched.kube.link import Link
+    from vcsched.scheduler import Scheduler
 
 log = logging.getLogger(__name__)
 

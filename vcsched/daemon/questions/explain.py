@@ -18,7 +18,7 @@ from vcsched.daemon.questions.queue import queue
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
-    from vcsched.framework.scheduler import Scheduler
+    from vcsched.scheduler import Scheduler
 
 _ABOUT: Mapping[str, Answer] = {
     "podgroup": podgroup,

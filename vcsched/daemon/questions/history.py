@@ -9,8 +9,8 @@ from vcsched.daemon.questions.schema import History
 from vcsched.model.amounts import resources
 
 if TYPE_CHECKING:
-    from vcsched.framework.scheduler import Scheduler
     from vcsched.model.queue import Queue
+    from vcsched.scheduler import Scheduler
 
 SHOWN = 5
 

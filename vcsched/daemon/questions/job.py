@@ -12,7 +12,7 @@ from vcsched.daemon.questions.podless import podless_job
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
     from vcsched.daemon.questions.schema import AboutPodGroup
-    from vcsched.framework.scheduler import Scheduler
+    from vcsched.scheduler import Scheduler
 
 
 def job(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> AboutPodGroup | None:

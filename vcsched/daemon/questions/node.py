@@ -17,8 +17,8 @@ from vcsched.model.outages import closure_of
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
-    from vcsched.framework.scheduler import Scheduler
     from vcsched.model.node import Node
+    from vcsched.scheduler import Scheduler
 
 SHOWN = 10
 """So many of its jobs are listed, those with most pods."""

@@ -19,9 +19,9 @@ from vcsched.model.outages import closure_of
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
     from vcsched.cache.cluster_state import ClusterState
-    from vcsched.framework.scheduler import Scheduler
     from vcsched.model.node import Node
     from vcsched.model.topology.tree import DomainTree
+    from vcsched.scheduler import Scheduler
 
 MOST_LABELS = 40
 _TIER = "tier:"

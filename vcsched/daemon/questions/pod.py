@@ -12,9 +12,9 @@ from vcsched.model.status import NAMES, PENDING
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
-    from vcsched.framework.scheduler import Scheduler
     from vcsched.model.rules.devices.claims import ResourceClaim
     from vcsched.model.task import Task
+    from vcsched.scheduler import Scheduler
 
 
 def pod(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> AboutPod | None:

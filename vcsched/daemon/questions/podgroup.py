@@ -24,10 +24,10 @@ from vcsched.model.waiting import messages
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
-    from vcsched.framework.scheduler import Scheduler
     from vcsched.model.job import Job
     from vcsched.model.task import Task
     from vcsched.model.waiting.fit_errors import FitRecord
+    from vcsched.scheduler import Scheduler
 
 
 def podgroup(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> AboutPodGroup | None:

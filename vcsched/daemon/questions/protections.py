@@ -18,11 +18,11 @@ from vcsched.model.waiting import codes, messages
 from vcsched.model.waiting.words import named, wait_text
 
 if TYPE_CHECKING:
-    from vcsched.framework.reporting.supply import JobDemand
-    from vcsched.framework.scheduler import Scheduler
     from vcsched.model.job import Job
     from vcsched.model.task import Task
     from vcsched.model.waiting.notes import Why
+    from vcsched.reporting.supply import JobDemand
+    from vcsched.scheduler import Scheduler
 
 MOST_NAMED = 3
 MOST_EXAMINED = 1_000

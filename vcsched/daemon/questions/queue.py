@@ -13,17 +13,17 @@ from vcsched.daemon.questions.podless import podless
 from vcsched.daemon.questions.schema import AboutQueue, QueueUsage, Usage
 from vcsched.daemon.questions.states import PENDING, count_live
 from vcsched.daemon.questions.waiting import listed, waiting_of
-from vcsched.framework.queues.statuses import charged_devices
 from vcsched.model.amounts import resources
 from vcsched.model.amounts.gpu_types import is_set_of_types
 from vcsched.model.work import ignored_durations, protection_limit_s, with_ancestors
+from vcsched.reporting.queue_statuses import charged_devices
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
     from vcsched.cache.cluster_state import ClusterState
     from vcsched.columns.table import FloatArray
-    from vcsched.framework.scheduler import Scheduler
     from vcsched.model.queue import Queue
+    from vcsched.scheduler import Scheduler
 
 SHOWN = 10
 """So many of the jobs that wait are listed."""

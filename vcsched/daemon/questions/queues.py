@@ -22,8 +22,8 @@ from vcsched.model.queue import ROOT
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
-    from vcsched.framework.scheduler import Scheduler
     from vcsched.model.queue import Queue
+    from vcsched.scheduler import Scheduler
 
 
 def queues(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> Queues | None:

@@ -23,7 +23,6 @@ from vcsched.cache.job_states import (
     unstarted_pods,
 )
 from vcsched.daemon.questions.schema import Trouble
-from vcsched.framework.reporting.missing_pods import after_eviction, incomplete
 from vcsched.kube.keys import COMPLETION_INDEX, INDEX_FAILURES, OWN_FAILURE, POD_READY
 from vcsched.kube.objects.workload import Summary
 from vcsched.kube.workloads.deferred import BEING_RESUMED, HAND_OVER_S
@@ -35,6 +34,7 @@ from vcsched.model.rules.quota import too_small
 from vcsched.model.waiting.codes import NO_PODS, POD_FAILED, QUOTA
 from vcsched.model.waiting.dependencies import AWAITS_QUOTA, HOLD_EACH_OTHER, NOT_RESUMED
 from vcsched.model.waiting.messages import PODS_OVER_QUOTA
+from vcsched.reporting.missing_pods import after_eviction, incomplete
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache

@@ -20,8 +20,8 @@ from vcsched.model.waiting.notes import Why
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
-    from vcsched.framework.scheduler import Scheduler
     from vcsched.model.job import Job
+    from vcsched.scheduler import Scheduler
 
 MOST = 500
 """So many are listed, those that wait for longest: nobody reads more, and the next session waits for the answer."""

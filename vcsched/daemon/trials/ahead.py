@@ -19,9 +19,9 @@ from vcsched.model.waiting.words import named
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
-    from vcsched.framework.scheduler import Scheduler
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
+    from vcsched.scheduler import Scheduler
 
 
 def ahead(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> Ahead | None:

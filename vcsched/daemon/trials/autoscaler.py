@@ -13,13 +13,13 @@ from typing import TYPE_CHECKING, NamedTuple
 import numpy as np
 from msgspec.structs import replace
 
+from vcsched.autoscaling.competing_requests import keeps_arrivals
+from vcsched.autoscaling.manifests import terms_of
+from vcsched.autoscaling.node_pools import NODES, has_one_size, pools_for, rows_of, size_of, times_within
+from vcsched.autoscaling.room import Rooms
+from vcsched.autoscaling.shortfall import Shortfall
 from vcsched.cache.autoscaling.autoscaler import is_leaving, main_resource
 from vcsched.daemon.trials.new_nodes import copies_of, kind_for, unused_limits
-from vcsched.framework.autoscaling.manifests import terms_of
-from vcsched.framework.autoscaling.node_pools import NODES, has_one_size, pools_for, rows_of, size_of, times_within
-from vcsched.framework.autoscaling.rivals import keeps_arrivals
-from vcsched.framework.autoscaling.room import Rooms
-from vcsched.framework.autoscaling.shortfall import Shortfall
 from vcsched.kube.keys import HOSTNAME, PODS
 from vcsched.kube.link import NodePool
 from vcsched.kube.objects import Node, NodeStatus, ObjectMeta

@@ -18,8 +18,8 @@ from vcsched.kube.workloads.deferred import expected_pod
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
-    from vcsched.framework.scheduler import Scheduler
     from vcsched.model.job import Job
+    from vcsched.scheduler import Scheduler
 
 
 def add_deferred_pods(cache: SchedulerCache, scheduler: Scheduler, namespace: str) -> None:

@@ -20,12 +20,12 @@ from vcsched.kube.objects.topology import ExactMatch, HyperNodeMember, MemberSel
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
     from vcsched.columns.table import FloatArray
-    from vcsched.framework.topology.layout import Constraint, GangPart
     from vcsched.kube.objects import Object
     from vcsched.model.job import Job
     from vcsched.model.node import Node
     from vcsched.model.task import Task
     from vcsched.model.topology.tree import Domain
+    from vcsched.topology.layout import Constraint, GangPart
 
 MOST_JOBS = 4
 """Ending more jobs than this is no small change."""

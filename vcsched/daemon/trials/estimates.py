@@ -16,8 +16,8 @@ from vcsched.model import readiness
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
     from vcsched.daemon.questions.schema import Estimate
-    from vcsched.framework.scheduler import Scheduler
     from vcsched.model.job import Job
+    from vcsched.scheduler import Scheduler
 
 REMEMBERED = 100
 ENOUGH, WELL = 5, 0.8

@@ -19,8 +19,6 @@ from msgspec.structs import replace
 from vcsched.daemon.questions.names import shown
 from vcsched.daemon.trials.life import upserts
 from vcsched.daemon.trials.new_nodes import copies_of, kind_for
-from vcsched.framework.queues.borrowing import total_of
-from vcsched.framework.reporting.needs import needed_tasks
 from vcsched.kube.keys import COMPLETION_INDEX, TAINT_UNSCHEDULABLE
 from vcsched.kube.link import Deleted
 from vcsched.kube.objects import Pod, PodGroup, Toleration
@@ -30,6 +28,8 @@ from vcsched.model.job_names import called
 from vcsched.model.outages import NOT_READY, outage_of
 from vcsched.model.queue import ROOT
 from vcsched.model.rules.taints import untolerated
+from vcsched.queues.demand import needed_tasks
+from vcsched.shares.borrowing import total_of
 
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState

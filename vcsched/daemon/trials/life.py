@@ -28,11 +28,11 @@ from vcsched.placement.nominations import has_nomination
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
-    from vcsched.framework.scheduler import Scheduler
     from vcsched.kube.link import Inbound
     from vcsched.kube.objects import Object
     from vcsched.model.job import Job
     from vcsched.model.task import Task
+    from vcsched.scheduler import Scheduler
 
 _BUYING_SESSIONS = 8  # the most at one moment
 

@@ -46,9 +46,9 @@ from vcsched.model.status import PIPELINED, TERMINATED
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
     from vcsched.daemon.questions.vcjobs import Vcjob
-    from vcsched.framework.scheduler import Scheduler
     from vcsched.model.job import Job
     from vcsched.model.task import Task
+    from vcsched.scheduler import Scheduler
 
 MOST = 2_000
 MOST_NODES = 20

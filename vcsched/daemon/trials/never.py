@@ -10,17 +10,17 @@ from collections import Counter
 from typing import TYPE_CHECKING
 
 from vcsched.daemon.questions.autoscaling import MOST_VALUES
-from vcsched.framework.reporting.limits import closed
 from vcsched.kube.keys import TOPOLOGY_REQUIRED
 from vcsched.model.amounts.gpu_types import is_typed
 from vcsched.model.amounts.resources import human
+from vcsched.queues.reasons import closed
 
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
-    from vcsched.framework.queues.capabilities import Capability
-    from vcsched.framework.scheduler import Scheduler
     from vcsched.model.job import Job
     from vcsched.model.task import Task
+    from vcsched.queues.limits import Capability
+    from vcsched.scheduler import Scheduler
 
 
 def never(scheduler: Scheduler, job: Job) -> str:

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 import numpy as np
 from msgspec.structs import replace
 
-from vcsched.framework.autoscaling.node_pools import limits_of, rows_of, size_of
+from vcsched.autoscaling.node_pools import limits_of, rows_of, size_of
 from vcsched.kube.keys import HOSTNAME, MAINTENANCE
 from vcsched.model.podflags import is_daemon
 from vcsched.model.rules.node_affinity import rule_of

@@ -20,20 +20,20 @@ from vcsched.daemon.trials.domain_ideas import DomainIdeas
 from vcsched.daemon.trials.ideas import any_number, fewer_pods, ideas, ideas_of_capacity, needed_by
 from vcsched.daemon.trials.life import Life
 from vcsched.daemon.trials.pool_ideas import higher_maximum
-from vcsched.framework.topology.topology import asks_for_topology
 from vcsched.kube.link import Autoscalers, Deleted
 from vcsched.kube.objects import Pod
 from vcsched.model.status import RELEASING
 from vcsched.model.waiting.codes import LATER_STAGE, NEW_NODES, VOLUMES, WAITS
 from vcsched.model.work import hours_lost
+from vcsched.topology.topology import asks_for_topology
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
     from vcsched.cache.cluster_state import ClusterState
     from vcsched.daemon.trials.ideas import Idea
-    from vcsched.framework.scheduler import Scheduler
     from vcsched.kube.link import Inbound
     from vcsched.model.job import Job
+    from vcsched.scheduler import Scheduler
 
 SESSIONS = 4
 """A job that is admitted, for which others leave and which is then placed needs three."""

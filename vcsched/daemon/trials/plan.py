@@ -24,7 +24,6 @@ from vcsched.daemon.trials.manifest import ManifestError, read_manifest
 from vcsched.daemon.trials.never import never
 from vcsched.daemon.trials.outcome import outcome, unfinished
 from vcsched.daemon.trials.workloads import caveat
-from vcsched.framework.reporting.needs import needed_tasks
 from vcsched.model import readiness
 from vcsched.model.amounts import resources
 from vcsched.model.amounts.quantity import QuantityError, exact
@@ -33,13 +32,14 @@ from vcsched.model.rules.quota import shortfall
 from vcsched.model.waiting import dependencies, messages
 from vcsched.model.waiting.codes import QUOTA
 from vcsched.model.waiting.words import counted
+from vcsched.queues.demand import needed_tasks
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
     from vcsched.cache.cluster_state import ClusterState
-    from vcsched.framework.scheduler import Scheduler
     from vcsched.model.job import Job
     from vcsched.model.scale_up import ScaleUp
+    from vcsched.scheduler import Scheduler
 
 SESSIONS = 3
 """What other rules change shows in the first sessions: one admits and evicts, the next ones use the room."""

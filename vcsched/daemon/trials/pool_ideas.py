@@ -8,10 +8,10 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
+from vcsched.autoscaling.node_pools import NODES, limits_of, pools_for, rows_of, size_of, times_within
 from vcsched.cache.autoscaling.autoscaler import main_resource
 from vcsched.daemon.trials.ideas import MOST_NODES, Idea
 from vcsched.daemon.trials.new_nodes import kind_for, unused_limits
-from vcsched.framework.autoscaling.node_pools import NODES, limits_of, pools_for, rows_of, size_of, times_within
 from vcsched.model.amounts.resources import quantities
 
 if TYPE_CHECKING:

@@ -37,7 +37,6 @@ from vcsched.daemon.trials.deferred import add_deferred_pods
 from vcsched.daemon.trials.life import Life, upserts
 from vcsched.daemon.trials.run_times import RunTimes, age_s
 from vcsched.eviction.release.partial_gangs import recovers_in_s
-from vcsched.framework.reporting.missing_pods import incomplete
 from vcsched.kube.objects import Pod
 from vcsched.kube.workloads.references import scoped_uid
 from vcsched.model import readiness
@@ -45,12 +44,13 @@ from vcsched.model.job_names import called
 from vcsched.model.lengths import never_ends
 from vcsched.model.status import ALLOCATED, BINDING, BOUND, PENDING, RELEASING, RUNNING, TERMINATED
 from vcsched.model.waiting import codes, dependencies, messages
+from vcsched.reporting.missing_pods import incomplete
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
-    from vcsched.framework.scheduler import Scheduler
     from vcsched.model.job import Job
     from vcsched.model.task import Task
+    from vcsched.scheduler import Scheduler
 
 PACES = (0.07, 1.0, 5.0)
 """The factors on assumed run times for the earliest, the expected and the latest start.

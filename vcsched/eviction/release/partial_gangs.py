@@ -15,7 +15,6 @@ from typing import TYPE_CHECKING, Final
 from vcsched.cache.job_states import STOPPED, state_of
 from vcsched.eviction.release.exemptions import exemption
 from vcsched.eviction.release.search import Release, ReleaseSearch, pipelined
-from vcsched.framework.queues.admitted import lacks_pods
 from vcsched.kube.workloads.defaults import TOLERATION_S
 from vcsched.model import readiness
 from vcsched.model.podflags import RELEASE
@@ -23,6 +22,7 @@ from vcsched.model.status import ALLOCATED, BINDING, EVICTABLE, PIPELINED, RELEA
 from vcsched.model.waiting import messages, recovery
 from vcsched.model.waiting.pause import Pause
 from vcsched.model.waiting.words import named, time_text
+from vcsched.shares.admitted import lacks_pods
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache

@@ -12,13 +12,13 @@ from vcsched.cache.handlers import pods
 from vcsched.cache.successors import as_replacement
 from vcsched.framework.faults import FAULTS
 from vcsched.framework.orders import by_queue, waiting_tasks
-from vcsched.framework.reporting.needs import needs_of
 from vcsched.framework.search_budget import steps_taken
 from vcsched.framework.signatures import job_signature
 from vcsched.model.status import PENDING, PIPELINED
 from vcsched.placement.placer import GangPlacer
 from vcsched.placement.pod_run import AFTER_EVICTIONS
 from vcsched.placement.trial import Trial
+from vcsched.queues.demand import needs_of
 
 if TYPE_CHECKING:
     from collections.abc import Hashable

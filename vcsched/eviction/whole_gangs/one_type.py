@@ -9,8 +9,8 @@ from vcsched.columns.node_set import ALL_NODES
 from vcsched.eviction.cost import priorities_of
 from vcsched.eviction.whole_gangs.planner import GangPlanner
 from vcsched.eviction.whole_gangs.plans import concluded
-from vcsched.framework.queues.borrowing import total_of
 from vcsched.placement.one_type import single_types
+from vcsched.shares.borrowing import total_of
 
 if TYPE_CHECKING:
     from vcsched.eviction.rules import VictimRules

@@ -15,10 +15,10 @@ from vcsched.columns.node_set import NodeSet
 from vcsched.eviction.shares import is_claimed_back
 from vcsched.eviction.whole_gangs.planner import GangPlanner
 from vcsched.eviction.whole_gangs.plans import concluded
-from vcsched.framework.queues.borrowing import total_of
-from vcsched.framework.queues.type_filter import choices
 from vcsched.framework.signatures import job_signature
 from vcsched.search.summary import EPSILON
+from vcsched.shares.borrowing import total_of
+from vcsched.shares.type_filter import choices
 
 if TYPE_CHECKING:
     from collections.abc import Hashable

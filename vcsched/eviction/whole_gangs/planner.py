@@ -33,10 +33,10 @@ if TYPE_CHECKING:
     from vcsched.columns.table import FloatArray, IntArray
     from vcsched.eviction.rules import VictimRules
     from vcsched.framework.statement import Statement
-    from vcsched.framework.topology.layout import Constraint, GangPart
     from vcsched.model.job import Job
     from vcsched.model.task import Task
     from vcsched.model.topology.tree import Domain
+    from vcsched.topology.layout import Constraint, GangPart
 
 SAMPLE: Final = 64
 """The victims of this many nodes, or of two for each wanted pod, are considered first. The others are considered only

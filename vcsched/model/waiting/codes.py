@@ -81,6 +81,9 @@ LATER_STAGE: Final[str] = _code("later stage", "Its operator creates more pods w
 BIND: Final[str] = _code("bind", "Remove the cause of the failed bind, which the reason quotes.")
 PLUGIN: Final[str] = _code("plugin", "A plugin or extender refuses the job or has failed. See the reason and the log.")
 
+OF_RESOURCES: Final = (LIMIT, SHARE, QUOTA, NO_ROOM, TOPOLOGY, HELD)
+"""The codes of refusals that go stale, so that a diagnosis judges the job again from the current state."""
+
 
 def nodes_help(code: str) -> bool:
     """Return whether more nodes could start a job with this code. They do not for a code of a custom plugin."""

@@ -14,9 +14,9 @@ import numpy as np
 
 from vcsched.columns.space import PODS
 from vcsched.columns.table import cells
-from vcsched.framework.queues.borrowing import main_resource
 from vcsched.plugins.capacity.sums import UNKNOWN, TreeUsage
-from vcsched.plugins.capacity.tree import Path, Tree
+from vcsched.queues.tree import Path, Tree
+from vcsched.shares.borrowing import main_resource
 
 if TYPE_CHECKING:
     from vcsched.columns.table import Cells, FloatArray
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from vcsched.model.queue import Queue
     from vcsched.model.task import Request, Task
     from vcsched.plugins.capacity.limits import Limits
-    from vcsched.plugins.capacity.tree import Children
+    from vcsched.queues.tree import Children
 
 
 class LimitCells(NamedTuple):

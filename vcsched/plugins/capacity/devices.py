@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from vcsched.framework.queues.divided import excess_by_divided_charges
 from vcsched.model.amounts.gpu_types import is_typed
 from vcsched.model.amounts.quantity import QuantityError
 from vcsched.model.queue import ROOT
@@ -20,6 +19,7 @@ from vcsched.model.rules.devices import amounts
 from vcsched.model.status import RELEASING
 from vcsched.model.waiting import messages
 from vcsched.model.waiting.notes import Why
+from vcsched.shares.divided_charges import excess_by_divided_charges
 
 if TYPE_CHECKING:
     from vcsched.conf.arguments import Arguments
@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
     from vcsched.plugins.capacity.books import Books
     from vcsched.plugins.capacity.limits import Limits
-    from vcsched.plugins.capacity.tree import Tree
+    from vcsched.queues.tree import Tree
 
 
 class DeviceQuota:

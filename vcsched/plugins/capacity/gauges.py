@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
-from vcsched.framework.queues.gauges import QueueNumbers
 from vcsched.plugins.capacity.books import shares
+from vcsched.shares.gauges import QueueNumbers
 
 if TYPE_CHECKING:
     from vcsched.columns.table import FloatArray
     from vcsched.framework.session import Session
     from vcsched.metrics.queues import QueueFamily
     from vcsched.plugins.capacity.limits import Limits
-    from vcsched.plugins.capacity.tree import Tree
+    from vcsched.queues.tree import Tree
 
 
 def numbers_of(ssn: Session, tree: Tree, limits: Limits, tolerance: FloatArray) -> Callable[[], QueueNumbers]:

@@ -17,9 +17,9 @@ import numpy as np
 
 from vcsched.columns.space import MEMORY, PODS
 from vcsched.columns.table import BoolArray, FloatArray, IntArray
-from vcsched.framework.queues.type_filter import unlimited_types
 from vcsched.model.queue import ROOT
-from vcsched.plugins.capacity.tree import Tree
+from vcsched.queues.tree import Tree
+from vcsched.shares.type_filter import unlimited_types
 
 if TYPE_CHECKING:
     from vcsched.columns.space import Space

@@ -12,7 +12,7 @@ from vcsched.framework.plugin import compare
 if TYPE_CHECKING:
     from vcsched.model.queue import Queue
     from vcsched.plugins.capacity.books import Books
-    from vcsched.plugins.capacity.tree import Children, Path
+    from vcsched.queues.tree import Children, Path
 
 
 Place = tuple[float, ...]

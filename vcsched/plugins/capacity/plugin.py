@@ -17,19 +17,6 @@ import numpy as np
 
 from vcsched.columns.space import CPU, MEMORY
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin
-from vcsched.framework.queues.borrowing import total_of
-from vcsched.framework.queues.charge_filter import ChargeFilter
-from vcsched.framework.queues.crowding import Crowding
-from vcsched.framework.queues.gauges import QueueGauges
-from vcsched.framework.queues.guarantees import Guarantees
-from vcsched.framework.queues.others import left_by_others
-from vcsched.framework.queues.type_filter import TypeFilter
-from vcsched.framework.reporting.limits import (
-    closed,
-    dearest,
-    held_for_admitted,
-)
-from vcsched.framework.reporting.needs import Needs, needs_of
 from vcsched.framework.rule_points import Limit, Spares, TakesBack, VictimPolicyTraits
 from vcsched.model.amounts.algebra import tolerance
 from vcsched.model.amounts.limits import Excess, listed
@@ -44,10 +31,23 @@ from vcsched.plugins.capacity.limits import Limits, flat_limits, requested_below
 from vcsched.plugins.capacity.order import QueueOrder
 from vcsched.plugins.capacity.retry_hints import RetryHints
 from vcsched.plugins.capacity.sums import TreeUsage
-from vcsched.plugins.capacity.tree import Tree, flat, grow
 from vcsched.plugins.capacity.tree_queue import TreeQueue
 from vcsched.plugins.capacity.victims import Reclaim
 from vcsched.plugins.capacity.whys import Whys
+from vcsched.queues.demand import Needs, needs_of
+from vcsched.queues.reasons import (
+    closed,
+    dearest,
+    held_for_admitted,
+)
+from vcsched.queues.tree import Tree, flat, grow
+from vcsched.shares.borrowing import total_of
+from vcsched.shares.charge_filter import ChargeFilter
+from vcsched.shares.crowding import Crowding
+from vcsched.shares.gauges import QueueGauges
+from vcsched.shares.guarantees import Guarantees
+from vcsched.shares.totals import left_by_others
+from vcsched.shares.type_filter import TypeFilter
 
 if TYPE_CHECKING:
     from vcsched.columns.table import FloatArray

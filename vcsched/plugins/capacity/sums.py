@@ -14,14 +14,14 @@ import numpy as np
 from vcsched.columns.change_log import Cursor
 from vcsched.columns.table import cells
 from vcsched.framework.plugin import EVICT, Ledger, Op
-from vcsched.framework.queues.statuses import rows_of_queues
+from vcsched.reporting.queue_statuses import rows_of_queues
 
 if TYPE_CHECKING:
     from vcsched.columns.table import Cells, FloatArray
     from vcsched.framework.session import Session
     from vcsched.model.queue import Queue
     from vcsched.model.task import Task
-    from vcsched.plugins.capacity.tree import Tree
+    from vcsched.queues.tree import Tree
 
 UNKNOWN = -1.0
 

@@ -13,18 +13,18 @@ from typing import TYPE_CHECKING
 from vcsched.columns.space import PODS
 from vcsched.eviction.victims import as_things_stand
 from vcsched.framework.plugin import PERMIT, REJECT
-from vcsched.framework.queues.rivals import Rivals
 from vcsched.framework.rule_points import Limit
 from vcsched.model.queue import ROOT
+from vcsched.shares.contested_types import Rivals
 
 if TYPE_CHECKING:
     from vcsched.columns.table import FloatArray
     from vcsched.framework.points import EvictionContext
-    from vcsched.framework.queues.crowding import Crowding
     from vcsched.framework.session import Session
     from vcsched.model.queue import Queue
     from vcsched.model.task import Request, Task
     from vcsched.plugins.capacity.books import Books
+    from vcsched.shares.crowding import Crowding
 
 Victims = tuple[Sequence["Task"], int]
 Rest = list[float]  # what a queue still holds after the victims so far, one amount per column

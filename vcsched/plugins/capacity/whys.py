@@ -6,13 +6,13 @@ from collections.abc import Mapping
 from functools import partial
 from typing import TYPE_CHECKING
 
-from vcsched.framework.reporting.limits import (
+from vcsched.model.amounts.limits import Excess, excesses
+from vcsched.queues.demand import Needs
+from vcsched.queues.reasons import (
     dearest,
     guaranteed_away,
     over_limit,
 )
-from vcsched.framework.reporting.needs import Needs
-from vcsched.model.amounts.limits import Excess, excesses
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session

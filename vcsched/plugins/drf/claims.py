@@ -14,10 +14,10 @@ from typing import TYPE_CHECKING, Any
 from vcsched.columns.space import PODS
 from vcsched.columns.table import cells
 from vcsched.framework.plugin import Ledger, Op
-from vcsched.framework.queues.rivals import Rivals
-from vcsched.framework.queues.surplus import Surplus
 from vcsched.framework.rule_points import Spares, VictimPolicyTraits
 from vcsched.model.amounts.algebra import tolerance
+from vcsched.shares.contested_types import Rivals
+from vcsched.shares.surplus import Surplus
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session

@@ -16,10 +16,10 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from vcsched.columns.space import PODS
-from vcsched.framework.queues.others import left_by_others
-from vcsched.framework.queues.requests import Requests
 from vcsched.model.amounts.algebra import tolerance
 from vcsched.plugins.drf.smallest import Smallest
+from vcsched.shares.request_peaks import Requests
+from vcsched.shares.totals import left_by_others
 
 if TYPE_CHECKING:
     from vcsched.columns.table import FloatArray, IntArray

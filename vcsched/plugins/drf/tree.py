@@ -16,11 +16,11 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from vcsched.framework.plugin import EVICT, Ledger, Op
-from vcsched.framework.queues.others import usable_total
 from vcsched.model.amounts.algebra import tolerance
 from vcsched.model.amounts.gpu_types import is_typed
 from vcsched.plugins.drf.hierarchy import Hierarchy
 from vcsched.plugins.drf.lacking import Lacking
+from vcsched.shares.totals import usable_total
 
 if TYPE_CHECKING:
     from vcsched.columns.table import Cells, FloatArray

@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from vcsched.framework.queues.gauges import QueueNumbers
 from vcsched.plugins.proportion.deserved import shares
+from vcsched.shares.gauges import QueueNumbers
 
 if TYPE_CHECKING:
     from vcsched.columns.table import FloatArray

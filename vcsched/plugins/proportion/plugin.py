@@ -15,25 +15,6 @@ import numpy as np
 
 from vcsched.columns.space import PODS
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin, compare
-from vcsched.framework.queues.charge_filter import ChargeFilter
-from vcsched.framework.queues.crowding import Crowding
-from vcsched.framework.queues.divided import excess_by_divided_charges
-from vcsched.framework.queues.gauges import QueueGauges
-from vcsched.framework.queues.guarantees import Guarantees
-from vcsched.framework.queues.others import left_by_others, usable_total
-from vcsched.framework.queues.requests import Requests
-from vcsched.framework.queues.rivals import Rivals
-from vcsched.framework.queues.surplus import Surplus
-from vcsched.framework.queues.type_filter import TypeFilter, unlimited_types
-from vcsched.framework.reporting.limits import (
-    closed,
-    dearest,
-    guaranteed_away,
-    held_for_admitted,
-    over_limit,
-    over_share,
-)
-from vcsched.framework.reporting.needs import Needs, needs_of
 from vcsched.framework.rule_points import Limit, Spares, VictimPolicyTraits
 from vcsched.kube.keys import PROTECTION_LIMIT
 from vcsched.model.amounts.algebra import tolerance
@@ -46,6 +27,25 @@ from vcsched.placement.fit import nominated_node
 from vcsched.plugins.proportion.deserved import admission_limits, divide
 from vcsched.plugins.proportion.gauges import numbers_of
 from vcsched.plugins.proportion.restarts import beside_restarts, without_gaps
+from vcsched.queues.demand import Needs, needs_of
+from vcsched.queues.reasons import (
+    closed,
+    dearest,
+    guaranteed_away,
+    held_for_admitted,
+    over_limit,
+    over_share,
+)
+from vcsched.shares.charge_filter import ChargeFilter
+from vcsched.shares.contested_types import Rivals
+from vcsched.shares.crowding import Crowding
+from vcsched.shares.divided_charges import excess_by_divided_charges
+from vcsched.shares.gauges import QueueGauges
+from vcsched.shares.guarantees import Guarantees
+from vcsched.shares.request_peaks import Requests
+from vcsched.shares.surplus import Surplus
+from vcsched.shares.totals import left_by_others, usable_total
+from vcsched.shares.type_filter import TypeFilter, unlimited_types
 
 if TYPE_CHECKING:
     from vcsched.columns.table import Cells, FloatArray

@@ -14,9 +14,9 @@ from vcsched.search.slots import slots_in
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
-    from vcsched.framework.topology.layout import GangPart
     from vcsched.model.task import Task
     from vcsched.plugins.reservation.outlook import Outlook
+    from vcsched.topology.layout import GangPart
 
 
 def plan_in_domains(

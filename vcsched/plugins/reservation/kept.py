@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from vcsched.framework.queues.borrowing import total_of
 from vcsched.model.lengths import never_ends
 from vcsched.model.status import RELEASING
 from vcsched.model.task import Request
@@ -21,6 +20,7 @@ from vcsched.plugins.reservation.exclusion import Exclusions
 from vcsched.plugins.reservation.placements import conflict_kinds
 from vcsched.plugins.reservation.queue_time import is_charged, total_request
 from vcsched.plugins.reservation.rank import Rank
+from vcsched.shares.borrowing import total_of
 
 if TYPE_CHECKING:
     from collections.abc import Container, Sequence

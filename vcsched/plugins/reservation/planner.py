@@ -9,11 +9,8 @@ from math import inf
 from operator import attrgetter
 from typing import TYPE_CHECKING
 
-from vcsched.framework.autoscaling.node_pools import obstacle_of
+from vcsched.autoscaling.node_pools import obstacle_of
 from vcsched.framework.faults import FAULTS
-from vcsched.framework.queues.borrowing import reclaims
-from vcsched.framework.queues.type_filter import choices, unlimited_types
-from vcsched.framework.reporting.needs import needs_of
 from vcsched.model import readiness
 from vcsched.model.status import RELEASING
 from vcsched.placement.eligibility import may_be_placed
@@ -31,6 +28,9 @@ from vcsched.plugins.reservation.queue_time import (
     with_queue_time,
 )
 from vcsched.plugins.reservation.rank import HORIZON_S, Rank, Ranking, must_be_displaced, outranks, wanted_by
+from vcsched.queues.demand import needs_of
+from vcsched.shares.borrowing import reclaims
+from vcsched.shares.type_filter import choices, unlimited_types
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Hashable, Iterator

@@ -24,7 +24,6 @@ from typing import TYPE_CHECKING
 
 from vcsched.conf.duration import short_duration
 from vcsched.framework.plugin import Plugin
-from vcsched.framework.queues.borrowing import reclaims
 from vcsched.kube.objects import VolcanoJob
 from vcsched.plugins.reservation.lending import Guests
 from vcsched.plugins.reservation.order import SizeOrder
@@ -35,6 +34,7 @@ from vcsched.plugins.reservation.selection import Selection
 from vcsched.plugins.reservation.stalls import Stalls
 from vcsched.plugins.reservation.table import ReservationTable
 from vcsched.plugins.reservation.upkeep import Upkeep
+from vcsched.shares.borrowing import reclaims
 
 if TYPE_CHECKING:
     from vcsched.conf.arguments import Arguments

@@ -14,7 +14,7 @@ from vcsched.placement.trial import Trial
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from vcsched.framework.autoscaling.node_pools import Ceiling
+    from vcsched.autoscaling.node_pools import Ceiling
     from vcsched.framework.rule_points import Limit
     from vcsched.framework.session import Session
     from vcsched.model.job import Job

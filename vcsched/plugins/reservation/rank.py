@@ -12,12 +12,12 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np
 
-from vcsched.framework.queues.borrowing import is_own, main_resource, reclaims, total_of
 from vcsched.model import readiness
 from vcsched.model.queue import ROOT
 from vcsched.model.work import min_runtime_s
 from vcsched.plugins.reservation.plan import needed_by
 from vcsched.plugins.reservation.turns import Turns
+from vcsched.shares.borrowing import is_own, main_resource, reclaims, total_of
 
 if TYPE_CHECKING:
     from collections.abc import Sequence

@@ -9,7 +9,6 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 import numpy as np
 
 from vcsched.framework.plugin import OneNode
-from vcsched.framework.queues.borrowing import total_of
 from vcsched.model.queue import ROOT
 from vcsched.model.status import PENDING
 from vcsched.model.waiting import messages
@@ -23,13 +22,13 @@ from vcsched.plugins.reservation.placements import PlacementChecks, conflict_kin
 from vcsched.plugins.reservation.rank import FIRM, OWNED
 from vcsched.plugins.reservation.table import ANY_OTHER, ReservationQuery, respects
 from vcsched.search.summary import EPSILON
+from vcsched.shares.borrowing import total_of
 
 if TYPE_CHECKING:
     from collections.abc import Container, Hashable
 
     from vcsched.columns.table import BoolArray, IntArray
     from vcsched.framework.plugin import Ask, Nodes
-    from vcsched.framework.queues.capabilities import Capability
     from vcsched.framework.rule_points import Limit
     from vcsched.framework.session import Session
     from vcsched.model.form import Form
@@ -43,6 +42,7 @@ if TYPE_CHECKING:
     from vcsched.plugins.reservation.rank import Ranking
     from vcsched.plugins.reservation.table import ReservationTable
     from vcsched.plugins.reservation.upkeep import Upkeep
+    from vcsched.queues.limits import Capability
     from vcsched.search.openings import Openings
 
 NAME: Final = "reservation"

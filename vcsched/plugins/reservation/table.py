@@ -24,13 +24,13 @@ from vcsched.search.summary import EPSILON
 if TYPE_CHECKING:
     from vcsched.columns.table import Cells, FloatArray
     from vcsched.framework.plugin import Nodes
-    from vcsched.framework.queues.capabilities import Capability
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
     from vcsched.model.task import Request
     from vcsched.model.waiting.hold import Hold
     from vcsched.plugins.reservation.kept import ActiveReservation
+    from vcsched.queues.limits import Capability
     from vcsched.search.openings import Openings
 
 PRIORITY, AT, NUMBER, LENDS, QUEUE, ENTITLEMENT, RECLAIMABLE, EARLIEST, SPARE = range(9)

@@ -9,11 +9,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from vcsched.framework.queues.borrowing import main_resource, total_of
 from vcsched.kube.keys import MIN_RUNTIME
 from vcsched.model import readiness
 from vcsched.model.status import ALLOCATED
 from vcsched.model.work import min_runtime_s, protection_limit_s
+from vcsched.shares.borrowing import main_resource, total_of
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session

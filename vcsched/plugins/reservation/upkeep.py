@@ -10,7 +10,6 @@ from functools import partial
 from itertools import count
 from typing import TYPE_CHECKING, Final
 
-from vcsched.framework.queues.borrowing import reclaims
 from vcsched.framework.search_budget import steps_taken
 from vcsched.model import readiness
 from vcsched.model.job import Reserved
@@ -20,6 +19,7 @@ from vcsched.plugins.reservation.plan import Plan, needed_by
 from vcsched.plugins.reservation.planner import Planner, lacking
 from vcsched.plugins.reservation.rank import OWNED, Rank, Ranking, must_be_displaced, outranks
 from vcsched.search.summary import EPSILON
+from vcsched.shares.borrowing import reclaims
 
 if TYPE_CHECKING:
     from collections.abc import Iterable

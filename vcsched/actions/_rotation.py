@@ -1,0 +1,145 @@
+"""The order in which enqueue and allocate try jobs: queues take turns, and each turn tries a queue's first job (spec 04
+§4.2).
+
+A blocked job takes part only while one of its retry conditions is met. In a full cluster that can be thousands of jobs,
+of which few will succeed. So queues and jobs are ordered lazily, and the turns end as soon as no condition is met and
+no untried job is left.
+
+If a plugin sets `Session.is_at_share`, such queues and all jobs that would borrow are postponed to a second round. That
+must not depend on which other jobs take part, or blocking a job would change the order of the others.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from typing import TYPE_CHECKING
+
+import numpy as np
+
+from vcsched.columns.live import LiveQueue
+from vcsched.framework import orders
+from vcsched.framework.blocked_jobs import RetryCandidates
+from vcsched.shares.borrowing import borrows, end_turn
+
+if TYPE_CHECKING:
+    from vcsched.columns.live import Waiting
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.queue import Queue
+
+
+NOBODY = RetryCandidates([], [], {})
+
+
+class Turns:
+    """Iterates over queues and their jobs: call `next_queue`, `next_job`, and then `again` to put the queue back.
+
+    It yields `jobs` and the blocked jobs of `retry_candidates`, except those in `done`.
+    """
+
+    def __init__(
+        self,
+        ssn: Session,
+        jobs: Collection[Job],
+        retry_candidates: RetryCandidates = NOBODY,
+        done: Collection[Job] = (),
+    ) -> None:
+        self._ssn = ssn
+        self._retry_candidates = retry_candidates
+        self._done = done
+        self._waiting: dict[Queue, Waiting[Job]] = {}  # of queues that have had a turn
+        self._fresh = dict.fromkeys(jobs)
+        self._listed: dict[Queue, list[Job]] = {}  # `jobs` by queue, until the queue's first turn
+        for job in jobs:
+            assert job.queue is not None
+            self._listed.setdefault(job.queue, []).append(job)
+        self._postponed: dict[Queue, list[Job]] = {}
+        has_shares = ssn.exceeds_share is not None and bool(jobs or retry_candidates.met)
+        self._is_shared = has_shares and bool(np.count_nonzero(ssn.queue_table.jobs) > 1)
+        self._is_at_share = ssn.is_at_share if self._is_shared else None  # None in the second round
+        self._borrows = False  # whether the job whose turn it is would borrow
+        self._open = list(retry_candidates.met)
+        if self._open:
+            orders.revalidate_lines(ssn)
+        self._queues = orders.queue_of_queues(ssn, retry_candidates.queues(self._listed))
+
+    @property
+    def compares_queues(self) -> bool:
+        """Whether queues are ordered by pairwise comparison, where the result can depend on the order of pushes."""
+        return isinstance(self._queues, LiveQueue)
+
+    def next_queue(self) -> Queue | None:
+        """Remove and return the queue whose turn it is, or None if no job is left to try."""
+        queue = self._next_queue()
+        if queue is None and self._postponed:
+            self._begin_second_round()
+            return self._next_queue()
+        return queue
+
+    def _next_queue(self) -> Queue | None:
+        if not (self._queues and (self._is_some_condition_met() or self._fresh)):
+            return None
+        while self._queues:
+            queue = self._queues.pop()
+            if self._is_at_share is not None and self._is_at_share(queue):
+                self._postponed.setdefault(queue, [])
+                continue
+            waiting = self._waiting.get(queue)
+            if waiting is None:
+                refused = self._retry_candidates.refused(queue) if self._open else ()
+                if not refused and queue not in self._listed:
+                    continue
+                waiting = self._waiting[queue] = orders.job_queue(self._ssn, refused)
+                for job in self._listed.pop(queue, ()):
+                    waiting.push(job)
+            if waiting:
+                return queue
+        return None
+
+    def next_job(self, queue: Queue) -> Job | None:
+        """Remove and return the queue's first job that is neither blocked nor postponed, or None."""
+        waiting = self._waiting[queue]
+        while waiting:
+            job = waiting.pop()
+            self._fresh.pop(job, None)
+            if (job.blocked is None or not job.blocked.stands()) and job not in self._done:
+                self._borrows = self._is_shared and borrows(self._ssn, job)
+                if not self._borrows or self._is_at_share is None:
+                    return job
+                self._postponed.setdefault(queue, []).append(job)
+        return None
+
+    def again(self, queue: Queue, job: Job | None = None) -> None:
+        """Put a queue back after its turn, together with `job` if that has more tasks to place. An empty queue is
+        dropped, unless that could change the order of the others."""
+        waiting = self._waiting[queue]
+        if job is not None:
+            self._fresh[job] = None
+            waiting.push(job)
+        if waiting or self.compares_queues:
+            self._queues.push(queue)
+
+    def served(self, queue: Queue) -> None:
+        """Note that the job whose turn it is has been admitted or placed."""
+        if self._borrows:
+            end_turn(self._ssn, queue)
+
+    def _begin_second_round(self) -> None:
+        postponed, self._postponed, self._is_at_share = self._postponed, {}, None
+        for queue, jobs in postponed.items():
+            for job in jobs:
+                self._fresh[job] = None
+                self._waiting[queue].push(job)
+        self._queues = orders.queue_of_queues(self._ssn, postponed)
+
+    def _is_some_condition_met(self) -> bool:
+        """Return whether any retry condition is still met. When the last one ends, drop the queues that have only
+        blocked jobs."""
+        if not self._open:
+            return False
+        while self._open:
+            if self._open[-1].measure() >= self._open[-1].needed:
+                return True
+            self._open.pop()
+        self._queues = orders.queue_of_queues(self._ssn, {job.queue: None for job in self._fresh if job.queue})
+        return False

@@ -1,0 +1,163 @@
+"""Holds the free slots that a gang counts on while its other nodes boot, or while one of its own is about to go. An
+autoscaler buys only what is missing beside them, and knows nothing of gangs."""
+
+from __future__ import annotations
+
+from functools import partial
+from itertools import islice
+from math import inf
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
+
+import numpy as np
+
+from vcsched.autoscaling.competing_requests import precedence
+from vcsched.autoscaling.room import slots_of
+from vcsched.cache.writes.nominations import nominated_node_name
+from vcsched.framework.plugin import UNSCHEDULABLE, Ask, Nodes, Plugin
+from vcsched.model.waiting.blocked import RetryHint
+from vcsched.model.waiting.hold import Hold
+from vcsched.queues.demand import needed_tasks
+from vcsched.search.summary import EPSILON
+
+if TYPE_CHECKING:
+    from collections.abc import Hashable
+
+    from vcsched.autoscaling.scale_ups import ScaleUps
+    from vcsched.columns.table import BoolArray, FloatArray
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.task import Request, Task
+    from vcsched.search.openings import Openings
+
+REASON: Final = "node(s) held for a gang that waits for more nodes"
+_WAITS: Final = "which waits for more nodes"
+LOSES_NODE: Final = "which is about to lose a node"
+
+
+class Demand(NamedTuple):
+    """Pods that count on free slots until a steady time, each with the value of `label` that it needs, or ""."""
+
+    domains: dict[Task, str]
+    label: str
+    until: float
+
+
+class Arrivals:
+    """The holds of the current session. A gang ignores those of the gangs after it, so they cannot block each other."""
+
+    _ssn: Session
+
+    def __init__(self) -> None:
+        self._holds: dict[Job, Hold] = {}
+        self._before: dict[Job | None, int] = {}  # how many holds a gang must respect
+        self._ceded: dict[Job | None, tuple[Job, ...]] = {}  # the gangs that give way to a job
+
+    def open(self, plugin: Plugin, ssn: Session, scale_ups: ScaleUps, leaving: dict[Job, Demand]) -> None:
+        """Divide the free slots among the ranks on leaving nodes and the gangs, and register the filter for them."""
+        self._ssn, self._holds, self._before, self._ceded = ssn, {}, {}, {}
+        if scale_ups.gangs or leaving:
+            self._divide(ssn, scale_ups, leaving)
+        if self._holds:
+            ssn.report_holds(partial(_unused, self._holds))
+            ssn.predicate.add(plugin, vector=self._refuse, reads="job", version=self._version, hint=self._hint)
+
+    def _divide(self, ssn: Session, scale_ups: ScaleUps, leaving: dict[Job, Demand]) -> None:
+        gangs, free = dict(scale_ups.gangs), np.maximum(ssn.node_table.idle[:, : ssn.node_table.n], 0.0)
+        for hold in ssn.cache.withheld.table().holds:
+            if hold.purpose not in (_WAITS, LOSES_NODE) and hold.job not in gangs:
+                free[:, list(hold.rows)] = 0.0
+        for job, demand in leaving.items():
+            if job not in gangs:
+                self._before[job] = len(self._holds)
+                self._take(job, demand, LOSES_NODE, free)
+        exhausted: set[Hashable] = set()
+        for job, state in sorted(gangs.items(), key=lambda each: precedence(*each)):
+            kind = None if state.task is None else state.task.form, job.queue, state.domain
+            had, state.fitting, self._before[job] = state.fitting, 0, len(self._holds)
+            if kind not in exhausted:
+                demand = Demand(dict.fromkeys(needed_tasks(job), state.domain), state.label, state.deadline)
+                main = None if state.task is None else state.task.request
+                state.fitting = self._take(job, demand, _WAITS, free, main)
+            if state.fitting < state.pods:
+                exhausted.add(kind)
+            elif had < state.pods:
+                ssn.reconsider(job)  # it starts now, or learns that these nodes do not suit it
+                for claimant in scale_ups.give_way(job):
+                    self._ceded[claimant] = *self._ceded.get(claimant, ()), job
+                    self._before.pop(job, None)  # its own hold keeps it from starting
+
+    def _take(self, job: Job, demand: Demand, purpose: str, free: FloatArray, main: Request | None = None) -> int:
+        """Hold slots out of `free`, the newest nodes first. Returns how many pods with the `main` request have one."""
+        ssn, fitting = self._ssn, 0
+        held: dict[int, FloatArray] = {}
+        alike: dict[Hashable, list[Task]] = {}
+        for task, domain in demand.domains.items():
+            alike.setdefault((task.form, domain), []).append(task)
+        for tasks in sorted(alike.values(), key=lambda tasks: tasks[-1].request is not main):
+            task, left = tasks[-1], len(tasks)
+            slots = slots_of(ssn, job, task, free)
+            if domain := demand.domains[task]:
+                slots *= ssn.cluster_state.label(demand.label).select(slice(len(slots))).where({domain}.__contains__)
+            if ssn.is_one_per_node is not None and ssn.is_one_per_node(task):
+                slots = np.minimum(slots, 1.0)
+            each = np.array([task.form.request.get(name) for name in ssn.space.names])
+            for row in np.flatnonzero(slots)[::-1][:left].tolist():
+                if count := min(left, int(slots[row])):
+                    held[row] = held.get(row, 0.0 * each) + count * each
+                    free[:, row] -= count * each
+                    left -= count
+            if task.request is main:
+                fitting += len(tasks) - left
+        if held:
+            until = ssn.now + demand.until - ssn.steady
+            self._holds[job] = Hold(job, purpose, until, tuple(held), np.array(list(held.values())))
+        return fitting
+
+    def _respected(self, ask: Ask) -> int:
+        """Return how many holds count for a pod: none if it completes a running gang, or has a nominated node."""
+        if ask.job is not None and (ask.job.partially_bound or nominated_node_name(ask.task)):
+            return 0
+        return self._before.get(ask.job, len(self._holds))
+
+    def _version(self, ask: Ask) -> Hashable:
+        return self._respected(ask), self._ceded.get(ask.job), self._ssn.uid, self._ssn.cluster.room_log.position
+
+    def _refuse(self, ask: Ask, nodes: Nodes, verdict: Any) -> None:
+        closed = self._closed(ask.request, self._respected(ask), self._ceded.get(ask.job, ()))
+        verdict.fail(closed[nodes.rows], REASON, UNSCHEDULABLE)
+
+    def _hint(self, ask: Ask, openings: Openings) -> RetryHint | None:
+        if self._respected(ask) < len(self._holds) or ask.job in self._ceded:
+            return None
+        return RetryHint(partial(self._room, ask.request, openings), 1.0, (REASON, openings))
+
+    def _room(self, request: Request, openings: Openings) -> float:
+        """Return an upper bound of the slots that all holds leave."""
+        if (room := openings.room()) in (0.0, inf) or not self._holds:
+            return room
+        closed = self._closed(request, len(self._holds))
+        return float(sum([pods for row, pods in openings.rows.items() if not closed[row]]))
+
+    def _closed(self, request: Request, count: int, ignored: tuple[Job, ...] = ()) -> BoolArray:
+        """Return by row whether the first holds leave too little for a pod."""
+        table = self._ssn.node_table
+        held = np.zeros((table.n, self._ssn.space.width))
+        for job, hold in islice(self._holds.items(), count):
+            if hold.amounts is not None and job not in ignored and _stands(job, hold):
+                held[list(hold.rows)] += hold.amounts
+        refused = np.zeros(table.n, dtype=np.bool_)
+        for column, amount in request.items:
+            if amount > 0:
+                refused |= (held[:, column] > 0) & (
+                    table.future[column, : table.n] - held[:, column] <= amount - EPSILON
+                )
+        return refused
+
+
+def _unused(holds: dict[Job, Hold]) -> list[Hold]:
+    return [hold for job, hold in holds.items() if _stands(job, hold)]
+
+
+def _stands(job: Job, hold: Hold) -> bool:
+    """Return False for the hold of a waiting gang that has been placed in this session."""
+    return hold.purpose == LOSES_NODE or not job.is_pipelined()

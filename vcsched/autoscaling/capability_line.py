@@ -1,0 +1,162 @@
+"""Holds a queue's capability for the jobs that would be running by now if their nodes existed.
+
+Otherwise the capability that a pod frees would always go to a job that fits the pod's node, whatever the order of jobs.
+"""
+
+from __future__ import annotations
+
+from functools import partial
+from itertools import islice
+from math import inf
+from typing import TYPE_CHECKING, NamedTuple
+
+from vcsched.cache.writes.nominations import nominated_node_name
+from vcsched.framework import orders
+from vcsched.model.waiting import messages
+from vcsched.model.waiting.blocked import RetryHint
+from vcsched.queues.demand import needed_tasks
+from vcsched.reporting.node_requests import lost_in
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from vcsched.autoscaling.room import Rooms
+    from vcsched.framework.plugin import Plugin
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.queue import Queue
+    from vcsched.model.scale_up import ScaleUp
+    from vcsched.model.task import Task
+    from vcsched.model.waiting.notes import Why
+    from vcsched.queues.limits import Capability
+
+
+class _Kind(NamedTuple):
+    queue: str
+    priority: int
+    amounts: tuple[tuple[int, float], ...]  # by column
+
+
+class CapabilityLine:
+    """The jobs that only a capability keeps from asking for nodes, and what is held in the current session."""
+
+    _ssn: Session
+
+    def __init__(self, rooms: Rooms, could_grow_for: Callable[[Job], bool]) -> None:
+        self._rooms, self._could_grow_for = rooms, could_grow_for
+        self._lines: dict[_Kind, dict[Job, ScaleUp]] = {}
+        self._kinds: dict[Job, _Kind] = {}
+        self._changes = -1
+        self._is_open = False
+        self._called: set[Job] = set()  # those whose turn has come in this session
+        self._held: dict[tuple[str, int], dict[int, float]] = {}  # by limiting queue and column, and then by priority
+        self._holders: dict[Job, ScaleUp] = {}
+        self._placed = 0  # how many of the session's placed jobs have been taken out of these
+
+    def join(self, job: Job, state: ScaleUp) -> None:
+        if self._kinds.get(job) != (kind := _Kind(job.queue_name, job.priority, state.amounts)):
+            self.leave(job)
+        self._kinds[job], self._lines.setdefault(kind, {})[job] = kind, state
+
+    def leave(self, job: Job) -> None:
+        if (kind := self._kinds.pop(job, None)) is not None:
+            del self._lines[kind][job]
+            if not self._lines[kind]:
+                del self._lines[kind]
+
+    def open(self, plugin: Plugin, ssn: Session, awaiting: dict[Job, ScaleUp]) -> None:
+        """Give the next jobs their turn, and register the limit that holds their amounts and those of `awaiting`."""
+        self._ssn, self._held, self._called = ssn, {}, set()
+        self._holders, self._placed, self._is_open = {}, 0, True
+        if self._lines and self._changes != ssn.cluster_state.changes:
+            self._changes = ssn.cluster_state.changes
+            self._call_next()
+        for job, state in awaiting.items():
+            self._hold(job, state)
+        if self._held or ssn.cluster_state.replacing:
+            ssn.allocatable.add(plugin, self._fits, why=self._why_not, hint=self._hint, alike=self._standing)
+
+    def close(self) -> None:
+        """End the holds. Retry hints outlive the session, and the next one may have no autoscaler."""
+        self._is_open = False
+
+    def holds_back(self, job: Job) -> bool:
+        """Return whether the holds leave a job too little."""
+        if (state := job.scale_up) is None or state.task is None:
+            return False
+        priority = self._standing(state.task)
+        return any(amount > self._left(job.queue_name, priority, column) for column, amount in state.amounts)
+
+    def _call_next(self) -> None:
+        """Divide what is left of the capabilities in the order of jobs."""
+        ssn, waiting = self._ssn, orders.job_queue(self._ssn)
+        unasked = {queue: ssn.node_requests.unasked(ssn, queue) for queue in {kind.queue for kind in self._lines}}
+        for kind, line in self._lines.items():
+            most = min([unasked[kind.queue][column] / amount for column, amount in kind.amounts], default=0.0)
+            for job in islice(line, int(max(0.0, min(most, len(line))))):
+                if job.pending and job.queue is not None:
+                    waiting.push(job)
+        while waiting:
+            job = waiting.pop()
+            state, needed = self._lines[self._kinds[job]][job], needed_tasks(job)
+            if state.task is not None and ssn.node_requests.ask(ssn, job, needed) is None:
+                self._called.add(job)
+                ssn.touched[job.key], state.granted = job, needed
+                if max(self._rooms.of(ssn, job, state.task, state.label).free.values(), default=0.0) < state.pods:
+                    self._hold(job, state)
+
+    def _capabilities(self, queue: str) -> list[Capability]:
+        return self._ssn.diagnoser.capabilities.by_queue().get(queue, [])
+
+    def _hold(self, job: Job, state: ScaleUp) -> None:
+        if self._capabilities(job.queue_name) and (state.is_confirmed or self._could_grow_for(job)):
+            self._holders[job] = state
+            self._count(job, state, 1.0)
+
+    def _count(self, job: Job, state: ScaleUp, sign: float) -> None:
+        priority = job.priority - state.has_started  # further pods go only before jobs of a lower priority
+        for capability in self._capabilities(job.queue_name):
+            for column, amount in state.amounts:
+                if capability.most[column] < inf:
+                    held = self._held.setdefault((capability.queue, column), {})
+                    held[priority] = held.get(priority, 0.0) + sign * amount
+
+    def _standing(self, task: Task) -> float:
+        """Return the lowest priority of the holds that count for a pod. None does if its job has its turn."""
+        job = task.job
+        if job is None or job.partially_bound or nominated_node_name(task):
+            return inf
+        state = job.scale_up
+        has_turn = state is not None and not state.has_started and (job in self._holders or job in self._called)
+        return inf if has_turn else float(job.priority)
+
+    def _left(self, queue: str, priority: float, column: int) -> float:
+        """Return what the holds leave of the capabilities over a queue, or infinity if none counts."""
+        if priority == inf or not self._is_open:
+            return inf
+        placed, left = self._ssn.placed, inf
+        for job in islice(reversed(placed.values()), max(0, len(placed) - self._placed)):
+            if job in self._holders and job.is_pipelined():  # it is charged now
+                self._count(job, self._holders.pop(job), -1.0)
+        self._placed = len(placed)
+        for capability in self._capabilities(queue):
+            lost = lost_in(self._ssn, capability.members).get(column, 0.0)
+            by_priority = self._held.get((capability.queue, column), {})
+            if held := lost + sum([amount for of, amount in by_priority.items() if of >= priority]):
+                left = min(left, capability.left(self._ssn.queue_table.cells.charged, column) - held)
+        return left
+
+    def _hint(self, queue: Queue, task: Task) -> RetryHint | None:
+        """Return what a pod lacks, or None if the holds leave it enough."""
+        priority = self._standing(task)
+        for column, amount in task.request.items:
+            if amount > max(0.0, self._left(queue.name, priority, column)):
+                left = partial(self._left, queue.name, priority, column)
+                return RetryHint(left, amount, ("line", queue.name, priority, column))
+        return None
+
+    def _fits(self, queue: Queue, task: Task) -> bool:
+        return self._hint(queue, task) is None
+
+    def _why_not(self, queue: Queue, task: Task) -> Why:
+        return messages.HELD_FOR_PURCHASES(queue=queue.name)

@@ -1,0 +1,159 @@
+"""What an autoscaler's pools say about a pod before it has asked. The Cluster Autoscaler describes none of its own."""
+
+from __future__ import annotations
+
+from collections import Counter
+from contextlib import suppress
+from math import inf
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+import numpy as np
+
+from vcsched.autoscaling.competing_requests import could_use
+from vcsched.cache.autoscaling.autoscaler import main_resource
+from vcsched.kube.keys import GPU_PRODUCT, INSTANCE_TYPE, KARPENTER_POOL, NVIDIA_GPU
+from vcsched.kube.link import NodePool
+from vcsched.model.amounts.gpu_types import is_gpu
+from vcsched.model.amounts.resources import amounts
+from vcsched.model.rules.taints import untolerated
+from vcsched.queues.demand import needed_tasks
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.cache.cluster_state import ClusterState
+    from vcsched.columns.table import FloatArray, IntArray
+    from vcsched.model.job import Job
+    from vcsched.model.node import Node
+    from vcsched.model.task import Task
+    from vcsched.shares.usable import Usable
+
+NODES: Final = "nodes"  # a resource in the limits of a NodePool
+
+
+class Obstacle(NamedTuple):
+    """Why a job cannot get its nodes. It is not certain if unknown instance types might suffice."""
+
+    sentence: str
+    is_certain: bool
+
+
+def pools_for(cache: SchedulerCache, task: Task, *, guesses: bool = True) -> list[NodePool]:
+    """Return the pools that might add a node for a pod. Their instance types are unknown. If some pools show that they
+    have the pod's GPUs, it `guesses` that the others have none."""
+    pools = [pool for pool in cache.autoscaler.found.pools or (NodePool(),) if could_use(task, pool.labels)]
+    if guesses and is_gpu(resource := main_resource(task)):
+        pools = [pool for pool in pools if _shows_gpus(cache.cluster_state, pool, resource)] or pools
+    else:  # nodes without GPUs are cheaper
+        gpus = {NVIDIA_GPU, *filter(is_gpu, cache.cluster_state.space.names)}
+        pools.sort(key=lambda pool: any(_shows_gpus(cache.cluster_state, pool, name) for name in gpus))
+    return [pool for pool in pools if not untolerated(pool.taints, task.form.spec.tolerations)]
+
+
+def _shows_gpus(state: ClusterState, pool: NodePool, resource: str) -> bool:
+    is_tainted = any(taint.key == resource for taint in pool.taints)
+    if is_tainted or pool.labels.get(GPU_PRODUCT) != [] or limits_of(pool).get(resource):
+        return True
+    column = state.space.index.get(resource)
+    return column is not None and bool(state.nodes.alloc[column, rows_of(state, pool)].any())
+
+
+def rows_of(state: ClusterState, pool: NodePool) -> IntArray:
+    return np.flatnonzero(state.label(KARPENTER_POOL).select(slice(state.nodes.n)).where({pool.name}.__contains__))
+
+
+def limits_of(pool: NodePool) -> dict[str, float]:
+    limits: dict[str, float] = {}
+    for name, value in pool.limits.items():
+        with suppress(ValueError):
+            limits |= {name: float(value)} if name == NODES else amounts({name: value})
+    return limits
+
+
+def times_within(limits: Mapping[str, float], size: Mapping[str, float]) -> float:
+    """Return how often a size fits into limits, which is infinity if they concern none of its resources."""
+    return max(0.0, min([limit // size[name] for name, limit in limits.items() if size.get(name)], default=inf))
+
+
+def size_of(node: Node) -> dict[str, float]:
+    """Return what a node takes of its pool's limits."""
+    return amounts(node.obj.status.capacity) | {NODES: 1.0}
+
+
+def has_one_size(pool: NodePool) -> bool:
+    return len(pool.labels.get(INSTANCE_TYPE, ())) == 1
+
+
+class Ceiling:
+    """How many of a job's `pods` like `task` the nodes could hold if they were empty and the pools at their limits.
+    `slots` are those of the present nodes, and `likely` assumes that new nodes are like them."""
+
+    def __init__(self, cache: SchedulerCache, usable: Usable, job: Job, task: Task, pods: int) -> None:
+        self._cache, self.task, self.pods, table = cache, task, pods, cache.cluster_state.nodes
+        self.slots: FloatArray = usable.pools().slots(task.form, usable.groups_of(job), table.alloc[:, : table.n])
+        self.resource: str = main_resource(task)
+        self._pools = pools_for(cache, task)
+        self.likely: float = self._with(self._pools, keeps_sizes=True)
+
+    def _with(self, pools: list[NodePool], *, keeps_sizes: bool) -> float:
+        state, most = self._cache.cluster_state, float(self.slots.sum())
+        for pool in pools:
+            rows, limits, request = rows_of(state, pool), limits_of(pool), self.task.request.by_name
+            pods, size = times_within(limits, request), self._known_size(pool, rows) if keeps_sizes else {}
+            if size.get(self.resource):  # a booting node has no GPUs yet
+                if holds := times_within(size, request):
+                    pods = holds * times_within(limits, size)
+                elif has_one_size(pool):
+                    pods = 0.0
+            most += max(0.0, pods - float(self.slots[rows].sum()))
+        return most
+
+    def _known_size(self, pool: NodePool, rows: IntArray) -> dict[str, float]:
+        """Return the size of a pool's largest node, or of its last one, unless it now lists other instance types. A
+        ceiling is an upper bound, whereas a trial copies the smallest node that suits, as an autoscaler would."""
+        state = self._cache.cluster_state
+        offered = state.nodes.alloc[state.space.index[self.resource], rows]
+        node = self._cache.autoscaler.last_removed.get(pool.name)
+        if offered.any():
+            node = state.node_at[int(rows[offered.argmax()])]
+        own = "" if node is None else node.labels.get(INSTANCE_TYPE, "")
+        return {} if node is None or (own and own not in pool.labels.get(INSTANCE_TYPE, [own])) else size_of(node)
+
+    def obstacle(self) -> Obstacle:
+        """Return why `likely` is too few."""
+        others = [pool for pool in pools_for(self._cache, self.task, guesses=False) if pool not in self._pools]
+        if self._with(self._pools, keeps_sizes=False) >= self.pods:
+            doubt = ", with nodes of the size seen so far"
+        elif self._with(self._pools + others, keeps_sizes=False) >= self.pods:
+            doubt = f", unless {_named(others, 'or')} can add GPUs"
+        else:
+            doubt = ""
+        return Obstacle(self._cause() + doubt, not doubt)
+
+    def _cause(self) -> str:
+        if self._pools and self.likely:
+            return f"the limits of {_named(self._pools, 'and')} allow at most {self.likely:.0f} of its {self.pods} pods"
+        if self._pools:
+            return f"{_named(self._pools, 'and')} can add no node that holds one of its pods"
+        for pool in self._cache.autoscaler.found.pools:
+            taint = untolerated(pool.taints, self.task.form.spec.tolerations)
+            if taint is not None and could_use(self.task, pool.labels):
+                return f"it does not tolerate the taint {taint.key} of NodePool {pool.name}"
+        return "its node selector and affinity suit no NodePool"
+
+
+def _named(pools: list[NodePool], conjunction: str) -> str:
+    return f" {conjunction} ".join([f"NodePool {pool.name}" for pool in pools])
+
+
+def ceilings_of(cache: SchedulerCache, usable: Usable, job: Job) -> list[Ceiling]:
+    """Return one for each kind of pod that a job needs, unless it runs in a fixed pool."""
+    needed = needed_tasks(job)
+    counts, kinds = Counter([task.form for task in needed]), {task.form: task for task in needed}
+    scaling = [task for task in kinds.values() if cache.autoscaler.adds_nodes_for(task)]
+    return [Ceiling(cache, usable, job, task, counts[task.form]) for task in scaling]
+
+
+def obstacle_of(ceilings: list[Ceiling]) -> Obstacle | None:
+    return next((each.obstacle() for each in ceilings if each.likely < each.pods), None)

@@ -1,0 +1,119 @@
+"""What happens to a job between two attempts to get nodes."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from vcsched.model.scale_up import DAY_S
+
+if TYPE_CHECKING:
+    from vcsched.autoscaling.answers import Answers
+    from vcsched.autoscaling.room import Room
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.scale_up import ScaleUp
+
+
+def follow_pause(ssn: Session, job: Job, state: ScaleUp, room: Room) -> None:
+    """Lengthen a pause if nodes have come for nothing, and shorten it if a new attempt could start the job."""
+    state.has_pool = state.has_pool or room.has_pool
+    has_arrived = room.newest >= state.asked_at
+    would_fit = max(room.capacity.values(), default=0.0) >= state.pods
+    if has_arrived and state.uncharged_s:
+        state.uncharged_s = max(state.uncharged_s, 0.0 if would_fit else state.longest_kept_s)
+        state.charge(ssn.steady)
+        state.due = 0.0
+    state.expects_some = state.uncharged_s > 0 and leaves_spare_nodes(ssn, state)
+    state.has_new_nodes = has_arrived and state.is_confirmed and would_fit and _is_recent(ssn, state)
+    if state.has_new_nodes and job.deferral is not None and (at := job.deferral.latest or 0.0) > ssn.now:
+        state.end_pause(ssn.steady + at - ssn.now)  # with these nodes it may evict then
+    if state.peaks is not None:
+        domain = _freed_domain(state.peaks, room, state.pods)
+        size = state.peak_slots()
+        state.headroom = size - sum(room.capacity.values()) if size else None
+        if domain is not None:
+            state.domain = domain
+            state.expect_room()
+    if (domain := _domain_with_room(state, room, ssn.steady)) is not None:
+        state.domain, state.short_pauses = domain, state.short_pauses + 1
+        state.expect_room()
+    if state.label and sum(room.free.values()) >= state.pods:
+        state.was_scattered = state.failures == 1
+    elif state.was_scattered and len(room.free) <= 1 and not ssn.cache.autoscaler.leaving:
+        state.end_pause()  # if the domains share one maximum, a single one can grow now
+
+
+def forget_outdated_failure(ssn: Session, job: Job, state: ScaleUp) -> None:
+    """Treat a job as new if only a capability keeps it from another attempt that may succeed. A failed job does not
+    compete for the capability, so a busy queue would never let it ask again."""
+    is_outdated = state.has_new_chance or (state.has_pool and ssn.now > state.asked_at + DAY_S)
+    if is_outdated and (state.is_capped or state.is_denied):
+        state.cause, state.peaks, state.headroom = "", None, None
+        state.end_pause()
+        ssn.reconsider(job)
+        ssn.committed()
+
+
+def _freed_domain(peaks: dict[str, tuple[float, float]], room: Room, pods: int) -> str | None:
+    """Update the peaks of a full pool, and return a domain that could buy enough again since pods have left it."""
+    for domain in sorted({*peaks, *room.capacity}):
+        size, most_used = peaks.get(domain, (0.0, 0.0))
+        size, used = max(size, room.capacity.get(domain, 0.0)), room.used(domain)
+        peaks[domain] = size, max(most_used, used)
+        if used < most_used and _could_buy(room, domain, size, pods):
+            return domain
+    return None
+
+
+def note_size(state: ScaleUp, room: Room, answers: Answers) -> None:
+    """Record what the answers show of a pool's size. Its peak can be lower, because ordered nodes may never come, or
+    the first may be removed before the last are ready."""
+    is_answered = answers.is_for_main and (answers.has_purchase or answers.refused > 0)
+    if is_answered and state.pods > 1 and (state.domain or not state.label):
+        size = room.used(state.domain) + state.pods - (0 if answers.is_temporary else answers.refused)
+        state.sizes[state.domain] = max(size, state.sizes.get(state.domain, 0.0))
+
+
+def _domain_with_room(state: ScaleUp, room: Room, steady: float) -> str | None:
+    """Return a domain that should be able to buy the missing nodes, once the short pause is over. Pods that leave a
+    full pool end the first such pause, because no failure has put its size in doubt yet."""
+    for domain, size in state.sizes.items():
+        _, most_used = (state.peaks or {}).get(domain, (0.0, 0.0))
+        is_due = steady >= state.short_pause_until or (room.used(domain) < most_used and not state.short_pauses)
+        if is_due and _could_buy(room, domain, size, state.pods):
+            return domain
+    return None
+
+
+def _could_buy(room: Room, domain: str, size: float, pods: int) -> bool:
+    """Return whether a domain lacks nodes for these pods, and would hold them at its full size."""
+    return size - room.used(domain) >= pods > room.free.get(domain, 0.0)
+
+
+def keeps_reserved_nodes(ssn: Session, job: Job, state: ScaleUp, room: Room) -> bool:
+    """Return whether a reservation is worth empty nodes that no other job wants. It is if its start is near. One that
+    would end without them keeps them for one wait, and for good once the job has waited for a day."""
+    if room.used("") < state.pods and (_is_recent(ssn, state) or ssn.now > job.created + DAY_S):
+        return True
+    soon = ssn.now + ssn.cache.options.node_wait_s
+    return job.reserved is not None and job.reserved.at <= soon and not job.reserved_by_guess
+
+
+def leaves_spare_nodes(ssn: Session, state: ScaleUp) -> bool:
+    """Return whether a gang has been refused a part of its nodes, while the others may still be on their way."""
+    if state.has_given_way or not (state.is_confirmed and state.pods > 1):
+        return False
+    if state.is_open:
+        return state.has_pending_refusal
+    return state.was_refused and _is_recent(ssn, state) and ssn.cache.autoscaler.is_growing()
+
+
+def refused_guarantees(ssn: Session, job: Job, state: ScaleUp, room: Room) -> list[int]:
+    """Return the columns in which a job that would fit the nodes is within its queue's guarantee."""
+    if job.queue is None or state.task is None or sum(room.capacity.values()) < state.pods:
+        return []
+    return ssn.queue_table.guaranteed_columns(job.queue.row, state.task.request.items, state.pods)
+
+
+def _is_recent(ssn: Session, state: ScaleUp) -> bool:
+    return ssn.now < state.asked_at + ssn.cache.options.node_wait_s

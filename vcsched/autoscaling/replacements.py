@@ -1,0 +1,78 @@
+"""Asks for nodes for the ranks whose nodes are marked for removal, before their replacements exist."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from vcsched.autoscaling.arrivals import Demand
+from vcsched.autoscaling.shortfall import domains_of, requests_in_place
+from vcsched.cache.autoscaling.autoscaler import removal_warning
+from vcsched.cache.autoscaling.request_pods import NodeRequest
+from vcsched.cache.job_states import STOPPED, state_of
+from vcsched.kube.keys import DO_NOT_DISRUPT, KARPENTER_POOL
+from vcsched.model import readiness
+from vcsched.model.status import HOLDING, RELEASING
+
+if TYPE_CHECKING:
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.node import Node
+    from vcsched.model.task import Task
+
+_PURPOSE: Final = "replacement"
+
+
+class _Rank(NamedTuple):
+    request: NodeRequest
+    until: float  # Karpenter may keep an expired node marked for days
+    label: str
+    domain: str  # "" if the rank may go anywhere
+
+
+class Replacements:
+    """A request lasts until the rank's replacement can ask itself, and at most for the wait for nodes."""
+
+    def __init__(self) -> None:
+        self._ranks: dict[Job, dict[str, _Rank]] = {}  # by uid
+
+    def demands(self, steady: float) -> dict[Job, Demand]:
+        """Return the ranks that still ask, for which free slots are held."""
+        found = {}
+        for job, ranks in self._ranks.items():
+            if job.attached and (asking := [rank for rank in ranks.values() if rank.until > steady]):
+                domains = {rank.request.task: rank.domain for rank in asking}
+                found[job] = Demand(domains, max(rank.label for rank in asking), asking[0].until)
+        return found
+
+    def update(self, ssn: Session) -> None:
+        endangered: dict[Job, dict[str, Task]] = {}
+        for node in ssn.cache.autoscaler.leaving.values():
+            for task in node.tasks.values():
+                if task.job is not None and task.job.min_available > 1 and _needs_request(task, node):
+                    endangered.setdefault(task.job, {})[task.uid] = task
+        for job in dict.fromkeys([*self._ranks, *endangered]):
+            ranks = self._current(ssn, job, self._ranks.pop(job, {}), endangered.get(job, {}))
+            if ranks:
+                self._ranks[job] = ranks
+            wanted = [rank.request for rank in ranks.values() if rank.until > ssn.steady]
+            ssn.cache.autoscaler.request_pods.want(job, wanted, _PURPOSE)
+
+    def _current(self, ssn: Session, job: Job, known: dict[str, _Rank], there: dict[str, Task]) -> dict[str, _Rank]:
+        if not (ssn.cache.autoscaler.is_on and job.attached) or state_of(ssn.cache, job) in STOPPED:
+            return {}
+        if new := [task for uid, task in there.items() if uid not in known]:
+            until = ssn.steady + ssn.cache.options.node_wait_s
+            label, homes = domains_of(ssn, job)
+            for each in requests_in_place(ssn, job, new, label, homes):
+                known[each.task.uid] = _Rank(each, until, label, homes.get(each.task, ""))
+            for node in sorted({task.node_name for task in new if task.uid in known}):
+                ssn.event(job, "Warning", "NodeLeaving", f"{removal_warning(node)}. Another node is requested")
+        running = {uid: rank for uid, rank in known.items() if uid in there and there[uid].status != RELEASING}
+        lost = [(uid, rank) for uid, rank in known.items() if uid not in running]
+        return running | dict(lost[: max(0, job.min_available - readiness.valid(job.counts))])
+
+
+def _needs_request(task: Task, node: Node) -> bool:
+    """Karpenter buys by itself for the unprotected pods of a node that it removes."""
+    is_moved = KARPENTER_POOL in node.labels and task.pod.metadata.annotations.get(DO_NOT_DISRUPT) != "true"
+    return (task.status in HOLDING or task.status == RELEASING) and not (task.is_placeholder or is_moved)

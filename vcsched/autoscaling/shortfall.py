@@ -1,0 +1,181 @@
+"""Which pods of a job lack nodes, and what those nodes must be like beyond what the pods tell an autoscaler."""
+
+from __future__ import annotations
+
+from itertools import islice
+from math import inf
+from typing import TYPE_CHECKING, Final
+
+from vcsched.autoscaling.manifests import can_be_requested, request_for, terms_of
+from vcsched.cache.autoscaling.autoscaler import main_resource
+from vcsched.kube import keys
+from vcsched.model.amounts.gpu_types import split_name
+from vcsched.model.amounts.resources import dearness
+from vcsched.model.rules.selectors import IN, NOT_IN, Requirement, requirement
+from vcsched.model.status import ALLOCATED, PIPELINED
+from vcsched.queues.demand import needed_tasks
+
+if TYPE_CHECKING:
+    from vcsched.autoscaling.room import Room
+    from vcsched.cache.autoscaling.request_pods import NodeRequest
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.node import Node
+    from vcsched.model.task import Task
+    from vcsched.topology.layout import GangPart
+
+_FURTHER_PODS: Final = 200  # a job asks with request pods for no more at a time, unless its minimum is larger
+_CHOSEN_LABELS: Final = frozenset({
+    keys.ZONE, keys.REGION, keys.OLD_ZONE, keys.OLD_REGION, keys.GPU_PRODUCT, keys.INSTANCE_TYPE,
+    "cloud.google.com/gke-nodepool", "eks.amazonaws.com/nodegroup", "kubernetes.azure.com/agentpool",
+})  # fmt: skip
+"""Labels whose values an autoscaler knows before it buys. Asked for a rack, it may buy until it reaches its maximum."""
+
+
+def domains_of(ssn: Session, job: Job) -> tuple[str, dict[Task, str]]:
+    """Return the label of the domain that an autoscaler can choose for a job's pods, or "". Also return for each pod
+    that it confines the domain in which the others of its part run, or "" if none do."""
+    layout = ssn.topology.layout(job)
+    parts = [] if layout is None else list(layout.gang.walk())
+    known = _CHOSEN_LABELS.union(ssn.cache.autoscaler.found.labels) if parts else _CHOSEN_LABELS
+    label = next((_label(part) for part in parts if _label(part) in known), "")
+    homes: dict[Task, str] = {}
+    for part in [part for part in parts if label and _label(part) == label]:
+        nodes = [ssn.cluster_state.node_at[row] for row in part.rows()]
+        values = {node.labels.get(label, "") for node in nodes if node is not None}
+        if len(values) > 1 or "" in values:
+            return "", {}
+        homes = dict.fromkeys(part.tasks, min(values, default="")) | homes
+    return label, homes
+
+
+def _label(part: GangPart) -> str:
+    rule = part.constraint
+    if rule is None or not rule.is_hard:
+        return ""
+    return rule.key[-rule.limit] if 0 < rule.limit <= len(rule.key) else ""
+
+
+def requests_in_place(
+    ssn: Session, job: Job, tasks: list[Task], label: str, homes: dict[Task, str]
+) -> list[NodeRequest]:
+    """Return the requests for pods that have a node, each within its domain from `domains_of`."""
+    return [
+        request_for(ssn, job, task, [Requirement(label, IN, (homes[task],))] if homes.get(task) else [])
+        for task in tasks
+        if can_be_requested(task)
+    ]
+
+
+def requests_to_keep(ssn: Session, job: Job) -> list[NodeRequest]:
+    """Return the requests that keep the nodes which look empty, but are held for a job's later stage or until its
+    victims have terminated. An autoscaler packs requests in its own way, so each held placeholder gets one."""
+    if not (job.awaits_stage or job.counts[PIPELINED]):
+        return []
+    unbound = [task for task in job.tasks.values() if task.node is not None and _is_unbound(task)]
+    alone = [task for task in unbound if ssn.cache.autoscaler.adds_nodes_for(task) and _looks_empty(task.node)]
+    label, homes = domains_of(ssn, job)
+    return requests_in_place(ssn, job, unbound if alone and not job.counts[PIPELINED] else alone, label, homes)
+
+
+def _is_unbound(task: Task) -> bool:
+    return task.is_placeholder or task.status in (ALLOCATED, PIPELINED)
+
+
+def _looks_empty(node: Node | None) -> bool:
+    return node is not None and all(task.job is None or _is_unbound(task) for task in node.tasks.values())
+
+
+class Shortfall:
+    """The `needed` pods of a job. `task` is the largest of those with the dearest resource, and `pods` are like it.
+    `tasks` are the needed pods and some further ones. `by_type` is what they may come to take of limited GPU types."""
+
+    def __init__(self, ssn: Session, job: Job) -> None:
+        self._ssn, self._job = ssn, job
+        self.needed = needed_tasks(job)
+        self.task = max({task.form: task for task in self.needed}.values(), key=_size)
+        self.pods = len([task for task in self.needed if task.request is self.task.request])
+        further = [task for task in islice(job.pending.values(), _FURTHER_PODS) if not task.gated]
+        self.tasks = list(dict.fromkeys(self.needed + further))
+        is_forbidden = job.scale_up is not None and ssn.steady < job.scale_up.forbidden_until
+        self.can_request = not is_forbidden and all(can_be_requested(task) for task in self.needed)
+        self.label = ""
+        self._homes: dict[Task, str] = {}
+        self._groups: list[Requirement] = []
+        self.pods_of_type: dict[str, int] = {}
+        self.by_type: dict[int, float] = {}
+        if self.can_request:
+            self.label, self._homes = domains_of(ssn, job)
+            self._groups = self._node_groups()
+            self._count_types()
+        self.is_steered: bool = bool(self.label or self._groups or self.pods_of_type)
+        self.has_choice = any(self._homes.get(task) == "" for task in self.needed)
+
+    def next_domain(self, room: Room, refused: set[str]) -> str:
+        """Return the domain to ask for: its own, or the one that lacks the fewest nodes. It is "" if none is known."""
+        ssn, label = self._ssn, self.label
+        if not self.has_choice:
+            return self._homes.get(self.task, "")
+        of_pools = ssn.cache.autoscaler.found.labels.get(label, [])
+        known = {value for value in ssn.cluster_state.label(label).values if value}.union(of_pools) - refused
+        for task in {task if task.volume_claims else task.form: task for task in self.needed}.values():
+            known = {value for value in known if task not in self._homes or self._accepts(task, label, value)}
+
+        def merit(value: str) -> tuple[float, bool, bool]:
+            return room.free.get(value, 0.0), value in of_pools, value in room.capacity
+
+        return max(sorted(known), key=merit, default="")
+
+    def requests(self, tasks: list[Task], domain: str, refused: set[str]) -> list[NodeRequest]:
+        """Return the request pods for those pods that cannot ask themselves. While no domain is known, a single one
+        asks for a node, which then shows one."""
+        ssn, job = self._ssn, self._job
+        if self.has_choice and not domain:
+            elsewhere = [requirement(self.label, NOT_IN, refused)] if refused else []
+            return [request_for(ssn, job, self.task, self._of_queue(0) + elsewhere)]
+        return [
+            request_for(ssn, job, task, self.conditions(task, domain, number))
+            for number, task in enumerate(tasks if self.can_request else [])
+            if self.is_steered or task.is_placeholder
+        ]
+
+    def conditions(self, task: Task, domain: str, number: int = 0) -> list[Requirement]:
+        """Return what its queue and topology require of the node for the pod at a position in `tasks`."""
+        value = (self._homes[task] or domain) if task in self._homes else ""
+        return self._of_queue(number) + ([Requirement(self.label, IN, (value,))] if value else [])
+
+    def _accepts(self, task: Task, label: str, value: str) -> bool:
+        return any(all(part.accepts(value) for part in term if part.key == label) for term in terms_of(self._ssn, task))
+
+    def _node_groups(self) -> list[Requirement]:
+        """Return the queue's node groups. An autoscaler may not know their label while it has no such node, so a
+        refused job then asks for any."""
+        ssn, groups, state = self._ssn, self._ssn.usable.groups_of(self._job), self._job.scale_up
+        if not groups or None in groups:
+            return []
+        is_unknown = state is not None and state.cause and keys.NODE_GROUP not in ssn.cache.autoscaler.found.labels
+        if is_unknown and not ssn.usable.pools().reach(self.task.form, None).slots:
+            return []
+        return [requirement(keys.NODE_GROUP, IN, [group for group in groups if group])]
+
+    def _count_types(self) -> None:
+        """Find how many pods may ask for each GPU type that a capability limits, and that their nodes would decide."""
+        ssn, request = self._ssn, self.task.request
+        for column in [column for types in ssn.type_columns.of_base.values() for column in types]:
+            resource, types = split_name(name := ssn.space.names[column])
+            each, left = request.get(resource), ssn.node_requests.left(ssn, self._job, column)
+            if each and left < inf and not request.get(name) and self._accepts(self.task, keys.GPU_PRODUCT, types[0]):
+                pods = min(len(self.tasks), int(left // each)) if left >= self.pods * each else 0
+                self.by_type[column] = pods * each
+                if pods < len(self.tasks) and (not pods or len(self.tasks) > len(self.needed)):
+                    self.pods_of_type[types[0]] = pods
+
+    def _of_queue(self, number: int) -> list[Requirement]:
+        """Return what the queue requires of the node for the pod at a position in `tasks`."""
+        barred = [gpu_type for gpu_type, pods in self.pods_of_type.items() if pods <= number]
+        return self._groups + ([requirement(keys.GPU_PRODUCT, NOT_IN, barred)] if barred else [])
+
+
+def _size(task: Task) -> tuple[tuple[bool, bool, tuple[int, str]], float]:
+    name = main_resource(task)
+    return dearness(name), task.request.get(name)

@@ -1,0 +1,89 @@
+"""At a pool's maximum, a job takes the nodes that come for another one before it evicts. That loses no work."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from vcsched.autoscaling.competing_requests import compete
+from vcsched.autoscaling.pauses import leaves_spare_nodes
+from vcsched.queues.demand import needed_tasks
+from vcsched.shares.borrowing import borrows, reclaims, total_of
+
+if TYPE_CHECKING:
+    from collections.abc import Collection
+
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.scale_up import ScaleUp
+
+
+class SpareNodes:
+    """The nodes on their way: for gangs that were refused the rest, and for jobs that await them. Those of the
+    `complete` gangs are all ready."""
+
+    def __init__(self, ssn: Session, states: dict[Job, ScaleUp], complete: Collection[Job] = ()) -> None:
+        self._ssn = ssn
+        buyers = [(job, state) for job, state in states.items() if state.is_confirmed and job not in complete]
+        self._refused = [state for _, state in buyers if leaves_spare_nodes(ssn, state)]
+        counts = ssn.configuration.may_evict and ssn.cache.autoscaler.is_growing()
+        ordered = [(job, state.task) for job, state in buyers if counts and state.awaits and state.task is not None]
+        self._ordered = {(task.form, job.queue, job.priority): task for job, task in ordered}
+
+    def offer(self, job: Job, state: ScaleUp) -> None:
+        """Have a refused job wait while it might get some. A series of orders must not delay it for ever."""
+        is_patient = self._ssn.steady < state.first_deadline
+        state.may_inherit = is_patient and any(
+            gang is not state and compete(state.task, gang.task) for gang in self._refused
+        )
+        if state.awaits_spare != (state.may_inherit or (is_patient and self._may_displace(job, state))):
+            state.awaits_spare = not state.awaits_spare
+            self._ssn.reconsider(job)
+            self._ssn.committed()
+
+    def _may_displace(self, job: Job, state: ScaleUp) -> bool:
+        return any(
+            (queue is not job.queue or priority < job.priority) and compete(state.task, task)
+            for (_, queue, priority), task in self._ordered.items()
+        )
+
+
+def claimants_of(ssn: Session, gang: Job, states: dict[Job, ScaleUp]) -> list[Job]:
+    """Return the jobs that might evict a gang as soon as it starts. Call it when all its nodes are ready, so that the
+    shares include them. An autoscaler that cannot serve them all may have refused the pods of any."""
+    if gang.partially_bound or not ssn.configuration.may_evict:
+        return []
+    own, refused = states[gang], [job for job, state in states.items() if _is_refused(state)]
+    claimants = _outranking(ssn, gang, refused, states)
+    if own.has_pending_refusal or own.has_given_way or any(states[job].has_pool for job in claimants):
+        hopeful = [job for job, state in states.items() if state.awaits and not _is_refused(state)]
+        claimants += _outranking(ssn, gang, hopeful, states)
+    return claimants
+
+
+def _is_refused(state: ScaleUp) -> bool:
+    return state.has_pending_refusal if state.awaits else bool(state.cause)
+
+
+def _outranking(ssn: Session, gang: Job, jobs: list[Job], states: dict[Job, ScaleUp]) -> list[Job]:
+    """Return those of some jobs that might use a gang's nodes, and could preempt or reclaim it."""
+    tasks = {job: task for job in jobs if (task := states[job].task) is not None and not task.never_preempts}
+    kinds = {task.form: task for task in tasks.values()}
+    competing = {form for form, task in kinds.items() if compete(task, states[gang].task)}
+    rivals = [job for job, task in tasks.items() if task.form in competing]
+    found: list[Job] = []
+    if ssn.configuration.preempts:
+        found += [job for job in rivals if job.queue is gang.queue and job.priority > gang.priority]
+    if rivals and _is_reclaimable(ssn, gang, states):
+        found += [job for job in rivals if job.queue is not gang.queue and not borrows(ssn, job)]
+    return found
+
+
+def _is_reclaimable(ssn: Session, gang: Job, states: dict[Job, ScaleUp]) -> bool:
+    """Return whether a gang would borrow beside those of its queue that start in the same session."""
+    queue = gang.queue
+    if queue is None or ssn.exceeds_share is None or not (queue.reclaimable and reclaims(ssn)):
+        return False
+    starting = [
+        job for job, state in states.items() if job.queue is queue and state.awaits and state.fitting >= state.pods
+    ]
+    return ssn.exceeds_share(queue, total_of([task.request for job in starting for task in needed_tasks(job)]))

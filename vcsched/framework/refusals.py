@@ -1,0 +1,152 @@
+"""Records why a job or task was refused in this session, for events, conditions and `vcsched explain`.
+
+Plugins can explain a refusal only while the session is open, so they are asked when it closes. `reasons` decides what
+the job is told.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import TYPE_CHECKING
+
+import numpy as np
+
+from vcsched.framework.faults import FAULTS
+from vcsched.kube.keys import QUEUE_ALLOCATION_GATE
+from vcsched.model.status import Fit
+from vcsched.model.waiting import codes, messages
+from vcsched.model.waiting.fit_errors import FitRecord, everywhere
+from vcsched.model.waiting.notes import Why
+from vcsched.queues.demand import needs_of
+from vcsched.search.nodes import Nodes
+from vcsched.search.rules import Ask, Verdict
+
+if TYPE_CHECKING:
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+
+
+class Refusals:
+    """The refusals of one session. Recording one marks the job as touched, so that its status is reported."""
+
+    def __init__(self, ssn: Session) -> None:
+        self._ssn = ssn
+        self.fits: dict[str, FitRecord] = {}  # by pod uid: what this session found
+        self.node_limits: list[Callable[[Ask, Nodes, Verdict], None]] = []  # the job filters that enforce queue limits
+        self._unmet: dict[str, Why] = {}  # by Volcano's text
+        self._refused: dict[str, Job] = {}
+        self._whys: dict[str, Callable[[], Why | str | None]] = {}  # by job key: the refusing plugin's explanation
+
+    def of_job(self, job: Job, stage: str, sentence: str, text: str = "") -> None:
+        """Record that a job was refused before any node was examined. `text` is Volcano's message for this case, if it
+        has one."""
+        self.record(job, Why(str(stage), str(sentence), text=text))
+
+    def record(self, job: Job, why: Why) -> None:
+        """Record the obstacle of a job."""
+        job.refusal = why
+        self._ssn.touched[job.key] = self._refused[job.key] = job
+
+    def of_task(self, task: Task, fit: FitRecord) -> None:
+        """Record that no node takes a task, with the reasons of the nodes."""
+        job = task.job
+        if job is not None:
+            job.fit_errors[task.uid] = self.fits[task.uid] = fit
+            self._ssn.touched[job.key] = self._refused[job.key] = job
+
+    def unmet(self, why: Why) -> Fit:
+        """Return the answer of a pre-filter that has found something wrong with a pod. `why.text` is its reason."""
+        self._unmet[why.text] = why
+        return Fit.error(why.text)
+
+    def before_nodes(self, refused: Fit) -> FitRecord:
+        """Return the record of a pod that a pre-filter has refused."""
+        fit = everywhere(refused.reason, len(self._ssn.nodes))
+        fit.unmet = self._unmet.get(refused.reason)
+        return fit
+
+    def of_amounts(self, job: Job, why: Callable[[], Why | str | None] | None, text: str = "") -> None:
+        """Record that a job asks for more than it may have. `why` is called when the session closes."""
+        refusal = messages.SHARE_USED(queue=job.queue_name)
+        refusal.text = text
+        self.record(job, refusal)
+        if why is not None:
+            self._whys[job.key] = why
+
+    def by_queue_gate(self, task: Task) -> None:
+        """Record that a task fits its queue but carries the queue allocation gate."""
+        if task.job is not None:
+            self.of_job(task.job, codes.GATED, f"pod {task.key} carries the gate {QUEUE_ALLOCATION_GATE}")
+
+    def by_share(self, job: Job, task: Task) -> None:
+        """Record that the queue's share does not cover a task, unless the job has a refusal already."""
+        if job.refusal is None and job.queue is not None:
+            ssn = self._ssn
+            self.of_amounts(job, ssn.allocatable.speaker(job.queue, task) or ssn.overused.speaker(job.queue))
+
+    def by_topology(self, job: Job, why: Why) -> None:
+        """Record that no domain takes a job."""
+        self.record(job, why)
+
+    def by_overuse(self, job: Job) -> None:
+        """Record that a job was not tried because its queue is overused."""
+        job.forget_reasons()
+        self.by_share(
+            job, next(task for task in job.pending.values() if not (task.best_effort or task.has_foreign_gate))
+        )
+
+    def by_fault(self, job: Job, error: BaseException) -> None:
+        """Record that a plugin raised an error about a job. This replaces the job's other reasons."""
+        job.fit_errors = {}
+        sentence = self._ssn.faults.caught(error, f"job {job.key} waits")
+        self.of_job(job, codes.PLUGIN, f"{sentence}; fix it or take it out of the configuration")
+
+    def withdraw(self, job: Job) -> None:
+        """Drop the refusals of a job that has succeeded in another way."""
+        for uid in job.fit_errors:
+            self.fits.pop(uid, None)
+        job.fit_errors, job.refusal = {}, None
+        self._refused.pop(job.key, None)
+        self._whys.pop(job.key, None)
+
+    def conclude(self) -> None:
+        """Ask the plugins to explain each refusal, and store their answer in `Job.refusal`."""
+        for job in self._refused.values():
+            try:
+                self._conclude(job)
+            except FAULTS as error:
+                self.by_fault(job, error)
+
+    def _conclude(self, job: Job) -> None:
+        refusal = job.refusal
+        if job.queue is None or (not job.pending and not job.pending_phase):
+            return
+        if refusal is not None and refusal.stage not in codes.OF_RESOURCES:
+            return
+        if self.node_limits:
+            self._find_limited_nodes(job)
+        said: Why | str | None = self._ssn.limited.of_plugins(job, needs_of(job)) if self._ssn.limited else None
+        if said is None and refusal is not None and (why := self._whys.get(job.key)) is not None:
+            said = why()
+        if said:
+            job.refusal = said if isinstance(said, Why) else Why(codes.LIMIT, str(said))
+            job.refusal.text = refusal.text if refusal is not None else ""
+
+    def _find_limited_nodes(self, job: Job) -> None:
+        """Record which free nodes a job's queue may not use. The search names only the first filter that refuses a
+        node, which may be a reservation. That one's retry hint would also outlast the limit."""
+        ssn, revised = self._ssn, {}
+        for fit, uid in {fit: uid for uid, fit in job.fit_errors.items() if uid in job.pending}.items():
+            if rows := sorted(fit.closed_to_job):
+                ask, verdict = ssn.search.ask(job.pending[uid]), Verdict(len(rows), [])
+                for refuse in self.node_limits:
+                    refuse(ask, Nodes(ssn.cluster_state, np.array(rows), len(rows)), verdict)
+                if verdict.texts:
+                    numbers = zip(rows, verdict.reasons.tolist(), strict=True)
+                    revised[fit] = fit.with_limits({row: verdict.texts[n - 1] for row, n in numbers if n})
+        if revised:
+            job.fit_errors = {uid: revised.get(fit, fit) for uid, fit in job.fit_errors.items()}
+            if (blocked := job.blocked) is not None:
+                conditions = list(dict.fromkeys([*blocked.conditions, ssn.blocked_jobs.anything_freed()]))
+                ssn.blocked_jobs.block(job, blocked.action, conditions, may_be_bad_luck=blocked.may_be_bad_luck)

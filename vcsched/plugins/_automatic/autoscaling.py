@@ -1,0 +1,68 @@
+"""The rules of a session on a cluster with a node autoscaler."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from vcsched.autoscaling.arrivals import Arrivals
+from vcsched.autoscaling.replacements import Replacements
+from vcsched.autoscaling.scale_ups import ScaleUps
+from vcsched.cache.autoscaling.autoscaler import is_leaving
+from vcsched.cache.pod_owners import controller_ref, is_batch
+from vcsched.framework.plugin import UNRESOLVABLE, Ask, Form, Nodes, Plugin, Verdict, shared_by
+from vcsched.kube.keys import DO_NOT_DISRUPT, SAFE_TO_EVICT
+from vcsched.model.lengths import never_ends
+
+if TYPE_CHECKING:
+    from vcsched.conf.arguments import Arguments
+    from vcsched.framework.session import Session
+    from vcsched.model.task import Task
+
+LEAVING: Final = "node(s) were marked for removal"
+_PROTECTION: Final = {SAFE_TO_EVICT: "false", DO_NOT_DISRUPT: "true"}
+_RAY_SERVICE: Final = "ray.io/serve"
+
+
+def _nothing(_: Form) -> None:
+    """The part of a form that the filter reads."""
+
+
+class Autoscaling(Plugin):
+    """The scheduler puts this after the configured plugins while an autoscaler is on, and once more afterwards."""
+
+    name = "autoscaling"
+
+    def __init__(self, args: Arguments) -> None:
+        super().__init__(args)
+        self.was_on = False
+        self._scale_ups, self._arrivals, self._replacements = ScaleUps(), Arrivals(), Replacements()
+
+    def open(self, ssn: Session) -> None:
+        self.was_on = ssn.cache.autoscaler.is_on
+        if not self.was_on:
+            self._scale_ups.end(ssn)
+            return
+        ssn.scale_ups = self._scale_ups
+        ssn.binding.add(self, protection_of)
+        ssn.predicate.add(self, vector=self.refuse, reads="node")
+        self._scale_ups.begin(ssn)
+        self._scale_ups.line.open(self, ssn, self._scale_ups.awaiting)
+        self._arrivals.open(self, ssn, self._scale_ups, self._replacements.demands(ssn.steady))
+
+    def close(self, ssn: Session) -> None:
+        self._scale_ups.line.close()
+        self._replacements.update(ssn)
+
+    @shared_by(_nothing)
+    def refuse(self, ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
+        """Refuse the nodes that are about to go, also for a pod that tolerates their taint."""
+        verdict.fail(nodes.attribute(is_leaving).where(bool), LEAVING, UNRESOLVABLE)
+
+
+def protection_of(task: Task) -> dict[str, str] | None:
+    """Return the annotations that keep autoscalers from evicting a job's pod. A service would pin its node for ever."""
+    meta = task.pod.metadata
+    is_job = is_batch(task) or controller_ref(meta) is None or (task.job is not None and task.job.min_available > 1)
+    if not is_job or never_ends(task) or _RAY_SERVICE in meta.labels:
+        return None
+    return {key: value for key, value in _PROTECTION.items() if key not in meta.annotations}

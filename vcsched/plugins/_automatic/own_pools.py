@@ -1,0 +1,121 @@
+"""What a queue owns of the CPUs and memory of some nodes, for `protected_share`.
+
+A share of the whole cluster could fill the only nodes that another queue can use. So the nodes with GPUs are divided
+like their GPUs, and the nodes that a job without devices can use are divided like the cluster.
+"""
+
+from __future__ import annotations
+
+from math import ceil, inf
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+import numpy as np
+
+from vcsched.columns.change_log import Cursor
+from vcsched.columns.space import CPU, MEMORY
+from vcsched.model.amounts.gpu_types import is_gpu, is_typed
+from vcsched.model.rules.node_affinity import rule_of
+from vcsched.shares.crowding import has_devices, may_have_pool
+
+if TYPE_CHECKING:
+    from collections.abc import Hashable
+
+    from vcsched.columns.table import FloatArray
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+
+_CACHED: Final = 1_000
+
+
+class Pool(NamedTuple):
+    """The CPUs or the memory of some nodes in service; `nodes` has a byte for each row. The pods that can use just
+    these nodes count against it or, if it `is_awaited` by another queue, all that run there."""
+
+    nodes: bytes
+    column: int
+    size: float
+    is_awaited: bool = False
+
+
+class Pools:
+    """The pools of jobs without devices, cached by form and node groups until a node changes, and with it `version`."""
+
+    _ssn: Session
+
+    def __init__(self) -> None:
+        self.version: object = None
+        self._known: dict[Hashable, list[Pool]] = {}
+        self._of_gpus: set[bytes] = set()  # the nodes of each GPU column
+        self._cursor: Cursor[Job] = Cursor()
+        self._waiting: dict[Job, list[Task]] = {}  # one pending pod of each form
+
+    def begin(self, ssn: Session) -> None:
+        """Start a session."""
+        self._ssn = ssn
+        if self.version is not ssn.usable.pools() or len(self._known) > _CACHED:
+            self.version, self._known = ssn.usable.pools(), {}
+            alloc, in_service = ssn.node_table.alloc[:, : ssn.node_table.n], ssn.usable.pools().in_service
+            self._of_gpus = {((alloc[column] > 0) & in_service).tobytes() for column in gpu_columns(ssn)}
+        if (changed := self._cursor.take(ssn.cluster_state.job_log)) is None:
+            changed = [*self._waiting, *ssn.cluster_state.pending_jobs().values()]
+        for job in changed:
+            self._waiting.pop(job, None)
+            if job.pending and not has_devices(ssn, job):
+                self._waiting[job] = list({task.form: task for task in job.pending.values()}.values())
+
+    def of(self, job: Job, task: Task) -> list[Pool]:
+        """Return the pools that a pod counts against wherever it runs. `beside_gpus` divides the nodes of a GPU."""
+        return [pool for pool in self._usable_by(job, task) if pool.nodes not in self._of_gpus]
+
+    def _usable_by(self, job: Job, task: Task) -> list[Pool]:
+        """Return the pools of the nodes that a pod can use; none if it names its nodes."""
+        usable = self._ssn.usable
+        key = task.form, usable.groups_of(job)
+        if key not in self._known:
+            nodes = usable.pools().reach(*key).allowed & usable.pools().in_service
+            sizes: list[float] = (self._ssn.node_table.alloc[: MEMORY + 1, : len(nodes)] @ nodes).tolist()
+            found = [Pool(nodes.tobytes(), column, size) for column, size in enumerate(sizes) if size]
+            self._known[key] = found if may_have_pool(task) or not rule_of(task.form).restricts else []
+        return self._known[key]
+
+    def awaited(self) -> dict[Pool, set[str]]:
+        """Return the pools that are too full for some pending job, with the queues of those jobs."""
+        usable, table = self._ssn.usable, self._ssn.node_table
+        found: dict[Pool, set[str]] = {}
+        free: dict[Hashable, float] = {}
+        for job, tasks in self._waiting.items():
+            for task in tasks:
+                if (key := (task.form, usable.groups_of(job))) not in free:
+                    free[key] = float(usable.pools().slots(key[0], key[1], table.future[:, : table.n]).sum())
+                if free[key] < len(job.pending) and job.queue is not None and not usable.is_unmet(job.queue, task):
+                    for pool in self._usable_by(job, task):
+                        found.setdefault(pool, set()).add(job.queue_name)
+        return {pool._replace(is_awaited=True): queues for pool, queues in found.items()}
+
+
+def gpu_columns(ssn: Session) -> list[int]:
+    """Return the columns of the GPUs that some node has: their single types, or else the resource."""
+    types = ssn.type_columns
+    bases = [column for column, name in enumerate(ssn.space.names) if is_gpu(name) and not is_typed(name)]
+    return [column for base in bases for column in sorted(types.members(base)) or [base] if ssn.total[column]]
+
+
+def beside_gpus(alloc: FloatArray, parts: dict[int, float], own: list[float]) -> dict[tuple[int, int], float]:
+    """Return a queue's CPUs and memory on the nodes of each GPU column, by that column and resource; infinite if it has
+    all. `parts` are its fractions of those GPUs. It has the same fractions of their nodes, and beside the GPUs of
+    others only as much of its `own` share as lies nowhere else."""
+    nodes = {gpu: alloc[gpu] > 0 for gpu in parts}
+    of_node = np.full(alloc.shape[1], -1.0)
+    for gpu, part in parts.items():
+        of_node[nodes[gpu]] = np.maximum(of_node[nodes[gpu]], min(part, 1.0))
+    of_node[of_node < 0] = 1.0
+    found: dict[tuple[int, int], float] = {}
+    for column in CPU, MEMORY:
+        owned = alloc[column] * of_node
+        rest = alloc[column] - owned
+        owned += rest * max(0.0, own[column] - float(owned.sum())) / (float(rest.sum()) or 1.0)
+        for gpu, rows in nodes.items():
+            amount = float(ceil(float(owned @ rows)))
+            found[gpu, column] = amount if amount < float(alloc[column] @ rows) else inf
+    return found

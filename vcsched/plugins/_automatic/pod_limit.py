@@ -1,0 +1,90 @@
+"""Enforces `pods` in the capability of a queue. Pods are no part of a share, so one rule serves both `proportion` and
+`capacity`."""
+
+from __future__ import annotations
+
+from functools import partial
+from math import inf
+from typing import TYPE_CHECKING
+
+from vcsched.columns.space import PODS
+from vcsched.framework.plugin import Plugin
+from vcsched.framework.rule_points import Limit
+from vcsched.kube import keys
+from vcsched.model.amounts.limits import Excess
+from vcsched.model.status import SUCCEEDED
+from vcsched.model.waiting.blocked import RetryHint
+from vcsched.queues.demand import needs_of
+from vcsched.queues.reasons import over_limit
+
+if TYPE_CHECKING:
+    from vcsched.conf.arguments import Arguments
+    from vcsched.framework.session import Session
+    from vcsched.model.queue import Queue
+    from vcsched.model.task import Task
+    from vcsched.model.waiting.notes import Why
+    from vcsched.queues.limits import Capabilities, Capability
+
+
+class PodLimit(Plugin):
+    """The scheduler puts this after the configured plugins while it `is_needed`."""
+
+    name = "pod-limit"
+    _ssn: Session
+
+    def __init__(self, args: Arguments) -> None:
+        super().__init__(args)
+        self._source: object = None
+        self._limits: dict[str, list[Capability]] = {}  # by queue: its own and its ancestors', if they name pods
+
+    def is_needed(self, capabilities: Capabilities) -> bool:
+        """Return whether some queue limits its pods."""
+        if (by_queue := capabilities.by_queue()) is not self._source:
+            limits = {name: [each for each in own if each.most[PODS] < inf] for name, own in by_queue.items()}
+            self._source, self._limits = by_queue, {name: own for name, own in limits.items() if own}
+        return bool(self._limits)
+
+    def open(self, ssn: Session) -> None:
+        self._ssn, ssn.within_pod_limit = ssn, self.fits
+        ssn.allocatable.add(self, self.fits, why=self.why_not, hint=self.hint, alike=_no_difference, under=self.under)
+
+    def fits(self, queue: Queue, task: Task) -> bool:
+        """Return whether the queue may have this pod, and the others that its gang lacks."""
+        return not self._exceeded(queue, task)
+
+    def why_not(self, queue: Queue, task: Task) -> Why | str:
+        if task.job is None or not (exceeded := self._exceeded(queue, task)):
+            return ""
+        most = exceeded[0].most[PODS]
+        excess = Excess(keys.PODS, most - self._left(exceeded[0]), most, self._wanted(task))
+        return over_limit(exceeded[0].queue, [excess], needs_of(task.job))
+
+    def hint(self, queue: Queue, task: Task) -> RetryHint | None:
+        exceeded = self._exceeded(queue, task)
+        return RetryHint(partial(self._left_of, queue.name), 1.0, ("pods", queue.name)) if exceeded else None
+
+    def under(self, queue: Queue, task: Task) -> list[Limit]:
+        """Return the limits that refuse a pod, each with the queues whose pods count against it."""
+        queues = self._ssn.queues
+        return [Limit([queues[name] for name in each.members], {PODS}) for each in self._exceeded(queue, task)]
+
+    def _exceeded(self, queue: Queue, task: Task) -> list[Capability]:
+        return [each for each in self._limits.get(queue.name, []) if self._wanted(task) > self._left(each)]
+
+    def _wanted(self, task: Task) -> float:
+        """Pods without requests are placed after their gang has started, so the whole minimum counts at once."""
+        job, pods = task.job, dict(task.request.items).get(PODS, 1.0)
+        if job is None:
+            return pods
+        return max(pods, job.min_available - job.counts[SUCCEEDED] - self._ssn.job_table.cells.charged[PODS][job.row])
+
+    def _left(self, limit: Capability) -> float:
+        charged = self._ssn.queue_table.cells.charged[PODS]
+        return limit.most[PODS] - sum([charged[row] for row in limit.members.values()], 0.0)
+
+    def _left_of(self, queue_name: str) -> float:
+        return min([self._left(each) for each in self._limits.get(queue_name, [])], default=inf)
+
+
+def _no_difference(task: Task) -> None:
+    """The pods of a job count alike."""

@@ -1,0 +1,188 @@
+"""What the protected pods of each queue hold, and the share that they must fit, for `protected_share`."""
+
+from __future__ import annotations
+
+from collections import Counter
+from math import ceil, inf
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+import numpy as np
+
+from vcsched.columns.space import CPU, MEMORY, PODS
+from vcsched.framework.plugin import EVICT, Ledger, Op
+from vcsched.model.amounts.algebra import tolerance
+from vcsched.model.queue import ROOT, Queue
+from vcsched.model.status import PENDING
+from vcsched.model.task import Task
+from vcsched.plugins._automatic.own_pools import Pool, beside_gpus, gpu_columns
+from vcsched.shares.borrowing import total_of
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from vcsched.columns.table import FloatArray
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+
+Key = int | Pool  # a column, a key of `beside`, or a pool
+Amounts = dict[Key, float]
+
+
+class Share(NamedTuple):
+    """A queue's own share: `amounts` by column or `beside`, with the tolerance, and its fractions of any pool."""
+
+    amounts: dict[int, float]
+    of_pools: list[float]
+
+
+class Units(NamedTuple):
+    """The `protected_units` of a job, and since when one of them is known to have a node."""
+
+    queue: Queue
+    stated: list[list[Task]]
+    budgeted: list[list[Task]]
+    since: float
+    has_devices: bool
+
+
+class Account:
+    """The protected jobs of one queue. `tasks` are the pods under a stated protection, and `held` is what those with a
+    node request. It is computed again when one of the jobs, or `basis`, changes."""
+
+    def __init__(self) -> None:
+        self.jobs: dict[Job, Units] = {}
+        self.tasks: set[Task] = set()
+        self.share = Share({}, [])
+        self.basis: object = None  # the share and the pools; None while it is outdated
+        self.pools: dict[Task, list[Pool]] = {}  # of the pods of jobs without devices
+        self.awaited: list[Pool] = []
+        self.held: Amounts = {}
+        self.on_node: Counter[int] = Counter()  # the number of `tasks` by row
+        self.has_pending = False
+
+    def most(self, key: Key) -> float:
+        if isinstance(key, int):
+            return self.share.amounts[key]
+        part = self.share.of_pools[key.column]
+        return inf if part >= 1 else float(ceil(part * key.size))
+
+    def left(self, key: Key) -> float:
+        return self.most(key) - self.held.get(key, 0.0)
+
+    def wanted(self, tasks: list[Task]) -> Amounts:
+        """Return what pods request, by column and once more by pool."""
+        wanted: Amounts = {}
+        wanted.update(_total(tasks).items())
+        for task in tasks:
+            if task in self.pools:
+                awaited = [pool for pool in self.awaited if task.node is not None and pool.nodes[task.node.row]]
+                for pool in self.pools[task] + awaited:
+                    if amount := task.request.items[pool.column][1]:
+                        wanted[pool] = wanted.get(pool, 0.0) + amount
+        return wanted
+
+    def exceeded(self, held: Amounts, wanted: Amounts) -> Key | None:
+        """Return a key whose share does not cover both amounts: a device if possible, and a pool last."""
+        over = [key for key, amount in wanted.items() if held.get(key, 0.0) + amount > self.most(key)]
+        return max(over, key=lambda key: key if isinstance(key, int) else -1) if over else None
+
+
+class Accounts(Ledger):
+    """The accounts by queue. Their sums follow the operations of a session."""
+
+    def __init__(self) -> None:
+        self.of: dict[Queue, Account] = {}
+        self._moved: set[Account] = set()
+        self.gpus: dict[int, memoryview[float]] = {}  # by type and node row
+
+    def held_by(self, account: Account, tasks: list[Task]) -> Amounts:
+        """Return what placed pods request, with their CPUs and memory once more `beside` the types of their nodes."""
+        held = account.wanted(tasks)
+        for gpu_type, gpus in self.gpus.items():
+            if there := _total([task for task in tasks if task.node is not None and gpus[task.node.row]]):
+                held |= {beside(gpu_type, column): there[column] for column in (CPU, MEMORY) if column in there}
+        return held
+
+    def charged_for(self, task: Task) -> Account | None:
+        """Return the account in which a pod counts, if there is one."""
+        account = None if task.job is None or task.job.queue is None else self.of.get(task.job.queue)
+        return account if account is not None and task in account.tasks else None
+
+    def apply(self, op: Op, again: Any = None) -> None:
+        self.count(op.task, -1.0 if op.kind == EVICT else 1.0)
+
+    def undo(self, op: Op, token: Any) -> None:
+        self.count(op.task, 1.0 if op.kind == EVICT else -1.0)
+
+    def count(self, task: Any, sign: float) -> None:
+        if (account := self.charged_for(task)) is not None:
+            self._moved.add(account)
+            add_amounts(account.held, self.held_by(account, [task]), sign)
+            if task.node is not None:
+                account.on_node[task.node.row] += int(sign)
+
+    def recount(self, account: Account) -> None:
+        """Compute the sums of an account from its pods."""
+        placed = placed_among(account.tasks)
+        account.held = self.held_by(account, placed)
+        account.on_node = Counter([task.node.row for task in placed if task.node is not None])
+
+    def reset(self) -> None:
+        for account in self._moved:
+            self.recount(account)
+        self._moved.clear()
+
+
+def own_shares_of(ssn: Session, own: FloatArray, queues: list[Queue]) -> dict[Queue, Share]:
+    """Return the own shares of some queues. A resource that no queue owns is unlimited. A queue that owns only devices
+    has the CPUs and memory that come with their nodes, and of a pool the fraction that no queue owns."""
+    parents = {ROOT, *[queue.obj.spec.parent for queue in ssn.queues.values()]}
+    is_owned = own[:, [queue.row for queue in ssn.queues.values() if queue.name != ROOT]].sum(axis=1).tolist()
+    taken = own[:, [queue.row for queue in ssn.queues.values() if queue.name not in parents]].sum(axis=1).tolist()
+    types, alloc, total = ssn.type_columns, ssn.node_table.alloc[:, : ssn.node_table.n], ssn.total.tolist()
+    ssn.usable.refresh()
+    reach = ssn.usable.within_groups(np.tile(ssn.usable.in_service[:, None], ssn.queue_table.n))
+    shares: dict[Queue, Share] = {}
+    for queue in queues:
+        amounts: list[float] = own[:, queue.row].tolist()
+        first = PODS if any(amounts[PODS + 1 :]) else 0
+        share = {c: amount if amount or (is_owned[c] and c >= first) else inf for c, amount in enumerate(amounts)}
+        for column, (base, _) in types.typed.items():
+            if not types.has_types(amounts, base):  # its share of the resource is of any type that others leave
+                share[column] = max(0.0, total[column] - taken[column]) if taken[column] else inf
+        parts = {c: min(share[c], share[types.base_of(c)]) / total[c] for c in gpu_columns(ssn)}
+        most = {column: amount + tolerance(ssn.space.names[column]) for column, amount in share.items()}
+        most |= {beside(gpu, column): inf for gpu in parts for column in (CPU, MEMORY)}
+        for (gpu, column), amount in beside_gpus(alloc, {c: n for c, n in parts.items() if n < inf}, amounts).items():
+            if amount < share[column]:
+                most[beside(gpu, column)] = amount
+        of_pools = [_part(amounts[c], taken[c], float(reach[c, queue.row])) for c in (CPU, MEMORY)]
+        shares[queue] = Share(most, of_pools)
+    return shares
+
+
+def _part(own: float, of_all: float, size: float) -> float:
+    """Return a queue's fraction of any pool, from its share, those of all queues, and the size of its node groups."""
+    return own / (min(of_all, size) or own) if own else max(0.0, 1 - of_all / (size or 1.0))
+
+
+def column_of(key: Key) -> int:
+    return key if isinstance(key, int) else key.column
+
+
+def beside(gpu_type: int, column: int) -> int:
+    """Return the key of the CPUs or the memory on the nodes of a type. It is negative, unlike any column."""
+    return -(2 * gpu_type + column)
+
+
+def placed_among(tasks: Iterable[Task]) -> list[Task]:
+    return [task for task in tasks if task.status != PENDING]
+
+
+def _total(tasks: list[Task]) -> dict[int, float]:
+    return total_of([task.request for task in tasks])
+
+
+def add_amounts(total: Amounts, amounts: Amounts, sign: float) -> None:
+    for column, amount in amounts.items():
+        total[column] = total.get(column, 0.0) + sign * amount

@@ -1,0 +1,380 @@
+"""Confines the protected pods of a Queue with a protection limit to the queue's own share.
+
+A pod that asks for a protection starts only if the queue's protected pods then fit that share. They can still come to
+exceed it: a protection may be added to a running pod, and a share may shrink. The pods beyond it are then *exposed*:
+they keep running, but other queues may reclaim them. A disruption budget delays no start, and covers its pods with what
+the other protections leave of the share. Nothing is stored, because all of this follows from the objects.
+
+The share also bounds the CPUs and memory beside GPUs and in pools of nodes; see `queues.own_pools`.
+"""
+
+from __future__ import annotations
+
+from functools import partial
+from math import inf
+from typing import TYPE_CHECKING, Any, Final
+
+import numpy as np
+
+from vcsched.columns.change_log import Cursor
+from vcsched.columns.space import MEMORY
+from vcsched.framework.orders import placement_order
+from vcsched.framework.plugin import Ask, Nodes, Plugin
+from vcsched.framework.rule_points import Limit
+from vcsched.model.amounts.algebra import tolerance
+from vcsched.model.amounts.gpu_types import is_gpu
+from vcsched.model.amounts.resources import human
+from vcsched.model.protection import SYSTEM_NAMESPACE, protected_units, stated_protection
+from vcsched.model.queue import Queue
+from vcsched.model.status import PENDING
+from vcsched.model.task import Task
+from vcsched.model.waiting import messages
+from vcsched.model.waiting.blocked import RetryHint
+from vcsched.model.work import protection_limit_s
+from vcsched.plugins._automatic.own_pools import Pools, gpu_columns
+from vcsched.plugins._automatic.protected_accounts import (
+    Account,
+    Accounts,
+    Amounts,
+    Key,
+    Share,
+    Units,
+    add_amounts,
+    beside,
+    column_of,
+    own_shares_of,
+    placed_among,
+)
+from vcsched.search.nodes import OneNode
+from vcsched.shares.borrowing import heeds_groups, reclaims
+from vcsched.shares.crowding import has_devices
+from vcsched.shares.type_filter import choices, has_types, refuse_types
+
+if TYPE_CHECKING:
+    from collections.abc import Hashable
+
+    from vcsched.cache.cluster_state import ClusterState
+    from vcsched.conf.arguments import Arguments
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.waiting.notes import Why
+    from vcsched.queues.demand import Needs
+
+OVER_TYPE_SHARE: Final = (
+    "node(s) with {name}, of which protected pods may use only the queue's own share (remove the protection to borrow)"
+)
+OVER_NODE_SHARE: Final = (
+    "node(s) with {name}, of whose CPUs and memory protected pods may use only the queue's own share "
+    "(remove the protection to borrow)"
+)
+_TOGETHER: Final = 10_000.0  # points; `fragmentation` gives 1,000 for a device
+
+
+class ProtectedShare(Plugin):
+    """The scheduler puts this after the configured plugins while it `is_needed`."""
+
+    name = "protected-share"
+    _ssn: Session
+
+    def __init__(self, args: Arguments) -> None:
+        super().__init__(args)
+        self._queues: set[Queue] = set()  # with a protection limit, as of `_version`
+        self._version = -1
+        self._cursor: Cursor[Job] = Cursor()
+        self._basis: object = None  # what `_units` depend on besides their jobs
+        self._units: dict[Job, Units] = {}
+        self._accounts = Accounts()
+        self._exposed: dict[Job, list[Task]] = {}
+        self._pools = Pools()
+        self._shares: dict[Queue, Share] = {}
+        self._shares_basis: object = None
+        self._by_group = False
+        self._names: list[str] = []
+
+    def is_needed(self, state: ClusterState) -> bool:
+        """Return whether a queue has a protection limit, or had one in the last session."""
+        if self._version != state.global_version:
+            self._version = state.global_version
+            self._queues = {queue for queue in state.queues.values() if protection_limit_s(queue, state.queues) < inf}
+        return bool(self._queues or self._units)
+
+    def open(self, ssn: Session) -> None:
+        self._ssn, self._by_group, self._names = ssn, heeds_groups(ssn), list(ssn.space.names)
+        self._follow_jobs(ssn)
+        if not (accounts := self._accounts.of):
+            return
+        self._follow_shares(ssn)
+        if any(account.has_pending for account in accounts.values()):
+            ssn.allocatable.add(self, self.fits, why=self.why_not, hint=self.hint, alike=self.alike, under=self.under)
+            ssn.limited.add(self, self.limited)
+            ssn.ledgers.add(self, self._accounts)
+            if reclaims(ssn):
+                ssn.node_order.add(self, vector=self.score, reads="job", version=self._company)
+            if ssn.type_columns.typed:
+                refuse_types(self, ssn, OVER_TYPE_SHARE, self._full_types, has_types)
+            if any(key < 0 and most < inf for each in accounts.values() for key, most in each.share.amounts.items()):
+                refuse_types(self, ssn, OVER_NODE_SHARE, self._crowded_types)
+
+    # ------------------------------------------------------------------ which pods are protected
+
+    def _protection(self, task: Task) -> str:
+        return stated_protection(task, by_group=self._by_group)
+
+    def _follow_jobs(self, ssn: Session) -> None:
+        queues = self._queues if ssn.own_shares is not None else set()
+        budgets = None if ssn.has_budget is None else {k: obj.spec.selector for k, obj in ssn.cluster.budgets.items()}
+        changed, basis = self._cursor.take(ssn.cluster_state.job_log), (queues, self._by_group, budgets)
+        if changed is None or basis != self._basis:
+            changed, self._basis = [*self._units, *[job for queue in queues for job in queue.jobs.values()]], basis
+        accounts = self._accounts.of
+        for job in changed:
+            if (old := self._units.pop(job, None)) is not None:
+                del accounts[old.queue].jobs[job]
+                accounts[old.queue].basis = None
+                if not accounts[old.queue].jobs:
+                    del accounts[old.queue]
+            if job.queue in queues and (new := self._read(ssn, job, inf if old is None else old.since)) is not None:
+                account = accounts.setdefault(new.queue, Account())
+                account.jobs[job] = self._units[job] = new
+                account.basis = None
+            elif old is not None:
+                self._expose(ssn, job, [])
+                _hold_back(ssn, job, is_over=False)
+
+    def _read(self, ssn: Session, job: Job, since: float) -> Units | None:
+        if job.queue is None or job.namespace == SYSTEM_NAMESPACE:
+            return None
+        stated: list[list[Task]] = []
+        if any(self._protection(task) for task in job.tasks.values()):
+            stated = protected_units(job, self._protection, placement_order(ssn, job, list(job.pending.values())))
+        budgeted = [] if ssn.has_budget is None else protected_units(job, ssn.has_budget)
+        if not stated and not budgeted:
+            return None
+        runs = any(placed_among(unit) for unit in stated or budgeted)
+        return Units(job.queue, stated, budgeted, min(since, ssn.steady) if runs else inf, has_devices(ssn, job))
+
+    # ------------------------------------------------------------------ running pods beyond the share
+
+    def _follow_shares(self, ssn: Session) -> None:
+        """Settle the accounts whose jobs, share or pools have changed."""
+        assert ssn.own_shares is not None
+        own, accounts = ssn.own_shares(), self._accounts.of
+        self._accounts.gpus = {column: ssn.node_table.cells.alloc[column] for column in gpu_columns(ssn)}
+        basis = own.tobytes(), ssn.usable.pools(), self._version, list(accounts)
+        if basis != self._shares_basis:
+            self._shares_basis, self._shares = basis, own_shares_of(ssn, own, list(accounts))
+        in_pools = {units.queue for units in self._units.values() if not units.has_devices}
+        if in_pools:
+            self._pools.begin(ssn)
+        awaited = self._pools.awaited() if in_pools else {}
+        for queue, account in accounts.items():
+            account.share = self._shares[queue]
+            account.awaited = [pool for pool, names in awaited.items() if names != {queue.name}]
+            pools = (self._pools.version, self._version, account.awaited) if queue in in_pools else None
+            if account.basis != (now := (account.share, pools, ssn.cluster_state.epoch)):
+                account.basis = now
+                self._settle(ssn, account)
+
+    def _settle(self, ssn: Session, account: Account) -> None:
+        """Give the share to the jobs that have been protected longest, and expose the pods that it does not cover."""
+        units = account.jobs
+        account.tasks = {task for each in units.values() for unit in each.stated for task in unit}
+        in_pools = [job for job in units if not units[job].has_devices]
+        account.pools = {task: self._pools.of(job, task) for job in in_pools for task in job.tasks.values()}
+        account.has_pending = any(task.status == PENDING for task in account.tasks)
+        self._accounts.recount(account)
+        jobs = sorted(units, key=lambda job: (units[job].since, job.created, job.key))
+        ordered = [(job, unit) for job in jobs for unit in units[job].stated]
+        for job in _by_node([job for job in jobs if units[job].budgeted], units):
+            ordered += [(job, [task for task in unit if task not in account.tasks]) for unit in units[job].budgeted]
+        covered: Amounts = {}
+        exposed: dict[Job, list[Task]] = {}
+        for job, unit in ordered:
+            wanted = self._accounts.held_by(account, placed_among(unit))
+            if job in exposed or account.exceeded(covered, wanted) is not None:
+                exposed.setdefault(job, []).extend(placed_among(unit))
+            else:
+                add_amounts(covered, wanted, 1.0)
+        for job in jobs:
+            self._expose(ssn, job, exposed.get(job, []))
+            _hold_back(ssn, job, is_over=bool(job.pending) and self._obstacle(job, account, {}) is not None)
+
+    def _expose(self, ssn: Session, job: Job, tasks: list[Task]) -> None:
+        """Make these the exposed pods of a job, and warn it if it had none."""
+        before = self._exposed.pop(job, [])
+        for task in before:
+            task.is_exposed = False
+        for task in tasks:
+            task.is_exposed = True
+        if tasks:
+            self._exposed[job] = tasks
+        if tasks != before and job.attached:
+            ssn.reconsider(job)
+            ssn.committed()
+        if tasks and not before and reclaims(ssn):
+            protection = self._protection(tasks[0]) or "a PodDisruptionBudget"
+            cause = f"the protected pods of queue {job.queue_name} exceed its own share"
+            effect = f"other queues may reclaim pods of this job despite {protection}"
+            ssn.event(job, "Warning", "ProtectionSuspended", f"{cause}, so {effect}")
+
+    # ------------------------------------------------------------------ pending pods beyond the share
+
+    def counts(self, task: Task) -> bool:
+        """Return whether a pod takes from the share for protected pods. Any pod may complete a gang's minimum."""
+        job = task.job
+        if job is None or job not in self._units or not self._units[job].stated:
+            return False
+        return self._accounts.charged_for(task) is not None or (job.min_available > 1 and job.missing_pods() > 0)
+
+    def alike(self, task: Task) -> Hashable:
+        """Return what tells pods of equal requests apart."""
+        if task.job is None or not self.counts(task):
+            return None
+        return tuple(self._accounts.of[self._units[task.job].queue].pools.get(task, []))
+
+    def _limiting(self, task: Task) -> Account | None:
+        """Return the account that a pod must fit to start. A gang that runs may replace lost pods, and a share of
+        today's nodes keeps no pod from new ones."""
+        job = task.job
+        if job is None or not self.counts(task) or (job.partially_bound and not job.is_whole()):
+            return None
+        return None if self._ssn.cache.autoscaler.adds_nodes_for(task) else self._accounts.of[self._units[job].queue]
+
+    def _refusing(self, task: Task) -> Amounts:
+        """Return what keeps a pod from starting, with its request: one resource, or all the GPU types it accepts."""
+        if (account := self._limiting(task)) is None:
+            return {}
+        wanted, types = account.wanted([task]), choices(self._ssn, task)
+        if (key := account.exceeded(account.held, wanted)) is not None:
+            return {key: wanted[key]}
+        full: Amounts = {each: amount for each, amount in types.items() if amount > account.left(each)}
+        return full if len(full) == len(types) else {}
+
+    def _full_types(self, ask: Ask) -> tuple[str, ...]:
+        """Return the GPU types among a pod's choices on which it would be exposed."""
+        types = choices(self._ssn, ask.task) if self.counts(ask.task) else {}
+        return tuple([self._names[each] for each, amount in types.items() if self._exceeds(ask, each, each, amount)])
+
+    def _crowded_types(self, ask: Ask) -> tuple[str, ...]:
+        """Return the GPU types on whose nodes a pod would be exposed for its CPUs or memory."""
+        if ask.task.node is not None or not self.counts(ask.task):
+            return ()
+        wanted = [(column, amount) for column, amount in ask.task.request.items[: MEMORY + 1] if amount]
+        full = [t for t in self._accounts.gpus if any(self._exceeds(ask, beside(t, c), c, n) for c, n in wanted)]
+        return tuple([self._names[gpu_type] for gpu_type in full])
+
+    def _exceeds(self, ask: Ask, key: int, column: int, amount: float) -> bool:
+        """Return whether an amount of a column exceeds the share under this key. A trial assumes the end of pods, so
+        there no more counts than the pod's own job holds."""
+        if (account := self._limiting(ask.task)) is None or ask.job is None:
+            return False
+        held = account.held.get(key, 0.0)
+        if self._ssn.open_trials:
+            held = min(held, self._ssn.job_table.cells.charged[column][ask.job.row])
+        return held + amount > account.most(key)
+
+    def fits(self, queue: Queue, task: Task) -> bool:
+        """Return whether a pod is unprotected, or fits its queue's own share beside the other protected pods."""
+        return not self._refusing(task)
+
+    def under(self, queue: Queue, task: Task) -> list[Limit]:
+        """Return the limit that refuses a pod, which no other queue's pods count against."""
+        return [Limit({queue}, {column_of(key) for key in refusing})] if (refusing := self._refusing(task)) else []
+
+    def hint(self, queue: Queue, task: Task) -> RetryHint | None:
+        """Return what must be left of the share before a refused pod is tried again."""
+        if not (refusing := self._refusing(task)):
+            return None
+        columns = tuple(refusing)
+        return RetryHint(partial(self._left, queue, columns), min(refusing.values()), (self.name, queue.row, columns))
+
+    def _left(self, queue: Queue, columns: tuple[Key, ...]) -> float:
+        account = self._accounts.of.get(queue)
+        return inf if account is None else max([account.left(column) for column in columns])
+
+    def why_not(self, queue: Queue, task: Task) -> Why | str:
+        """Explain the refusal of a pod."""
+        return (None if task.job is None else self.limited(task.job, None)) or ""
+
+    def limited(self, job: Job, needs: Needs | None) -> Why | None:
+        """Return why the next protected pods of a job would not start even on free nodes, or None."""
+        if (units := self._units.get(job)) is None:
+            return None
+        account = self._accounts.of[units.queue]
+        return self._obstacle(job, account, account.held)
+
+    def _obstacle(self, job: Job, account: Account, held: Amounts) -> Why | None:
+        """Return why the share does not cover the next protected pods of a job beside these amounts, or None."""
+        unit: list[Task] = next((unit for unit in account.jobs[job].stated if len(placed_among(unit)) < len(unit)), [])
+        pending = [task for task in unit if task.status == PENDING]
+        if not pending or job.partially_bound or any(map(self._ssn.cache.autoscaler.adds_nodes_for, pending)):
+            return None
+        wanted = account.wanted(pending)
+        if (key := account.exceeded(held, wanted)) is None:
+            return self._over_all_types(job, account, held, pending, self._protection(unit[0]))
+        name = self._names[column_of(key)]
+        return messages.OVER_PROTECTED_SHARE(
+            protection=self._protection(unit[0]),
+            queue=job.queue_name,
+            resource=name if isinstance(key, int) else f"{name} on the nodes that it can use",
+            share=human(name, round(account.most(key) - (tolerance(name) if isinstance(key, int) else 0.0))),
+            used=human(name, held.get(key, 0.0)),
+            needs=human(name, wanted[key]),
+        )
+
+    def _over_all_types(
+        self, job: Job, account: Account, held: Amounts, pending: list[Task], protection: str
+    ) -> Why | None:
+        """Return that the shares of the GPU types which some equal pods accept do not hold them together, or None."""
+        for request, task in {task.request: task for task in pending}.items():
+            types, pods = choices(self._ssn, task), sum([each.request is request for each in pending])
+            free = {column: max(account.most(column) - held.get(column, 0.0), 0.0) for column in types}
+            fitting = [min(free[c], pods * n) // n if n else pods for c, n in types.items()]
+            if types and sum(fitting) < pods:
+                left = {self._names[column]: round(free[column]) for column in types}
+                return messages.OVER_PROTECTED_TYPES(
+                    protection=protection,
+                    queue=job.queue_name,
+                    resource="each GPU type",
+                    left=", ".join([f"{name} {human(name, left[name])}" for name in sorted(left)]),
+                    pods=pods,
+                    needs=human(min(left), max(types.values())),
+                )
+        return None
+
+    # ------------------------------------------------------------------ packing
+
+    def _company(self, ask: Ask) -> frozenset[int]:
+        """Return the rows of the nodes with protected pods, for a protected pod that requests GPUs."""
+        if not self.counts(ask.task) or not any(is_gpu(name) for name in ask.task.request.by_name):
+            return frozenset()
+        return frozenset([row for each in self._accounts.of.values() for row, pods in each.on_node.items() if pods > 0])
+
+    def score(self, ask: Ask, nodes: Nodes) -> Any:
+        """Keep protected pods together, so that reclaim can empty the other nodes."""
+        rows = self._company(ask)
+        if isinstance(nodes, OneNode):
+            return _TOGETHER if nodes.row in rows else 0.0
+        points = np.zeros(self._ssn.node_table.n)
+        points[list(rows)] = _TOGETHER
+        return points[nodes.rows]
+
+
+def _by_node(jobs: list[Job], units: dict[Job, Units]) -> list[Job]:
+    """Group jobs with a disruption budget by their fullest node, so that a share which covers only some of them leaves
+    whole nodes."""
+    groups: dict[str, list[Job]] = {}
+    for job in jobs:
+        groups.setdefault(units[job].budgeted[0][0].node_name, []).append(job)
+    return [job for group in groups.values() for job in group]
+
+
+def _hold_back(ssn: Session, job: Job, *, is_over: bool) -> None:
+    """Record whether the whole share is too small for a job, which is then no demand of its queue."""
+    if job.is_over_protected_share != is_over:
+        job.is_over_protected_share = is_over
+        if is_over and ssn.drop_demand is not None:
+            ssn.drop_demand(job)
+        if job.attached:
+            ssn.reconsider(job)
+            ssn.committed()

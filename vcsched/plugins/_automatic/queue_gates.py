@@ -1,0 +1,243 @@
+"""Admission by scheduling gate: pods keep a gate until their queue can hold them (spec 02 §16.6, 05 §10.5).
+
+Autoscalers ignore gated pods, so no node is bought for a pod that only its queue holds back. The gate is removed
+without a look at the nodes. From then on the pod's request is reserved in its queue until it is placed, so that the
+node which is bought for it is not left unused. A gang loses the gates of its minimum together or not at all.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable
+from copy import copy
+from functools import cmp_to_key, partial
+from typing import TYPE_CHECKING, Any
+
+from vcsched.columns.change_log import Cursor
+from vcsched.framework import orders
+from vcsched.framework.plugin import EVICT, Ledger, Op, Plugin
+from vcsched.model import readiness
+from vcsched.model.amounts.algebra import add_into
+from vcsched.model.status import PENDING
+from vcsched.model.task import Request
+from vcsched.model.waiting import codes, messages
+from vcsched.model.waiting.notes import Why
+from vcsched.plugins._automatic.gate_relief import could_evict_for
+from vcsched.queues.gates import has_opted_in, waits_at_gate
+
+if TYPE_CHECKING:
+    from vcsched.conf.arguments import Arguments
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.queue import Queue
+    from vcsched.model.task import Task
+
+
+_SHARE_PLUGINS = ("proportion", "capacity")  # they set `Session.within_capability`
+
+
+class _Reservations(Ledger):
+    """The requests of pending pods whose gate is gone or being removed, by queue."""
+
+    def __init__(self) -> None:
+        self.tasks: dict[str, Task] = {}
+        self.amounts: dict[Queue, dict[str, float]] = {}
+        self._requests: dict[str, Request] = {}  # as they were added; the choice of devices may change them
+
+    def add(self, task: Task) -> None:
+        self.tasks[task.uid], self._requests[task.uid] = task, task.request
+        self._count(task, 1.0)
+
+    def apply(self, op: Op, again: Any = None) -> Any:
+        if op.kind != EVICT and op.task.uid in self.tasks:
+            self._count(op.task, -1.0)
+
+    def undo(self, op: Op, token: Any) -> None:
+        if op.kind != EVICT and op.task.uid in self.tasks:
+            self._count(op.task, 1.0)
+
+    def reset(self) -> None:
+        self.tasks, self.amounts, self._requests = {}, {}, {}
+
+    def _count(self, task: Task, sign: float) -> None:
+        if task.job is not None and task.job.queue is not None:
+            amounts = self.amounts.setdefault(task.job.queue, {})
+            for name, amount in self._requests[task.uid].with_type_names().items():
+                amounts[name] = amounts.get(name, 0.0) + sign * amount
+
+
+class QueueGates(Plugin):
+    """The scheduler puts this after the configured plugins if the gate `SchedulingGatesQueueAdmission` is on."""
+
+    name = "queue-gates"
+
+    _ssn: Session
+
+    def __init__(self, args: Arguments) -> None:
+        super().__init__(args)
+        self._cursor: Cursor[Job] = Cursor()
+        self._gated: dict[Job, list[Task]] = {}  # opted-in pods that only this gate holds back
+        self._ungated: dict[Job, list[Task]] = {}  # opted-in pending pods without gates
+        self._reservations = _Reservations()
+        self._judged_at = -1  # `ClusterState.changes` when all gated jobs were last judged
+        self._retry_at = math.inf
+        self._beyond_help: set[object] = set()  # queue, priority and requests that no eviction helps in this round
+
+    def open(self, ssn: Session) -> None:
+        self._ssn = ssn
+        self._follow(ssn)
+        requested = ssn.cache.gate_removals.requested
+        for tasks in self._ungated.values():
+            for task in tasks:
+                self._reservations.add(task)
+        leaving = [ssn.cluster_state.tasks[uid] for uid in requested]
+        jobs = dict.fromkeys([task.job for task in leaving if task.job is not None])
+        for task in leaving + [task for job in jobs for task in job.pending.values() if task.is_placeholder]:
+            self._reservations.add(task)
+        ssn.ledgers.add(self, self._reservations)
+        ssn.allocatable.add(self, self.fits, why=self.why_not, alike=self.is_reserved)
+        ssn.reserved_nodes.add(self, self.admit_first)
+
+    def close(self, ssn: Session) -> None:
+        """Give the gated jobs what the actions have left."""
+        if self._is_due():
+            self._judged_at, self._retry_at = ssn.cluster.changes, math.inf
+            self._admit(list(self._gated))
+
+    def admit_first(self) -> None:
+        """Before the actions, admit the gated jobs that come before all other pending jobs of their queue."""
+        if not self._is_due():
+            return
+        ssn, queues = self._ssn, {job.queue for job in self._gated}
+        first = orders.first_pending(ssn, lambda job: job.placeable > 0, lambda queue: queue in queues)
+        self._admit([job for job in self._gated if job.queue not in first or ssn.job_less(job, first[job.queue])])
+
+    def _is_due(self) -> bool:
+        ssn = self._ssn
+        return bool(self._gated) and (self._judged_at != ssn.cluster.changes or self._retry_at <= ssn.steady)
+
+    def _follow(self, ssn: Session) -> None:
+        """Read the opted-in pods of the jobs that have changed."""
+        changed = self._cursor.take(ssn.cluster.job_log)
+        for job in [*self._gated, *self._ungated, *ssn.jobs.values()] if changed is None else changed:
+            pending = job.pending.values() if job.queue is not None else ()
+            tasks = [task for task in pending if has_opted_in(task) and not task.has_foreign_gate]
+            gated = {task.uid: task for task in tasks if task.gated}
+            for task in self._gated.pop(job, []):
+                if task.uid not in gated:
+                    ssn.cache.gate_removals.forget(task.uid)
+            self._ungated.pop(job, None)
+            if gated:
+                self._gated[job] = list(gated.values())
+            if ungated := [task for task in tasks if not (task.gated or (gated and task.is_placeholder))]:
+                self._ungated[job] = ungated
+
+    # ------------------------------------------------------------------ reservations
+
+    def is_reserved(self, task: Task) -> bool:
+        return task.uid in self._reservations.tasks
+
+    def fits(self, queue: Queue, task: Task) -> bool:
+        """Return whether the queue's limit holds the task beside the reservations. Pods with a reservation do not count
+        against each other, or all of them would wait for ever after a limit was lowered."""
+        reserved = self._reservations.amounts.get(queue)
+        return not reserved or self.is_reserved(task) or self._is_within_limit(queue, [task])
+
+    def why_not(self, queue: Queue, task: Task) -> Why:
+        purpose = "which have lost their gates and wait for nodes"
+        return messages.QUEUE_HELD(queue=queue.name, holder="other pods", purpose=purpose, until="")
+
+    def _is_within_limit(self, queue: Queue, tasks: list[Task]) -> bool:
+        within_limit = self._ssn.within_capability or self._ssn.within_limit
+        return within_limit is None or within_limit(
+            queue, self._as_one(tasks, self._reservations.amounts.get(queue, {}))
+        )
+
+    def _as_one(self, tasks: list[Task], more: dict[str, float]) -> Task:
+        """Return a stand-in for the first task that requests what all of them do, and `more` of those resources."""
+        total: dict[str, float] = {}
+        for task in tasks:
+            add_into(total, task.request.with_type_names())
+        total = {name: amount + more.get(name, 0.0) for name, amount in total.items() if amount > 0}
+        stand_in, index = copy(tasks[0]), self._ssn.space.index
+        stand_in.request = Request(tuple([(index[name], n) for name, n in total.items()]), total, False, 0.0, 0.0)
+        return stand_in
+
+    # ------------------------------------------------------------------ removing gates
+
+    def _admit(self, jobs: Iterable[Job]) -> None:
+        ssn = self._ssn
+        # A pod that fits no node counts against its queue's limit, but is not part of its share.
+        starting: dict[Queue, dict[str, float]] = {}
+        self._beyond_help.clear()
+        for task in self._reservations.tasks.values():
+            job = task.job
+            if task.status == PENDING and job is not None and job.queue is not None and not job.fit_errors:
+                add_into(starting.setdefault(job.queue, {}), task.request.with_type_names())
+        for job in sorted(jobs, key=cmp_to_key(self._compare)):
+            if job.queue is not None and not job.pending_phase:
+                with ssn.guard(job):
+                    if ssn.valid(job):
+                        self._admit_job(job, job.queue, starting.setdefault(job.queue, {}))
+
+    def _compare(self, a: Job, b: Job) -> int:
+        return -1 if self._ssn.job_less(a, b) else 1
+
+    def _admit_job(self, job: Job, queue: Queue, starting: dict[str, float]) -> None:
+        """Remove the gates of the pods that the gang lacks, and then of its other pods one by one."""
+        ssn, removals = self._ssn, self._ssn.cache.gate_removals
+        tasks = orders.placement_order(
+            ssn, job, [task for task in self._gated[job] if task.uid not in removals.requested]
+        )
+        for task in tasks:
+            retry_at, error = removals.failed.get(task.uid, (0.0, ""))
+            if retry_at > ssn.steady:
+                self._retry_at = min(self._retry_at, retry_at)
+                self._refuse(job, f"the gate of pod {task.key} could not be removed: {error}")
+                return
+        free = sum(1 for task in job.pending.values() if not task.has_foreign_gate) - len(tasks)
+        missing = job.min_available - readiness.ready(job.counts) - readiness.waiting(job.counts) - free
+        size, start = max(missing, 1), 0
+        while start + size <= len(tasks):
+            unit = tasks[start : start + size]
+            if not start:  # later stages pass the gate with the first
+                unit += [task for task in job.pending.values() if task.is_placeholder and not self.is_reserved(task)]
+            fits = job.awaits_stage or self._can_hold(queue, unit, starting)  # what is held is charged already
+            if not (fits or self._could_evict(job, queue, unit, starting)):
+                pods = "its next pod" if len(unit) == 1 else f"the {len(unit)} pods that it needs"
+                way_out = "wait for other jobs to end, or raise the queue's limits"
+                self._refuse(job, f"queue {queue.name} cannot hold {pods} yet, so the gate stays; {way_out}")
+                return
+            for task in unit:
+                if not task.is_placeholder:
+                    removals.request(task)
+                self._reservations.add(task)
+                add_into(starting, task.request.with_type_names())
+            size, start = 1, start + size
+        if start and waits_at_gate(job):
+            job.refusal = None
+
+    def _can_hold(self, queue: Queue, tasks: list[Task], starting: dict[str, float]) -> bool:
+        """Return whether the queue's limits hold these tasks. The size of the cluster is none of them: an autoscaler
+        adds nodes only for pods without gates."""
+        ssn, stand_in = self._ssn, self._as_one(tasks, starting)
+        skipped = {self.name, *(_SHARE_PLUGINS if ssn.within_capability is not None else ())}
+        others = [entry.function for entry in ssn.allocatable.registered if entry.plugin not in skipped]
+        return all(function(queue, stand_in) for function in others) and self._is_within_limit(queue, tasks)
+
+    def _could_evict(self, job: Job, queue: Queue, tasks: list[Task], starting: dict[str, float]) -> bool:
+        """Return whether the queue could hold these tasks after evictions for them."""
+        signature = queue, job.priority, tuple([task.request for task in tasks])
+        if signature in self._beyond_help:
+            return False
+        can_hold = partial(self._can_hold, queue, tasks, starting)
+        if could_evict_for(self._ssn, tasks, self._as_one(tasks, starting), can_hold):
+            return True
+        self._beyond_help.add(signature)
+        return False
+
+    def _refuse(self, job: Job, sentence: str) -> None:
+        """Record the reason, unless the job has it already or has pods without gates, which have reasons of their
+        own."""
+        if waits_at_gate(job) and (job.refusal is None or job.refusal.sentence != sentence):
+            self._ssn.refusals.of_job(job, codes.GATED, sentence)

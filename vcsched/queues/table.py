@@ -1,0 +1,50 @@
+"""The table of queues: what each one holds, requests and states in its spec (docs/design.md#tables)."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Generic
+
+import numpy as np
+
+from vcsched.columns.table import Amounts, BoolArray, Cells, Count, Flag, FloatArray, IntArray, Number, Sums, Table
+
+
+class QueueColumns(Generic[Amounts, Number, Count, Flag]):
+    """Every column of the queue table; sums over the jobs attached to a queue (not to its children)."""
+
+    alloc: Amounts
+    charged: Amounts
+    requested: Amounts
+    inqueue: Amounts  # reserved for admitted jobs: what their minimum still lacks (spec 05 §1.2)
+    admitted: Amounts  # whole minimum of jobs in phase Inqueue (overcommit counts that)
+    running_reserve: Amounts  # what running jobs still lack of their minimum
+    elastic: Amounts  # what jobs hold beyond their minimum
+    capability: Amounts  # spec.capability; +inf where unlimited
+    guarantee: Amounts
+    deserved: Amounts  # spec.deserved
+    alive: Flag
+    jobs: Count
+    weight: Number
+
+
+class QueueSums(Sums, QueueColumns[FloatArray, FloatArray, IntArray, BoolArray]):
+    """One row a queue."""
+
+    cells: QueueColumns[Cells, memoryview[float], memoryview[int], memoryview[int]]
+
+    def guaranteed_columns(self, row: int, request: Iterable[tuple[int, float]], pods: int) -> list[int]:
+        """Return the requested columns in which a queue stays within its guarantee with so many further pods."""
+        charged, guarantee = self.cells.charged, self.cells.guarantee
+        return [c for c, amount in request if amount and charged[c][row] + pods * amount <= guarantee[c][row]]
+
+
+class QueueTable(Table, QueueSums, columns=QueueColumns):
+    """`QueueSums`, to be written by `cache.accounting`."""
+
+    BY_ROW = True  # as jobs
+
+    def _widen(self, width: int) -> None:
+        before = len(self.capability)
+        super()._widen(width)
+        self.capability[before:, self.alive] = np.inf  # no queue limits a new resource yet

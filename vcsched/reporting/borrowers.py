@@ -1,0 +1,96 @@
+"""Tells a waiting job which queues have borrowed its queue's share, or that it would borrow itself."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from vcsched.columns.space import PODS
+from vcsched.model.amounts.algebra import tolerance
+from vcsched.model.amounts.resources import human
+from vcsched.model.waiting import messages
+from vcsched.model.waiting.words import counted, units
+from vcsched.reporting.protected import ProtectedBorrowers
+from vcsched.shares.borrowing import reclaims
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from vcsched.columns.table import FloatArray
+    from vcsched.framework.session import Session
+    from vcsched.model.queue import Queue
+    from vcsched.model.waiting.notes import Why
+    from vcsched.reporting.supply import PodKind
+
+NAMED: Final = 2
+
+
+class Borrowers:
+    """The queues that exceed the shares of one session. It can be asked until a queue or the set of resources changes.
+    The borrowers of each resource are cached."""
+
+    def __init__(self, ssn: Session) -> None:
+        self._state, self._shares, self._reclaims = ssn.cluster_state, ssn.shares, reclaims(ssn)
+        self._version = ssn.cluster_state.global_version, ssn.space.width
+        self._protected = ProtectedBorrowers(ssn)
+        self._by_column: dict[int, dict[Queue, float]] = {}
+
+    def owing(self, queue: Queue, name: str, amount: float) -> dict[Queue, float]:
+        """Return what other queues have borrowed of a resource, the most first; nothing if this queue would itself
+        borrow with that amount."""
+        return self._owing(queue, name, amount) or {}
+
+    def _owing(self, queue: Queue, name: str, amount: float) -> dict[Queue, float] | None:
+        """Return the same, but None unless the queue's share covers the amount."""
+        state, shares = self._state, self._shares_of(name)
+        if shares is None:
+            return None
+        column, least = state.space.index[name], tolerance(name)
+        held = state.queue_table.charged[column]
+        if held[queue.row] + amount - shares[queue.row] >= least:
+            return None
+        if column not in self._by_column:
+            beyond: list[float] = (held[: len(shares)] - shares).tolist()
+            found = [other for other in state.queues.values() if beyond[other.row] >= least]
+            found.sort(key=lambda other: -beyond[other.row])
+            self._by_column[column] = {other: beyond[other.row] for other in found}
+        return self._by_column[column]
+
+    def _shares_of(self, name: str) -> FloatArray | None:
+        """Return the shares of a resource by queue row, or None if there are none or they are outdated."""
+        state = self._state
+        if self._shares is None or self._version != (state.global_version, state.space.width):
+            return None
+        shares: FloatArray = self._shares()[state.space.index[name]]
+        return shares
+
+    def beyond_share(self, queue: Queue, name: str, amount: float) -> list[Why]:
+        """Return a note if other queues hold a job's main resource, and its queue's share is too small to reclaim this
+        amount. A queue without a share of CPUs or memory is judged by its devices instead."""
+        if not self._reclaims or (shares := self._shares_of(name)) is None:
+            return []
+        column, least = self._state.space.index[name], tolerance(name)
+        held = self._state.queue_table.charged[column]
+        used, share = float(held[queue.row]), float(shares[queue.row])
+        if used + amount - share < least or held.sum() - used < least or not (share or column > PODS):
+            return []
+        facts = {"units": units(name), "used": human(name, used), "share": human(name, share)}
+        return [messages.WOULD_BORROW(queue=queue.name, **facts)]
+
+    def notes(self, queue: Queue, name: str, amount: float, kinds: Sequence[PodKind] = ()) -> list[Why]:
+        """Return the notes for a job that lacks this amount for these pods."""
+        owing = self._owing(queue, name, amount)
+        if not owing:
+            return self._protected.on_nodes(queue, {}, kinds) if owing is not None and self._reclaims else []
+        named = [f"{human(name, owing[other])} by queue {_title(other)}" for other in list(owing)[:NAMED]]
+        more = f", more by {counted(len(owing) - NAMED, 'other queue')}" if len(owing) > NAMED else ""
+        borrowed = messages.BORROWED(queue=queue.name, borrowers=", ".join(named) + more)
+        if not self._reclaims:
+            return [borrowed, messages.RECLAIM_OFF()]
+        return [
+            borrowed,
+            *(self._protected.notes(owing, name, amount) or self._protected.on_nodes(queue, owing, kinds)),
+        ]
+
+
+def _title(queue: Queue) -> str:
+    return queue.name if queue.reclaimable else f"{queue.name} (not reclaimable)"

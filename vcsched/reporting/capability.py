@@ -1,0 +1,69 @@
+"""Whether a job would exceed a capability, and whether raising that would start it."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+import numpy as np
+
+from vcsched.model.amounts.limits import Excess
+from vcsched.queues.reasons import over_limit
+from vcsched.topology.topology import asks_for_topology
+
+if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+    from vcsched.model.waiting.notes import Why
+    from vcsched.queues.demand import Needs
+    from vcsched.queues.limits import Capability
+    from vcsched.reporting.supply import JobDemand
+
+
+def over_capability(cache: SchedulerCache, job: Job, needs: Needs, capability: Capability) -> Why | None:
+    """Return why a job exceeds a capability beside the bound pods, or None. Holds of other jobs do not count."""
+    state, found = cache.cluster_state, []
+    for name, asked in needs.limited().items():
+        if asked > 0 and (column := state.space.index.get(name)) is not None:
+            charged, most = state.queue_table.cells.charged[column], capability.most[column]
+            taken = sum([charged[row] for row in capability.members.values()], 0.0)
+            if taken + asked > most and (bound := taken - _withheld(cache, job, capability, name)) + asked > most:
+                found.append(Excess(name, bound, most, asked))
+    above = "" if capability.queue == job.queue_name else f" (above {job.queue_name})"
+    return over_limit(capability.queue + above, found, needs) if found else None
+
+
+def _withheld(cache: SchedulerCache, job: Job, capability: Capability, name: str) -> float:
+    others = [task for task in cache.withheld.unbound if task.node is not None and task.job is not job]
+    return sum(
+        [task.request.get(name) for task in others if task.job and task.job.queue_name in capability.members], 0.0
+    )
+
+
+def would_get_a_raise(cache: SchedulerCache, demand: JobDemand, capability: Capability) -> bool:
+    """Return whether a job that fits the free amounts is sure to start with a higher capability: no other job waits
+    under that capability, amounts alone decide where its pods fit, and they are neither guaranteed to other queues nor
+    held for admitted jobs."""
+    state, job = cache.cluster_state, demand.job
+    for name in capability.members:
+        if any(other is not job and other.is_waiting() for other in reversed(state.queues[name].jobs.values())):
+            return False
+    if asks_for_topology(job) or not all(_needs_only_amounts(kind.task) for kind in demand.kinds):
+        return False
+    table = state.queue_table
+    unused = np.maximum(table.guarantee[:, : table.n] - table.charged[:, : table.n], 0.0)
+    unused[:, capability.members[job.queue_name]] = 0.0
+    promised: dict[str, float] = dict(zip(state.space.names, unused.sum(axis=1).tolist(), strict=True))
+    for hold in cache.withheld.table().holds:
+        if not hold.rows and hold.job is not None and hold.job is not job:
+            for name, amount in (hold.job.min_resources or {}).items():
+                promised[name] = promised.get(name, 0.0) + amount
+    return all(
+        asked + promised[name] <= cache.usage.free(name) for name, asked in demand.needs.limited().items() if asked
+    )
+
+
+def _needs_only_amounts(task: Task) -> bool:
+    spec = task.pod.spec
+    has_pod_terms = spec.affinity is not None and bool(spec.affinity.pod_affinity or spec.affinity.pod_anti_affinity)
+    return not (task.held or spec.topology_spread_constraints or has_pod_terms)

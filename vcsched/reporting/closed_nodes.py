@@ -1,0 +1,58 @@
+"""What a job is told about the nodes that it cannot use because they are set aside or due for maintenance."""
+
+from __future__ import annotations
+
+from math import inf
+from typing import TYPE_CHECKING
+
+from vcsched.model.waiting import messages
+
+if TYPE_CHECKING:
+    from vcsched.cache.cluster_state import ClusterState
+    from vcsched.columns.table import IntArray
+    from vcsched.model.node import Node
+    from vcsched.model.task import Task
+    from vcsched.model.waiting.notes import Why
+    from vcsched.reporting.supply import JobDemand
+
+
+def closed_nodes(state: ClusterState, demand: JobDemand) -> list[Why]:
+    """Return at most one note on nodes that are set aside, and one on maintenance."""
+    set_aside: Why | None = None
+    due: Why | None = None
+    for kind in demand.kinds if state.health.is_active else []:
+        closed = kind.reach.closed
+        if closed is not None and len(closed.set_aside):
+            node, nodes = _named(state, closed.set_aside)
+            set_aside = messages.NODES_SET_ASIDE(nodes=nodes, fault=node.health.fault)
+        if closed is not None and len(closed.due):
+            due = _maintenance(state, closed.due, kind.task)
+    return [why for why in (set_aside, due) if why is not None]
+
+
+def would_suffice(demand: JobDemand) -> bool:
+    """Return whether the job has too few nodes only as long as the closed ones are closed."""
+    job = demand.job
+    placed = [] if job.has_started() else [task.request for task in job.tasks.values() if task.node is not None]
+    closed = [0 if kind.reach.closed is None else kind.reach.closed.slots for kind in demand.kinds]
+    return any(closed) and all(
+        kind.reach.slots + more >= kind.count + placed.count(kind.task.request)
+        for kind, more in zip(demand.kinds, closed, strict=True)
+    )
+
+
+def _maintenance(state: ClusterState, rows: IntArray, task: Task) -> Why:
+    node, nodes = _named(state, rows)
+    assert node.health.maintenance is not None
+    times = node.health.maintenance.words()
+    if node.health.is_in_maintenance:
+        return messages.IN_MAINTENANCE(nodes=nodes, times=times)
+    message = messages.MAINTENANCE_NO_END if state.health.needed_s(task) == inf else messages.MAINTENANCE_TOO_SOON
+    return message(nodes=nodes, times=times)
+
+
+def _named(state: ClusterState, rows: IntArray) -> tuple[Node, str]:
+    """Return the first node, and the subject and verb of a sentence about all of them."""
+    node = state.node_at[int(rows[0])]
+    assert node is not None
+    return node, f"node {node.name} is" if len(rows) == 1 else f"node {node.name} and {len(rows) - 1:,} more are"

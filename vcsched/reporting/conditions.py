@@ -1,0 +1,123 @@
+"""Writes the status of a PodGroup: phase, counts and conditions.
+
+Of the conditions `Scheduled` and `Unschedulable`, one is True and is the newest. The other turns False, so that
+`kubectl wait` and controllers that read the newest condition see the current state (spec 09 §2). Conditions of other
+writers are sent as the watch last showed them, because a write in flight may be older.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from vcsched.cache.writes.status_writer import joined
+from vcsched.framework.conditions import Listed
+from vcsched.kube.keys import DISRUPTION_TARGET, REASON_PREEMPTION, REASON_SCHEDULED, REASON_UNSCHEDULABLE
+from vcsched.kube.link import Condition
+from vcsched.kube.objects import PodGroupCondition, PodGroupStatus
+from vcsched.model import podflags
+from vcsched.model.status import BOUND, FAILED, PENDING, RELEASING, RUNNING, SUCCEEDED
+from vcsched.model.waiting import texts
+
+if TYPE_CHECKING:
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.waiting.diagnosis import Diagnosis
+
+_OTHER = {REASON_SCHEDULED: REASON_UNSCHEDULABLE, REASON_UNSCHEDULABLE: REASON_SCHEDULED}
+
+
+def write_status(ssn: Session, job: Job, phase: str, found: Listed, why: Diagnosis, *, told: bool) -> bool:
+    """Write a PodGroup's status if it differs from the last one seen or sent, and return whether it did.
+
+    `found` are the conditions that plugins set in this session. The `Unschedulable` condition, with `why`, is included
+    only if `told` is set.
+    """
+    assert job.obj is not None
+    said = job.conditions_sent
+    for condition in found:
+        if condition.type != REASON_UNSCHEDULABLE:
+            said = _with_news(ssn, job, said, condition)
+    if told:
+        said = _with_news(ssn, job, said, _unschedulable(ssn, job, found, why))
+    shown = job.obj.status
+    last = shown if job.status_sent is None else job.status_sent
+    running, succeeded, failed = job.counts[RUNNING], job.counts[SUCCEEDED], job.counts[FAILED]
+    has_same_counts = running == last.running and succeeded == last.succeeded and failed == last.failed
+    if said is job.conditions_sent and has_same_counts and phase == last.phase:
+        return False
+    conditions = _merged(shown.conditions, said)
+    status = PodGroupStatus(phase=phase, conditions=conditions, running=running, succeeded=succeeded, failed=failed)
+    ssn.cache.status_writer.job_status(job, status, said)
+    return True
+
+
+def write_group_conditions(ssn: Session, job: Job, why: Diagnosis, *, told: bool) -> None:
+    """Write on a job's PodGroups of `scheduling.k8s.io` that its minimum is bound, or why it is not (spec 10 §5)."""
+    assert job.derived is not None
+    writer, counts = ssn.cache.status_writer, job.counts
+    if job.obj is not None and counts[BOUND] + counts[RUNNING] + counts[SUCCEEDED] >= max(1, job.min_available):
+        writer.group_condition(job.derived, Condition("", "True", REASON_SCHEDULED, job.derived.note))
+    elif told:
+        writer.group_condition(job.derived, Condition("", "False", REASON_UNSCHEDULABLE, why.sentence))
+    if job.releasing_placed and job.derived.is_evicted_whole and _is_victim(job):
+        text = "the group is evicted to make room for another"
+        writer.group_condition(job.derived, Condition(DISRUPTION_TARGET, "True", REASON_PREEMPTION, text))
+
+
+def _is_victim(job: Job) -> bool:
+    return any(
+        task.status == RELEASING and (task.assumed or podflags.makes_way(task.pod)) for task in job.tasks.values()
+    )
+
+
+def says_scheduled(job: Job) -> bool:
+    """Return whether the job has a PodGroup whose `Scheduled` condition is True."""
+    said = _standing(job, REASON_SCHEDULED) if job.obj is not None else None
+    return said is not None and said.status == "True"
+
+
+def _unschedulable(ssn: Session, job: Job, found: Listed, why: Diagnosis) -> PodGroupCondition:
+    """Build the `Unschedulable` condition: Volcano's message, followed by the sentence of `why`. The gang plugin sets
+    none for a group without pods or queue, so the message may be built here."""
+    said = next((each for each in found if each.type == REASON_UNSCHEDULABLE), None)
+    whole = ssn.compat.whole_texts
+    text = said.message if said is not None and whole else texts.gang_message(job.counts[PENDING], job, whole=whole)
+    reason = said.reason if said is not None else why.reason
+    if job.invalid is not None:
+        reason = job.invalid.reason
+    return ssn.conditions.make(REASON_UNSCHEDULABLE, "True", reason, joined(text, why.sentence))
+
+
+def _with_news(ssn: Session, job: Job, said: Listed, new: PodGroupCondition) -> Listed:
+    """Return `said` plus a condition, unless the PodGroup has that condition already. A True `Scheduled` or
+    `Unschedulable` turns the other one False."""
+    old = _standing(job, new.type)
+    if old is not None and old.status == new.status and old.reason == new.reason and old.message == new.message:
+        return said
+    if new.type == REASON_SCHEDULED:
+        job.verdict = None  # also where pods beyond the minimum still wait
+    other = _standing(job, _OTHER[new.type]) if new.type in _OTHER and new.status == "True" else None
+    if other is not None and other.status == "True":
+        return _merged(said, (ssn.conditions.make(other.type, "False", new.type, ""), new))
+    return _merged(said, (new,))
+
+
+def _standing(job: Job, kind: str) -> PodGroupCondition | None:
+    """Return the job's condition of a type: the one last sent, or else the one in the API."""
+    assert job.obj is not None
+    sent = _last(job.conditions_sent, kind)
+    return _last(job.obj.status.conditions, kind) if sent is None else sent
+
+
+def _last(conditions: Listed, kind: str) -> PodGroupCondition | None:
+    for condition in reversed(conditions):
+        if condition.type == kind:
+            return condition
+    return None
+
+
+def _merged(older: Listed, newer: Listed) -> Listed:
+    """Return the older conditions followed by the newer ones, which replace older ones of the same type."""
+    if older and newer:
+        older = tuple([each for each in older if _last(newer, each.type) is None])
+    return older + newer

@@ -1,0 +1,50 @@
+"""Counts the slots of topology domains again, for a gang that found none at its last attempt."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+import numpy as np
+
+from vcsched.model.waiting import codes, messages
+from vcsched.reporting.supply import Slots
+
+if TYPE_CHECKING:
+    from vcsched.cache.cluster_state import ClusterState
+    from vcsched.model.waiting.notes import DomainNeed, Why
+    from vcsched.reporting.supply import JobDemand, Supply
+
+
+def in_best_domain(state: ClusterState, need: DomainNeed | None, slots: Slots) -> tuple[str, Slots]:
+    """Return the label of the allowed domain with the most slots, and its slots. Without a need, all count."""
+    if need is None:
+        return "", slots
+    tree, inside = state.domains.tree(need.tree), np.zeros(len(slots.by_row))
+    allowed = np.flatnonzero(tree.within(need.tier, is_exact=need.is_exact) & (tree.sizes > 0))
+    if not len(allowed):
+        return "", Slots(inside, 0.0)
+    best = tree.best_of(allowed, tree.sums(slots.by_row))
+    inside[best.rows] = slots.by_row[best.rows]
+    return best.label, Slots(inside, float(inside.sum()))
+
+
+def is_confined(why: Why | None) -> bool:
+    """Return whether a refusal leaves a gang no choice of a domain, as when its other pods run in one."""
+    if why is None or why.stage != codes.TOPOLOGY:
+        return False
+    return why.message not in (messages.NO_DOMAIN, messages.DOMAINS_REFUSE)
+
+
+def recounted(supply: Supply, demand: JobDemand, why: Why, *, lacks_nodes: bool) -> Why:
+    """Return a reason about domains with current numbers. Its code asks autoscalers for nodes only if the whole cluster
+    `lacks_nodes`, because they cannot choose the domain of a new node."""
+    if why.domain is not None and len(demand.kinds) == 1:
+        kind = demand.kinds[0]
+        label, slots = in_best_domain(supply.state, why.domain, supply.slots(kind))
+        if not slots.total:  # all domains are equal, so name one with nodes that the pods can use
+            usable = kind.nodes.slots(supply.allocatable(), kind.task.request)
+            label = in_best_domain(supply.state, why.domain, Slots(usable, float(usable.sum())))[0]
+        if label and slots.total < kind.count:
+            why = messages.NO_DOMAIN(**why.facts | {"domain": label, "fitting": int(slots.total), "uncounted": ""})
+    return replace(why, stage=codes.NO_ROOM) if lacks_nodes and not is_confined(why) else why

@@ -1,0 +1,62 @@
+"""What the nodes say about a job's demand. The equal jobs of a backlog share one finding."""
+
+from __future__ import annotations
+
+from collections.abc import Hashable
+from typing import TYPE_CHECKING, Final
+
+from vcsched.queues.demand import needed_tasks
+from vcsched.reporting.misfits import misfit, too_few_nodes
+from vcsched.reporting.shortages import shortage
+from vcsched.reporting.supply import JobDemand
+
+if TYPE_CHECKING:
+    from vcsched.model.job import Job
+    from vcsched.reporting.supply import Supply
+
+_CACHED: Final = 1_000
+
+
+class Finding:
+    """The first of three obstacles that a demand meets, if any; the others are None."""
+
+    def __init__(self, supply: Supply, demand: JobDemand) -> None:
+        self.misfit = misfit(supply, demand)
+        self.too_few_nodes = None if self.misfit else too_few_nodes(supply, demand)
+        self.shortage = None if self.misfit or self.too_few_nodes else shortage(supply, demand)
+
+
+class Findings:
+    """Cache of shortages by the signature of a job, until an object, a hold or the resources of a node change. Other
+    findings are not shared, because what the job is told then depends on its own pods."""
+
+    def __init__(self, supply: Supply) -> None:
+        self._supply = supply
+        self._version: object = None
+        self._shortages: dict[Hashable, tuple[JobDemand, Finding]] = {}
+
+    def of(self, job: Job) -> tuple[JobDemand, Finding]:
+        """Return a job's demand and its finding. With a shortage, the pods in the demand may be an equal job's."""
+        supply, signature = self._supply, self._signature(job)
+        if signature is not None:
+            if self._version != (version := (supply.version(), supply.state.changes)):
+                self._version, self._shortages = version, {}
+            if (known := self._shortages.get(signature)) is not None:
+                equal, finding = known
+                return JobDemand(job, equal.needs, equal.kinds, equal.nodes), finding
+        demand = supply.demand_of(job)
+        finding = Finding(supply, demand)
+        if signature is not None and finding.shortage and len(self._shortages) < _CACHED:
+            self._shortages[signature] = demand, finding
+        return demand, finding
+
+    def _signature(self, job: Job) -> Hashable | None:
+        """Return all that `Supply.demand_of` and a shortage read of a job. It is None if the job has placed pods or
+        answers of node filters, which are its own."""
+        if job.fit_errors or not job.is_all_pending():
+            return None
+        minimum = (*(job.min_resources or {}).items(), *(job.min_types or {})) if job.pending_phase else ()
+        tasks, health = needed_tasks(job), self._supply.state.health
+        forms = tuple([(task.form, task.request) for task in tasks])
+        lengths = tuple([(health.runs_into(task), health.needed_s(task)) for task in tasks]) if health.starts else ()
+        return job.namespace, self._supply.usable.groups_of(job), job.min_available, minimum, forms, lengths

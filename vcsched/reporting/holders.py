@@ -1,0 +1,82 @@
+"""Names the hold that keeps a job from resources which are idle."""
+
+from __future__ import annotations
+
+from math import inf
+from typing import TYPE_CHECKING
+
+import numpy as np
+
+from vcsched.model.waiting import messages
+from vcsched.model.waiting.words import as_holder, time_text
+from vcsched.queues.reasons import held_for_admitted
+from vcsched.reporting.domains import in_best_domain
+
+if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.model.job import Job
+    from vcsched.model.waiting.hold import Hold
+    from vcsched.model.waiting.notes import DomainNeed, Why
+    from vcsched.reporting.supply import JobDemand, Supply
+
+
+def held_on_nodes(supply: Supply, demand: JobDemand, domain: DomainNeed | None) -> Why | None:
+    """Return a hold on a node that the job needs, or None. It needs the node if its pods fit only without holds, or if
+    filters refuse the other nodes."""
+    table, state, now = supply.cache.withheld.table(), supply.state, supply.cache.clock()
+    for kind in demand.kinds if len(table.rows) else ():
+        scope = table.scope_of(demand.job, now + (state.lengths.said_s(kind.task) or inf))
+        closed = frozenset[int]() if kind.fit is None else kind.fit.closed_to_job
+        if not (len(entries := table.entries(scope)) or closed):
+            continue
+        rows = table.rows[entries]
+        slots, left = in_best_domain(state, domain, supply.slots(kind))[1], supply.slots(kind, scope)
+        if slots.total >= kind.count > in_best_domain(state, domain, left)[1].total:
+            needed = entries[slots.by_row[rows] > left.by_row[rows]]
+        elif closed:  # a reservation within a share also holds against borrowers of a higher priority, or short ones
+            entries = table.entries((-inf, scope[1], inf, ""))
+            needed = entries[[row in closed for row in table.rows[entries].tolist()]]
+        else:
+            continue
+        if kind.fit is not None and kind.fit.at_limit:  # the end of a hold would not open these nodes
+            needed = needed[~np.isin(table.rows[needed], list(kind.fit.at_limit))]
+        if len(needed) and (node := state.node_at[table.rows[needed[0]]]) is not None:
+            hold = table.holds[table.of[needed[0]]]
+            message = messages.DOMAIN_HELD if domain is not None and left.total >= kind.count else messages.NODE_HELD
+            return message(node=node.name, **_facts(hold, demand.job.namespace, now))
+    return None
+
+
+def held_in_sums(cache: SchedulerCache, job: Job, refusal: Why) -> Why:
+    """Return a refusal with its holder, if admission or a capability refused a job that the bound pods leave enough."""
+    if refusal.holder and (known := _hold_of(cache, refusal.holder)) is not None:
+        return messages.QUEUE_HELD(queue=job.queue_name, **_facts(known, job.namespace, cache.clock()))
+    if refusal.message not in (messages.OVER_CAPABILITY, messages.CLUSTER_HELD):
+        return refusal
+    table, is_of_queue = cache.withheld.table(), refusal.message is messages.OVER_CAPABILITY
+    hold = table.first_in.get(job.queue_name) if is_of_queue else table.admitted
+    is_known = hold is not None and hold.job is not job
+    facts = _facts(hold, job.namespace, cache.clock()) if hold and is_known else held_for_admitted().facts
+    return messages.QUEUE_HELD(queue=refusal.facts["queue"], **facts) if is_of_queue else messages.CLUSTER_HELD(**facts)
+
+
+def with_holder(cache: SchedulerCache, job: Job, denial: Why) -> Why:
+    """Return why a job may ask for no nodes, with the gang whose reservation is the cause while that lasts."""
+    if not denial.holder or (hold := _hold_of(cache, denial.holder)) is None:
+        return denial
+    return messages.NO_NODES_BESIDE(queue=denial.facts["queue"], **_facts(hold, job.namespace, cache.clock()))
+
+
+def _hold_of(cache: SchedulerCache, key: str) -> Hold | None:
+    table = cache.withheld.table()
+    return table.of_job.get(key) or table.of_capability.get(key)
+
+
+def _facts(hold: Hold, namespace: str, now: float) -> dict[str, object]:
+    """Return the facts of a hold, for a message to a namespace."""
+    holder = "a pod" if hold.job is None else as_holder(hold.job, namespace)
+    lead = " and is expected to start at" if hold.due == hold.until else ", until about"
+    until = f"{lead} {time_text(hold.until, now)}" if now < hold.until < inf else ""
+    if until and hold.due == hold.until and hold.job is not None and hold.job.reserved_by_guess:
+        until += messages.A_GUESS
+    return {"holder": holder, "purpose": hold.purpose, "until": until}

@@ -1,0 +1,180 @@
+"""Limits the pods that ask an autoscaler for nodes to what their queue could still hold.
+
+An autoscaler adds nodes for all pods whose reason is `Unschedulable`, and knows nothing of queues. So in a queue with a
+capability, the pods of all its jobs together get that reason only up to the unused part of the capability. The others
+get the reason `QueueLimit` until more of it is unused.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, NamedTuple
+
+import numpy as np
+
+from vcsched.columns.table import FloatArray
+from vcsched.model import readiness
+from vcsched.model.amounts.resources import human
+from vcsched.model.waiting import messages
+from vcsched.model.waiting.notes import Why
+from vcsched.queues.limits import Capability
+from vcsched.shares.borrowing import total_of
+
+if TYPE_CHECKING:
+    from collections.abc import Container
+
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.task import Request, Task
+
+
+class Cap:
+    """The capability of one queue. `rows` are the table rows of the queue and its descendants. `granted` has what the
+    `Unschedulable` pods of each job request, and `asked` is the sum. `denied` are the jobs with pods beyond that."""
+
+    def __init__(self, capability: Capability) -> None:
+        self.name = capability.queue
+        self.most: FloatArray = np.array(capability.most)
+        self.members = capability.members
+        self.rows = list(capability.members.values())
+        self.granted: dict[str, FloatArray] = {}
+        self.asked: FloatArray = np.zeros(len(self.most))
+        self.denied: dict[str, None] = {}
+
+    def left(self, ssn: Session) -> FloatArray:
+        """Return, by resource, the capability that is neither in use nor asked for."""
+        left: FloatArray = self.most - ssn.queue_table.charged[:, self.rows].sum(axis=1) - self.asked
+        return left
+
+    def promised(self, ssn: Session, task: Task) -> FloatArray:
+        """Return, by resource, what a pod must leave to the reserved and the broken gangs that do not ask yet."""
+        amounts = np.zeros(len(self.most))
+        for column, amount in () if ssn.reserved_in is None else ssn.reserved_in(self.members, task)[0].items():
+            amounts[column] += amount
+        for column, amount in lost_in(ssn, self.members).items():
+            amounts[column] += amount
+        return amounts
+
+
+def lost_in(ssn: Session, queues: Container[str]) -> dict[int, float]:
+    """Return by column what gangs of these queues have just lost, and will ask an autoscaler for."""
+    lost: list[Request] = []
+    for job in ssn.cluster_state.replacing:
+        if job.partially_bound and job.queue_name in queues and (job.scale_up is None or job.scale_up.has_started):
+            rank = next(reversed(job.tasks.values()), None)
+            if rank is not None and ssn.cache.autoscaler.adds_nodes_for(rank):
+                lost += [rank.request] * job.missing_pods()
+    return total_of(lost)
+
+
+class Denied(NamedTuple):
+    """The uids of the pods of a job that must not ask for nodes, and the reason for them."""
+
+    pods: set[str]
+    why: Why
+
+
+class NodeRequests:
+    """The capabilities of queues with what is asked of each, across the sessions of one configuration. Everything is
+    computed again when a capability or the tree of queues changes."""
+
+    def __init__(self) -> None:
+        self._capabilities: dict[str, list[Capability]] | None = None
+        self._caps: dict[str, list[Cap]] = {}  # by queue name: its own and those of its ancestors
+        self._of_job: dict[str, list[Cap]] = {}  # by job key: where it is granted or denied
+
+    def begin(self, ssn: Session) -> None:
+        """Drop the requests of jobs that changed or left; those that still wait ask again. The pods of an attempt in
+        progress keep their turn, or nodes would be bought for them and for others. Call it before `ask`."""
+        state = ssn.cluster_state
+        if (capabilities := ssn.diagnoser.capabilities.by_queue()) is not self._capabilities:
+            self._start_again(ssn, capabilities)
+        if self._of_job:
+            for key in (*state.departed, *ssn.touched):
+                self._release(key)
+        for job in ssn.touched.values() if ssn.scale_ups is not None else ():
+            if job.scale_up is not None and job.scale_up.granted and job.queue_name in self._caps:
+                self.ask(ssn, job, [task for task in job.scale_up.granted if task.uid in job.pending])
+
+    def ask(self, ssn: Session, job: Job, only: list[Task] | None = None) -> Denied | None:
+        """Let a job's pending pods ask for nodes as far as capabilities allow, and return those that may not. The pods
+        that a gang lacks for its minimum ask together or not at all. With `only`, no other pods ask."""
+        caps = self._caps.get(job.queue_name)
+        if not caps:
+            return None
+        self._release(job.key)
+        tasks = [task for task in (job.pending.values() if only is None else only) if not task.gated]
+        lefts = [cap.left(ssn) for cap in caps]
+        if tasks and ssn.scale_ups is not None and not job.partially_bound:
+            lefts = [each - cap.promised(ssn, tasks[0]) for cap, each in zip(caps, lefts, strict=True)]
+        left: list[float] = np.min(lefts, axis=0).tolist()
+        asked, count, short = [0.0] * len(left), 0, -1
+        for task in tasks:
+            if (short := _short_of(task, asked, left)) >= 0:
+                break
+            count += 1
+            for column, amount in task.request.items:
+                asked[column] += amount
+        if short >= 0 and count < job.min_available - readiness.ready(job.counts) - readiness.waiting(job.counts):
+            count = 0
+        for column, amount in job.scale_up.by_type.items() if job.scale_up is not None else ():
+            asked[column] += amount
+        self._of_job[job.key] = caps
+        for cap in caps if count else []:
+            cap.granted[job.key] = np.array(asked)
+            cap.asked = cap.asked + cap.granted[job.key]
+        if short < 0:
+            return None
+        full = caps[int(np.argmin([each[short] for each in lefts]))]
+        full.denied[job.key] = None
+        name = ssn.space.names[short]
+        why = messages.NO_NEW_NODES(queue=full.name, resource=name, limit=human(name, float(full.most[short])))
+        if ssn.scale_ups is not None and ssn.reserved_in is not None and not job.partially_bound:
+            reserved, gang = ssn.reserved_in(full.members, tasks[0])
+            why.holder = gang if reserved.get(short) else ""
+        return Denied({task.uid for task in tasks[count:]}, why)
+
+    def left(self, ssn: Session, job: Job, column: int) -> float:
+        """Return how much of a resource a job may ask for beside the other jobs."""
+        caps = [cap for cap in self._caps.get(job.queue_name, []) if cap.most[column] < np.inf]
+        return min([float((cap.left(ssn) + cap.granted.get(job.key, 0.0))[column]) for cap in caps], default=np.inf)
+
+    def unasked(self, ssn: Session, queue: str) -> list[float]:
+        """Return by column what a queue's jobs could still ask for; nothing while `begin` has a change to take in."""
+        caps = self._caps.get(queue) if ssn.diagnoser.capabilities.by_queue() is self._capabilities else None
+        left: list[float] = np.min([cap.left(ssn) for cap in caps], axis=0).tolist() if caps else []
+        return left or [0.0] * ssn.space.width
+
+    def withdraw(self, job: Job) -> None:
+        """Leave to other jobs what this one was allowed to ask for."""
+        self._release(job.key)
+
+    def caps_that_changed(self, ssn: Session) -> list[Cap]:
+        """Return the capabilities with requests whose queues have changed in this session."""
+        if not self._of_job:
+            return []
+        names = ssn.cluster_state.touched_queues
+        found = {cap.name: cap for name in names for cap in self._caps.get(name, []) if cap.granted or cap.denied}
+        return list(found.values())
+
+    def _release(self, key: str) -> None:
+        for cap in self._of_job.pop(key, []):
+            cap.denied.pop(key, None)
+            if (amounts := cap.granted.pop(key, None)) is not None:
+                cap.asked = cap.asked - amounts
+
+    def _start_again(self, ssn: Session, capabilities: dict[str, list[Capability]]) -> None:
+        """Drop all requests, and touch the waiting jobs that the old or the new capabilities concern."""
+        for job in [] if self._capabilities is None else list(ssn.cluster_state.pending_jobs().values()):
+            if job.queue is not None and (job.key in self._of_job or job.queue_name in capabilities):
+                ssn.touched.setdefault(job.key, job)
+        own = {id(each): Cap(each) for name, path in capabilities.items() for each in path if each.queue == name}
+        self._caps = {name: [own[id(each)] for each in path] for name, path in capabilities.items()}
+        self._capabilities, self._of_job = capabilities, {}
+
+
+def _short_of(task: Task, asked: list[float], left: list[float]) -> int:
+    """Return the column of a resource of which `left` does not cover `asked` plus the task, or -1."""
+    for column, amount in task.request.items:
+        if amount > 0 and asked[column] + amount > left[column]:
+            return column
+    return -1

@@ -1,0 +1,145 @@
+"""Tells a job whose share is borrowed which protection keeps it from reclaiming that share."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from vcsched.model.protection import SYSTEM_NAMESPACE, protected_units, stated_protection
+from vcsched.model.status import EVICTABLE
+from vcsched.model.waiting import messages
+from vcsched.shares.borrowing import heeds_groups, total_of
+
+if TYPE_CHECKING:
+    from collections.abc import Hashable, Sequence
+
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.queue import Queue
+    from vcsched.model.task import Request, Task
+    from vcsched.model.waiting.notes import Why
+    from vcsched.reporting.supply import PodKind
+
+MOST_EXAMINED: Final = 2_000
+"""A queue with more protected pods than this is not judged, nor is a job whose answer needs more pods read."""
+
+
+class ProtectedBorrowers:
+    """The protections of borrowers after one session. What a queue can give back is cached by resource and amount,
+    what blocks nodes by kind of pod, and the protected pods by node and by job."""
+
+    def __init__(self, ssn: Session) -> None:
+        self._by_group, self._has_budget, self._cools_down = heeds_groups(ssn), ssn.has_budget, ssn.cools_down
+        self._known: dict[tuple[Queue, str, float], tuple[float, str]] = {}
+        self._state = ssn.cluster_state
+        self._blocking: dict[Hashable, list[Why]] = {}
+        self._on_node: dict[int, dict[Queue, tuple[list[Task], list[Task]]]] = {}
+        self._covered: dict[Job, dict[Task, str]] = {}
+
+    def notes(self, owing: dict[Queue, float], name: str, amount: float) -> list[Why]:
+        """Return a note if the unprotected pods of the borrowers have less than this amount of a resource."""
+        notes: list[Why] = []
+        for queue, borrowed in owing.items():
+            if queue.reclaimable:
+                key = queue, name, min(borrowed, amount)
+                if key not in self._known:
+                    self._known[key] = self._unprotected(*key)
+                found, protection = self._known[key]
+                amount -= found
+                if amount <= 0:
+                    return []
+                if protection and not notes:
+                    notes.append(messages.BORROWER_PROTECTED(queue=queue.name, protection=protection))
+        return notes
+
+    def on_nodes(self, home: Queue, owing: dict[Queue, float], kinds: Sequence[PodKind]) -> list[Why]:
+        """Return a note if some pods would fit their nodes without the borrowers, but for others' protected pods."""
+        for kind in kinds:
+            key = home, tuple(owing), kind.nodes, kind.task.request, kind.count
+            if key not in self._blocking:
+                self._blocking[key] = self._blocks(home, owing, kind)
+            if self._blocking[key]:
+                return self._blocking[key]
+        return []
+
+    def _blocks(self, home: Queue, owing: dict[Queue, float], kind: PodKind) -> list[Why]:
+        request = kind.task.request.without_types()
+        notes: list[Why] = []
+        beside = without = examined = 0
+        for row in kind.nodes.slots(self._state.nodes.alloc[:, : len(kind.nodes.mask)], request).nonzero()[0].tolist():
+            node = self._state.node_at[row]
+            others = self._in_the_way(home, owing, row)
+            least = self._slots(request, row, [task for task, _, protection in others if not protection])
+            is_blocked = any(protection for _, _, protection in others)
+            most = self._slots(request, row, [task for task, _, _ in others]) if is_blocked else least
+            beside, without = beside + least, without + most
+            examined += 0 if node is None else len(node.tasks)
+            if beside >= kind.count or examined > MOST_EXAMINED:
+                return []
+            if most > least and not notes:
+                queue, protection = next((queue, text) for _, queue, text in others if text)
+                message = messages.BORROWER_PROTECTED if queue in owing else messages.OWNER_PROTECTED
+                notes = [message(queue=queue.name, protection=protection)]
+        return notes if without >= kind.count else []
+
+    def _in_the_way(self, home: Queue, owing: dict[Queue, float], row: int) -> list[tuple[Task, Queue, str]]:
+        """Return the pods of borrowers and the protected ones of other queues, each with its queue and protection."""
+        if row not in self._on_node:
+            self._on_node[row] = self._by_queue(row)
+        return [
+            (task, queue, self._covering(task))
+            for queue, (tasks, protected) in self._on_node[row].items()
+            if queue is not home
+            for task in (tasks if queue in owing else protected)
+        ]
+
+    def _by_queue(self, row: int) -> dict[Queue, tuple[list[Task], list[Task]]]:
+        """Return the evictable pods of each reclaimable queue on a node, and the protected ones among them."""
+        node = self._state.node_at[row]
+        found: dict[Queue, list[Task]] = {}
+        for task in [] if node is None else node.tasks.values():
+            queue = None if task.job is None else task.job.queue
+            if queue is not None and queue.reclaimable and task.status in EVICTABLE:
+                found.setdefault(queue, []).append(task)
+        return {queue: (tasks, [task for task in tasks if self._protection(task)]) for queue, tasks in found.items()}
+
+    def _covering(self, task: Task) -> str:
+        """Return the protection that covers a pod: its own, or that of another pod in its gang's minimum."""
+        job = task.job
+        assert job is not None
+        if job not in self._covered:
+            units = protected_units(job, self._protection)
+            self._covered[job] = {each: self._protection(unit[0]) for unit in units for each in unit}
+        return self._covered[job].get(task, "")
+
+    def _slots(self, request: Request, row: int, gone: list[Task]) -> int:
+        """Return how many such pods fit a node without some of its pods."""
+        free, freed = self._state.nodes.cells.future, total_of([task.request for task in gone])
+        slots = [(free[c][row] + freed.get(c, 0.0)) // amount for c, amount in total_of([request]).items()]
+        return max(0, int(min(slots, default=0.0)))
+
+    def _unprotected(self, queue: Queue, name: str, most: float) -> tuple[float, str]:
+        """Return how much a queue's unprotected pods hold, up to `most`, and if that is less, what protects others."""
+        found, protection, examined = 0.0, "", 0
+        for job in queue.jobs.values():
+            if job.is_all_pending():
+                continue
+            held = {task for task in job.tasks.values() if task.status in EVICTABLE and task.request.get(name)}
+            for unit in protected_units(job, self._protection) if held else []:
+                examined += len(unit)
+                if not held.isdisjoint(unit):
+                    held.difference_update(unit)
+                    protection = protection or self._protection(unit[0])
+            found += sum([task.request.get(name) for task in held])
+            if found >= most or examined > MOST_EXAMINED:
+                return most, ""
+        return found, protection
+
+    def _protection(self, task: Task) -> str:
+        if task.namespace == SYSTEM_NAMESPACE:
+            return f"namespace {SYSTEM_NAMESPACE}"
+        if self._cools_down is not None and self._cools_down(task):
+            return "a cooldown time"
+        if task.is_exposed:
+            return ""
+        has_budget = self._has_budget is not None and self._has_budget(task)
+        return stated_protection(task, by_group=self._by_group) or ("a PodDisruptionBudget" if has_budget else "")

@@ -1,0 +1,224 @@
+"""Why a job waits. Conditions, events, metrics and all answers get that from `Diagnoser.diagnose`.
+
+A refusal names whichever check failed first, and a blocked job keeps it while the cluster changes. So capabilities,
+free resources and holds are judged again from the current state, for the whole gang. The order of causes is:
+
+    1. its objects, gates and queue state     4. a quota or capability
+    2. missing pods                           5. too few nodes, too few free resources, or a hold
+    3. a pod that no node could take          6. what a plugin or filter said at the last attempt
+"""
+
+from __future__ import annotations
+
+from math import inf
+from typing import TYPE_CHECKING, Final
+
+from vcsched.cache.devices.reporting import about_devices
+from vcsched.cache.volumes.reporting import about_claims, about_their_nodes
+from vcsched.model.amounts.resources import dearest_first
+from vcsched.model.job_names import kind_and_name
+from vcsched.model.waiting import codes, messages
+from vcsched.model.waiting.diagnosis import Diagnosis
+from vcsched.model.waiting.notes import Why
+from vcsched.model.waiting.texts import first_unfit
+from vcsched.model.waiting.words import counted, wait_text
+from vcsched.queues.limits import Capabilities
+from vcsched.reporting import preconditions, progress
+from vcsched.reporting.capability import over_capability, would_get_a_raise
+from vcsched.reporting.closed_nodes import closed_nodes, would_suffice
+from vcsched.reporting.domains import is_confined, recounted
+from vcsched.reporting.filters import refused_by_filters
+from vcsched.reporting.findings import Findings
+from vcsched.reporting.holders import held_in_sums, held_on_nodes
+from vcsched.reporting.missing_pods import incomplete
+from vcsched.reporting.scale_ups import NODES_MAY_HELP, omit_absent_nodes, with_scale_up
+from vcsched.reporting.supply import JobDemand, Supply
+
+if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.conf.configuration import Configuration
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+    from vcsched.model.waiting.fit_errors import FitRecord
+    from vcsched.queues.demand import Needs
+    from vcsched.reporting.borrowers import Borrowers
+    from vcsched.shares.usable import Usable
+
+_OF_FILTERS: Final = (messages.REFUSED, messages.REFUSED_OR_FULL)
+
+
+class Diagnoser:
+    """Diagnoses jobs under one configuration, when a session closes or between sessions. `borrowers` are those of the
+    last session."""
+
+    def __init__(self, cache: SchedulerCache, configuration: Configuration, usable: Usable) -> None:
+        self._cache, self._state, self._compat = cache, cache.cluster_state, configuration.compatibility
+        self.supply = Supply(cache, usable)
+        self._findings = Findings(self.supply)
+        self.capabilities = Capabilities(cache.cluster_state, configuration)
+        self.borrowers: Borrowers | None = None
+
+    def diagnose(self, job: Job, *, is_brief: bool = False) -> Diagnosis:
+        """Return why a job waits. With `is_brief`, costly notes that only the full sentence has are left out."""
+        found, cache = self.on_present_nodes(job, is_brief=is_brief), self._cache
+        if job.scale_up is not None:
+            found = with_scale_up(found, cache, job, job.scale_up)
+        if cache.autoscaler.is_on:
+            omit_absent_nodes(found, cache, job)
+        return found
+
+    def on_present_nodes(self, job: Job, *, is_brief: bool) -> Diagnosis:
+        """Return why a job waits, apart from what it has asked of an autoscaler."""
+        why = self._apart_from_resources(job)
+        is_refused = job.refusal is not None or job.reserved is not None or bool(job.fit_errors)
+        if why is None and is_refused and (job.pending or (job.pending_phase and not job.is_ready())):
+            found = self._of_resources(job, is_brief)
+        else:
+            why = why or progress.awaited_by_placed(self._cache, job)
+            found = Diagnosis([] if why is None else [why])
+        if found.causes:
+            found.notes += self._pauses(job)
+        return found
+
+    def over_capabilities(self, job: Job, needs: Needs) -> list[Why]:
+        """Return a reason for each capability that a job with these needs would exceed."""
+        capabilities = self.capabilities.by_queue().get(job.queue_name, [])
+        return [why for each in capabilities if (why := over_capability(self._cache, job, needs, each)) is not None]
+
+    def _apart_from_resources(self, job: Job) -> Why | None:
+        cache, queue, refusal = self._cache, job.queue, job.refusal
+        if (why := preconditions.flaw_of_objects(cache, job)) is not None or queue is None:
+            return why
+        if job.is_ready() and not job.pending:
+            return None
+        if why := preconditions.gated_or_closed(cache, self._compat, job, queue) or progress.nominated(cache, job):
+            return why
+        if refusal is not None and refusal.stage not in codes.OF_RESOURCES:
+            return refusal
+        # Operators that create a PodGroup create its pods after admission. The controller of Jobs does not wait.
+        awaits_admission = refusal is not None and job.pending_phase
+        if awaits_admission and (job.pending or (job.derived is None and kind_and_name(job)[0] != "Job")):
+            return None
+        return incomplete(cache, job)
+
+    def _of_resources(self, job: Job, is_brief: bool) -> Diagnosis:
+        demand, finding = self._findings.of(job)
+        task = first_unfit(job) or next(iter(job.pending.values()), None)
+        fit = None if task is None else job.fit_errors.get(task.uid)
+        limits, short = self._limits(demand), None
+        if lasting := self._flaw_of_pods(job, task, fit) or finding.misfit:
+            found = Diagnosis([lasting, *limits])
+        elif lasting := finding.too_few_nodes:
+            found = Diagnosis([*limits, messages.NEEDS_CLOSED_NODES() if would_suffice(demand) else lasting])
+        else:
+            short = finding.shortage
+            found = Diagnosis(self._passing_causes(demand, limits, short, fit))
+        self._add_context(found, demand, task)
+        if any(cause.stage in NODES_MAY_HELP for cause in found.causes):
+            found.notes += closed_nodes(self._state, demand)
+        if short is not None and not (is_brief or limits):
+            found.notes += self._whereabouts(demand, str(short.facts["resource"]))
+        if job.deferral is not None and job.deferral.holds(self._cache.clock()):
+            found.notes.append(job.deferral.note)
+        return found
+
+    def _whereabouts(self, demand: JobDemand, name: str) -> list[Why]:
+        """Return notes on where the rest of a short resource is: on nodes that are down, or with other queues."""
+        queue, notes = demand.job.queue, []
+        if count := self.supply.down(demand, name):
+            notes.append(messages.NODES_DOWN(nodes=counted(count, "more node"), verb="is" if count == 1 else "are"))
+        if self.borrowers is not None and queue is not None:
+            amount, shared = demand.needs.amounts.get(name, 0.0), demand.needs.share_name(name)
+            notes += self.borrowers.notes(queue, shared, amount, demand.kinds)
+            if name in dearest_first(demand.needs.amounts)[:1]:
+                notes += self.borrowers.beyond_share(queue, shared, amount)
+        return notes
+
+    def _flaw_of_pods(self, job: Job, task: Task | None, fit: FitRecord | None) -> Why | None:
+        """Return what is wrong with the job's later pods, with a pod's parts of cards or with its claims, or None."""
+        placeholders = self._cache.placeholders
+        if placeholders.awaited(job)[0] and (obstacle := placeholders.obstacle(job)):
+            return messages.LATER_PODS_UNFIT(obstacle=obstacle)
+        problem = "" if task is None else self._state.shared.problem(task.form)
+        if problem and (fit is None or not fit.is_for_room):
+            return Why(codes.UNFIT, problem)
+        return None if fit is None else fit.unmet
+
+    def _limits(self, demand: JobDemand) -> list[Why]:
+        """Return the capabilities and other limits that free resources would not lift."""
+        refusal, limits = demand.job.refusal, self.over_capabilities(demand.job, demand.needs)
+        if refusal is None or refusal.message is messages.OVER_CAPABILITY:
+            return limits
+        if refusal.message is messages.HELD_FOR_PURCHASES:
+            return limits or [refusal]
+        return [*limits, refusal] if refusal.stage in (codes.LIMIT, codes.QUOTA) else limits
+
+    def _passing_causes(
+        self, demand: JobDemand, limits: list[Why], short: Why | None, fit: FitRecord | None
+    ) -> list[Why]:
+        """Return the causes of a job that would fit its nodes if they were empty."""
+        job, refusal = demand.job, demand.job.refusal
+        domain = None if refusal is None else refusal.domain
+        held = None if short or is_confined(refusal) else held_on_nodes(self.supply, demand, domain)
+        if refusal is not None and refusal.stage == codes.TOPOLOGY and not held:
+            short = recounted(self.supply, demand, refusal, lacks_nodes=short is not None)
+        elif refusal is None and not (short or held or limits):
+            short = refused_by_filters(job, fit)
+        if short and job.reserved is not None:
+            short = progress.reserved(job.reserved, self._cache.clock(), is_guessed=job.reserved_by_guess)
+        if short:
+            return [*limits, short]
+        if limits:
+            return [*limits, held] if held else self._with_advice(demand, limits)
+        return self._held_or_refused(job, held)
+
+    def _held_or_refused(self, job: Job, held: Why | None) -> list[Why]:
+        """Return the causes of a job for which enough is idle within its limits: a hold on nodes, and its refusal
+        unless that follows from the hold."""
+        refusal = None if job.refusal is None else held_in_sums(self._cache, job, job.refusal)
+        if held is None or refusal is None:
+            return [why for why in (held, refusal) if why is not None]
+        if refusal.message is messages.QUEUE_HELD and job.queue_name in self.capabilities.by_queue():
+            return [refusal]  # a new node would not help
+        is_separate = refusal.stage == codes.SHARE and refusal.message is not messages.SHARE_USED
+        return [held, refusal] if is_separate else [held]
+
+    def _with_advice(self, demand: JobDemand, limits: list[Why]) -> list[Why]:
+        """Return the limits of a job that fits the nodes, with the advice to raise a capability if that starts it."""
+        if len(limits) > 1 or limits[0].message is not messages.OVER_CAPABILITY:
+            return limits
+        widest = self.capabilities.by_queue()[demand.job.queue_name][-1]
+        if not would_get_a_raise(self._cache, demand, widest):
+            return limits
+        advice = messages.RAISE_CAPABILITY(**limits[0].facts)
+        advice.context = advice.sentence
+        return [advice]
+
+    def _add_context(self, found: Diagnosis, demand: JobDemand, task: Task | None) -> None:
+        """Add which pods and nodes the causes refer to, and what the claims of a pod have to do with them."""
+        first, later = found.causes[0], self._cache.placeholders.awaited(demand.job)[0]
+        if later and first.message is not messages.LATER_PODS_UNFIT:
+            found.scopes.append(messages.WITH_LATER_PODS(pods=counted(later, "pod")))
+        if first.stage not in (codes.UNFIT, codes.NO_ROOM, codes.UNMET):
+            return
+        if (shard := self._cache.options.shard) and first.stage != codes.UNMET:
+            found.scopes.append(messages.IN_SHARD(shard=shard))
+        is_of_filter = first.stage == codes.UNMET or first.message in _OF_FILTERS
+        excluded = next((kind.fit.excluded for kind in demand.kinds if kind.fit and kind.is_narrowed), None)
+        if excluded is not None and excluded.reasons and not is_of_filter:
+            found.notes.append(messages.EXCLUDED(reasons=" · ".join(excluded.reasons)))
+        if task is None or not task.held:
+            return
+        if (is_of_filter or excluded is not None) and (claims := about_claims(self._state, task)):
+            found.notes.append(messages.CLAIMS(claims=claims, nodes=about_their_nodes(self._state, task)))
+        if first.stage != codes.UNMET and (devices := about_devices(self._state.devices, task)):
+            found.notes.append(Why("", devices))
+
+    def _pauses(self, job: Job) -> list[Why]:
+        steady, notes = self._cache.steady(), []
+        if steady < job.pause.until < inf:
+            notes.append(messages.PAUSED(cause=job.pause.cause, wait=wait_text(job.pause.until - steady)))
+        pause = self._cache.evictor.overtaken.pause_of(job, steady)
+        if pause is not None and not self._compat.ignores_foreign_nominations:
+            notes.append(messages.OVERTAKEN(cause=pause.cause, wait=wait_text(pause.until - steady)))
+        return notes

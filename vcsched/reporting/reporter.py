@@ -1,0 +1,36 @@
+"""What a session calls to report its results, and the state that reporting keeps between sessions."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from vcsched.reporting.node_requests import NodeRequests
+from vcsched.reporting.review import Review
+from vcsched.reporting.session_holds import report_placements
+from vcsched.reporting.statuses import write_statuses
+
+if TYPE_CHECKING:
+    from vcsched.framework.session import Session
+    from vcsched.model.task import Task
+    from vcsched.reporting.notices import Reminders
+    from vcsched.reporting.queue_statuses import QueueStatuses
+    from vcsched.reporting.reasons import Diagnoser
+
+
+class Reporter:
+    """Reports the sessions of one configuration. `reminders` and `queue_statuses` outlast a reload."""
+
+    def __init__(self, diagnoser: Diagnoser, reminders: Reminders, queue_statuses: QueueStatuses) -> None:
+        self.diagnoser, self.reminders, self._queue_statuses = diagnoser, reminders, queue_statuses
+        self.node_requests, self.review = NodeRequests(), Review()
+
+    def report_holds(self, ssn: Session) -> list[Task]:
+        """Report what the session's open statements hold, before they are undone. Returns their tasks."""
+        return report_placements(ssn)
+
+    def write(self, ssn: Session, unbound: list[Task]) -> None:
+        """Write the statuses of the jobs and queues that changed. `unbound` is the result of `report_holds`."""
+        ssn.admitted_jobs.update(ssn)
+        ssn.cache.withheld.publish(unbound)
+        write_statuses(ssn)
+        self._queue_statuses.write(ssn)

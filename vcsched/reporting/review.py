@@ -1,0 +1,139 @@
+"""Finds the blocked jobs whose reason has changed although they have not.
+
+Retry conditions say when a job may start, not when it waits for something else. So after any change, the waiting jobs
+are diagnosed again, one of each group of similar jobs in turn. If one has a new code, its whole group becomes urgent,
+as all jobs do when a node changes. The rates bound both the CPU time and the writes that follow.
+"""
+
+from __future__ import annotations
+
+from collections import OrderedDict
+from collections.abc import Hashable
+from itertools import chain, islice
+from math import inf
+from typing import TYPE_CHECKING, Final
+
+from vcsched.framework.faults import FAULTS
+from vcsched.model.waiting import codes
+from vcsched.reporting.notices import HOLDS_S, has_lasted
+from vcsched.reporting.similar_jobs import Group, SimilarJobs, signature_of
+
+if TYPE_CHECKING:
+    from vcsched.framework.session import Session
+
+JOBS_PER_S: Final = 4
+"""The rate while only pods come and go, which in a full cluster they always do."""
+BATCH: Final = 100
+"""How many urgent jobs a session takes."""
+BURST: Final = 5_000
+"""How many jobs can become urgent through their groups. This credit returns at `JOBS_PER_S`."""
+LASTING_S: Final = 60.0
+"""How long a group's new reason must last to be urgent, if its code is the same or turns from `no room` to `held`. In a
+full cluster, a whole backlog changes so whenever pods end, and soon back."""
+
+
+class Review:
+    """Diagnoses waiting jobs in batches that are `HOLDS_S` seconds apart. While urgent jobs have new reasons, each
+    session takes a batch."""
+
+    def __init__(self) -> None:
+        self._jobs = SimilarJobs()
+        self._turns: OrderedDict[Hashable, None] = OrderedDict()  # the groups that may have outdated jobs
+        self._urgent: dict[str, object] = {}  # an ordered set of job keys
+        self._after_node: dict[str, object] = {}  # the same for a change of a node; few of these have a new reason
+        self._credit = float(BURST)
+        self._version = self._batch_version = 0  # of the cluster and its holds, now and at the last batch
+        self._changes = self._nodes = -1
+        self._holds: list[object] = []  # at the last batch
+        self._batch_at = self._next_at = -inf
+
+    def advance(self, ssn: Session) -> None:
+        """Diagnose the next jobs, and set a reminder for each that has another reason."""
+        is_first = self._changes < 0  # after a reload, jobs wait already
+        self._note_changes(ssn)
+        for key in ssn.cluster_state.pending_jobs() if is_first else ssn.touched:
+            self._note_diagnosed(ssn, key)
+        has_work = bool(self._turns or self._urgent or self._after_node) or self._batch_version != self._version
+        if ssn.steady < self._next_at or not has_work:
+            return
+        earned = JOBS_PER_S * (ssn.steady - self._batch_at)
+        self._batch_at, self._next_at = ssn.steady, ssn.steady + HOLDS_S
+        self._credit = min(float(BURST), self._credit + earned)
+        self._enlist(ssn)
+        for key in list(islice(chain(self._urgent, self._after_node), BATCH)):
+            if self._changed_codes(ssn, key) is not None:
+                self._next_at = ssn.steady
+        self._take_turns(ssn, int(min(float(BATCH), earned)))
+
+    def _note_changes(self, ssn: Session) -> None:
+        changes = ssn.cluster_state.changes
+        if self._changes != changes:
+            self._changes, self._version = changes, self._version + 1
+        elif ssn.touched and self._batch_version == self._version and _holds(ssn) != self._holds:
+            self._version += 1  # holds also begin and end with time alone
+
+    def _note_diagnosed(self, ssn: Session, key: str) -> None:
+        """Put a job at the end of its group, or drop it if it no longer waits."""
+        self._jobs.discard(key)
+        self._urgent.pop(key, None)
+        self._after_node.pop(key, None)
+        job = ssn.jobs.get(key)
+        if job is not None and job.verdict is not None and job.is_waiting():
+            has_capability = job.queue_name in ssn.diagnoser.capabilities.by_queue()
+            self._jobs.add(key, signature_of(job, job.verdict.code, has_capability=has_capability), self._version)
+
+    def _enlist(self, ssn: Session) -> None:
+        """Give each group a turn after any change, and make all jobs urgent after that of a node."""
+        if self._batch_version != self._version:
+            self._batch_version, self._holds = self._version, _holds(ssn) if self._jobs.groups else []
+            self._turns.update(dict.fromkeys(self._jobs.groups))
+        if self._nodes != (nodes := ssn.cluster_state.node_log.position):
+            self._nodes = nodes
+            self._after_node.update(self._jobs.signatures)
+            for key in ssn.touched:
+                self._after_node.pop(key, None)
+
+    def _take_turns(self, ssn: Session, count: int) -> None:
+        """Diagnose up to `count` jobs: the most outdated one of each group in turn."""
+        while count and self._turns:
+            signature = self._turns.popitem(last=False)[0]
+            group = self._jobs.groups.get(signature)
+            if group is None or group.versions[key := next(iter(group.versions))] == self._version:
+                continue
+            self._turns[signature], count = None, count - 1
+            if key not in self._urgent:
+                self._sample(ssn, group, key)
+
+    def _sample(self, ssn: Session, group: Group, key: str) -> None:
+        """Diagnose one job, and make the outdated jobs of its group urgent if they probably have a new reason too."""
+        change = self._changed_codes(ssn, key)
+        if change is None:
+            group.differs_since = inf
+            return
+        group.differs_since = min(group.differs_since, ssn.steady)
+        is_minor = change[0] == change[1] or change == (codes.NO_ROOM, codes.HELD)
+        if not is_minor or ssn.steady - group.differs_since >= LASTING_S:
+            oldest = islice(group.versions.items(), int(self._credit))
+            others = [other for other, version in oldest if version != self._version]
+            self._urgent.update(dict.fromkeys(others))
+            self._credit, self._next_at, group.differs_since = self._credit - len(others), ssn.steady, inf
+
+    def _changed_codes(self, ssn: Session, key: str) -> tuple[str, str] | None:
+        """Diagnose a job. If it has a reason that was not known yet, set a reminder and return its old and new code."""
+        self._note_diagnosed(ssn, key)
+        job = ssn.jobs.get(key)
+        if job is None or (said := job.verdict) is None:
+            return None
+        try:
+            found = ssn.diagnoser.diagnose(job, is_brief=True)
+        except FAULTS as error:
+            ssn.faults.caught(error, f"the reason of job {key} is not reviewed")
+            return None
+        if not found.causes or found.repeats(said) or found.key == said.other:
+            return None
+        has_lasted(ssn, job, said, found)
+        return said.code, found.code
+
+
+def _holds(ssn: Session) -> list[object]:
+    return [(hold.job.key if hold.job else "", hold.purpose, hold.rows) for hold in ssn.cache.withheld.table().holds]

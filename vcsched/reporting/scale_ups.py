@@ -1,0 +1,100 @@
+"""What a job's request to an autoscaler adds to its reason."""
+
+from __future__ import annotations
+
+import re
+from typing import TYPE_CHECKING, Final
+
+from vcsched.kube.keys import POD_SCHEDULED
+from vcsched.model.waiting import codes, messages
+from vcsched.model.waiting.diagnosis import Diagnosis
+from vcsched.model.waiting.words import counted, time_text
+from vcsched.reporting.holders import with_holder
+
+if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.model.job import Job
+    from vcsched.model.scale_up import ScaleUp
+    from vcsched.model.waiting.notes import Message
+
+NODES_MAY_HELP: Final = (codes.UNAVAILABLE, codes.UNFIT, codes.NO_ROOM, codes.TOPOLOGY, codes.RESERVED, codes.HELD)
+_OF_ABSENT_NODES: Final = (
+    messages.NO_NODE, messages.NOT_OFFERED, messages.NO_MATCH, messages.OUT_OF_SERVICE, messages.TOO_FEW_NODES,
+    messages.CLUSTER_TOO_SMALL, messages.NODES_LEAVING,
+)  # fmt: skip
+_ORDERED: Final = re.compile(messages.NODES_ORDERED.brief.format(where=r"(?: with \S+=([\w.-]+))?"))
+
+
+def with_scale_up(found: Diagnosis, cache: SchedulerCache, job: Job, state: ScaleUp) -> Diagnosis:
+    """Return the diagnosis of a job, given that for the present nodes."""
+    now, steady = cache.clock(), cache.steady()
+    if state.denial is not None and found.causes and not state.pause.lasts(steady):
+        denial = with_holder(cache, job, state.denial)
+        if denial is not state.denial and found.code == codes.NO_ROOM and cache.autoscaler.may_buy_for(job):
+            return Diagnosis([denial])  # free nodes would not start it
+        found.causes.append(denial)
+    if found.code not in NODES_MAY_HELP or not (state.awaits or state.cause):
+        return found
+    if state.awaits:
+        has_lost_some = state.has_given_way and state.fitting < state.pods
+        why = (messages.NODES_ORDERED if state.is_confirmed and not has_lost_some else messages.NODES_REQUESTED)(
+            where=f" with {state.label}={state.domain}" if state.domain else "",
+            progress=f"; those that are ready take {state.fitting} of its {state.pods} pods" if state.pods > 1 else "",
+            time=time_text(now + state.deadline - steady, now),
+        )
+        scopes, found = found.scopes, Diagnosis([why])
+        found.scopes = scopes
+    else:
+        _add_failure(found, state, now, steady)
+    found.asks = state.asks and not state.is_steered
+    return found
+
+
+def omit_absent_nodes(found: Diagnosis, cache: SchedulerCache, job: Job) -> None:
+    """The present nodes are no obstacle to a job that only a limit keeps from asking for others. That none of them
+    suits it remains as a note, because it may be a mistake."""
+    unfit = next((cause for cause in found.causes if cause.stage == codes.UNFIT), None)
+    is_limited = any(cause.stage in (codes.LIMIT, codes.QUOTA) for cause in found.causes)
+    if unfit is not None and is_limited and cache.autoscaler.may_buy_for(job):
+        found.causes.remove(unfit)
+        if unfit.message is messages.NO_MATCH or unfit.message not in _OF_ABSENT_NODES:
+            found.notes.append(messages.NEEDS_OTHER_NODES(misfit=unfit.sentence.removesuffix(messages.NEVER)))
+
+
+def _of_size(state: ScaleUp) -> str:
+    """Return what a refusal has shown of the size of a job's pool."""
+    if not (state.peaks and state.sizes):
+        return ""
+    size = max([*[size for size, _ in state.peaks.values()], *state.sizes.values()])
+    if 0 < size < state.pods:
+        return f", and has had nodes for at most {size:.0f}"
+    return " beside the running jobs" if any(used for _, used in state.peaks.values()) else ""
+
+
+def _add_failure(found: Diagnosis, state: ScaleUp, now: float, steady: float) -> None:
+    if state.has_pool and not state.is_unhelped and found.causes[0].message in _OF_ABSENT_NODES:
+        found.causes[0] = messages.POOL_TOO_SMALL(pods=counted(state.pods, "pod"), most=_of_size(state))
+    if state.barred_types:
+        found.notes.append(messages.TYPES_BARRED(types=" and ".join(state.barred_types)))
+    if state.asks or not state.pause.lasts(steady):
+        found.notes.append((messages.STILL_ASKS if state.asks else messages.NOT_GROWN)(cause=state.cause))
+    else:
+        again = time_text(now + state.pause.until - steady, now)
+        found.notes.append(messages.ASKS_LATER(cause=state.cause, time=again))
+    if state.expects_some:
+        found.notes = [note for note in found.notes if note.message is not messages.WOULD_BORROW]
+        found.notes.append(messages.SOME_ORDERED())
+    if state.awaits_spare:
+        found.notes.append(messages.SPARE_NODES())
+
+
+def last_reported(job: Job) -> tuple[Message | None, str]:
+    """Return `NODES_ORDERED` and its domain, `POOL_TOO_SMALL` or `NOT_GROWN`, if a pod's condition has one of them."""
+    task = next((task for task in job.pending.values() if not task.is_placeholder), None)
+    for condition in () if task is None else task.pod.status.conditions:
+        if condition.type == POD_SCHEDULED and (ordered := _ORDERED.search(condition.message)):
+            return messages.NODES_ORDERED, ordered[1] or ""
+        if condition.type == POD_SCHEDULED and messages.NOT_GROWN.brief in condition.message:
+            has_pool = messages.POOL_TOO_SMALL.brief in condition.message
+            return messages.POOL_TOO_SMALL if has_pool else messages.NOT_GROWN, ""
+    return None, ""

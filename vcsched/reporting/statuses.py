@@ -1,0 +1,212 @@
+"""The close of a session: phases, conditions and events of the jobs that changed (spec 03 §16).
+
+Only jobs that changed are examined, and only new information is written: an idle session writes nothing.
+"""
+
+from __future__ import annotations
+
+from itertools import islice
+from typing import TYPE_CHECKING
+
+from vcsched.cache.job_states import STOPPED, has_ended_owner, state_of
+from vcsched.cache.writes.status_writer import joined
+from vcsched.framework.conditions import Listed
+from vcsched.framework.faults import FAULTS
+from vcsched.kube.keys import REASON_SCHEDULABLE, REASON_SCHEDULED, REASON_UNSCHEDULABLE
+from vcsched.model import readiness
+from vcsched.model.status import ALLOCATED, BINDING, PENDING, PIPELINED
+from vcsched.model.waiting import codes, texts
+from vcsched.model.waiting.diagnosis import Diagnosis
+from vcsched.model.waiting.notes import Told, Why
+from vcsched.reporting.borrowers import Borrowers
+from vcsched.reporting.conditions import says_scheduled, write_group_conditions, write_status
+from vcsched.reporting.notices import is_doubtful, is_due
+from vcsched.reporting.phases import phase_of
+from vcsched.reporting.waits import note
+
+if TYPE_CHECKING:
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.reporting.node_requests import Cap
+
+WAITING = ("Unknown", "Pending", "Inqueue")
+_NOTHING = Diagnosis([])
+_MOST_RETRIED = 1_000  # jobs of one queue whose pods start to ask for nodes in one session
+
+
+def write_statuses(ssn: Session) -> None:
+    """Write the phases, conditions and events of the jobs that changed in this session."""
+    if ssn.cache.options.is_silent:
+        _keep(ssn)
+        return
+    ssn.refusals.conclude()
+    ssn.diagnoser.borrowers = Borrowers(ssn)
+    ssn.node_requests.begin(ssn)
+    for job in list(ssn.touched.values()):
+        if not job.attached and job.key not in ssn.cluster_state.jobs:
+            continue
+        try:
+            _write_job(ssn, job)
+            note(ssn, job)
+        except FAULTS as error:  # an error of a plugin about one job must not prevent the statuses of others
+            ssn.faults.caught(error, f"the status of job {job.key} is not written")
+    for cap in ssn.node_requests.caps_that_changed(ssn):
+        _rebalance(ssn, cap)
+    ssn.cache.derived.unused_groups.write()
+    if ssn.cache.options.is_live:
+        ssn.review.advance(ssn)
+        ssn.cache.autoscaler.request_pods.advance()
+
+
+def _rebalance(ssn: Session, cap: Cap) -> None:
+    """Let fewer or more pods ask for nodes after the use of a capability has changed, also those of unchanged jobs."""
+    for key in list(cap.granted)[::-1] if (cap.left(ssn) < 0).any() else []:
+        _mark_again(ssn, key)
+        if not (cap.left(ssn) < 0).any():
+            break
+    for key in list(islice(cap.denied, _MOST_RETRIED)):
+        _mark_again(ssn, key)
+        if key in cap.denied:
+            break
+
+
+def _mark_again(ssn: Session, key: str) -> None:
+    job = ssn.jobs[key]
+    if ssn.scale_ups is not None:
+        _write_job(ssn, job)
+        return
+    _mark_pods(ssn, job, ssn.diagnoser.diagnose(job))
+
+
+def _keep(ssn: Session) -> None:
+    """Update only what later sessions depend on, the phases of jobs and the nominated nodes of pods. This is for a
+    scheduler that reports nothing, as in a replay."""
+    for job in list(ssn.touched.values()):
+        if job.queue is None:
+            continue
+        _settle_phase(ssn, job, ssn.conditions.of(job))
+        if job.counts[PIPELINED]:
+            for task in job.tasks.values():
+                said = texts.task_reason(task, job, whole=False)
+                if said.nominated:
+                    ssn.cache.status_writer.mark(task, said.reason, said.message, said.nominated)
+
+
+def _write_job(ssn: Session, job: Job) -> None:
+    if job.bind_failures and job.counts[BINDING] and not job.counts[PIPELINED]:
+        return  # it was refused before: the answer is worth waiting for
+    found = ssn.conditions.of(job)
+    phase = job.phase
+    if job.queue is not None:
+        ssn.valid(job)
+        phase = _settle_phase(ssn, job, found)
+    if job.refusal is not None and job.refusal.stage == codes.WAITS:
+        job.refusal = None  # of an earlier session
+    if ssn.scale_ups is not None:
+        ssn.scale_ups.judge(job)
+    counts, whole = job.counts, ssn.compat.whole_texts
+    unready = not job.is_ready() and phase != "Completed"
+    waiting = counts[PENDING] or counts[PIPELINED] or counts[ALLOCATED]
+    is_pending = bool(waiting) or (unready and (whole or state_of(ssn.cache, job) not in STOPPED))
+    why = ssn.diagnoser.diagnose(job) if is_pending else _NOTHING
+    if why.code == codes.WAITS and job.blocked is None:
+        job.refusal = why.causes[0]  # for `explain`: the statements that this follows from end with the session
+    is_setback = unready and not job.releasing_placed and says_scheduled(job)
+    told = is_pending and bool(why.causes or whole) and is_due(ssn, job, why, is_setback=is_setback)
+    written = False
+    has_object = job.obj is not None and job.derived is None
+    if job.derived is not None:
+        ssn.cache.derived.unused_groups.gang_changed(job)
+    if job.derived is not None and job.derived.groups:
+        write_group_conditions(ssn, job, why, told=told and unready)
+    elif has_object:
+        written = write_status(ssn, job, phase, found, why, told=told and unready)
+    if unready and told and (has_object or whole):
+        _tell(ssn, job, why)
+    elif written and phase not in WAITING and not unready:
+        ssn.event(job, "Normal", REASON_SCHEDULED, "pod group is ready")
+        if not waiting:  # the review and the reminders of further pods depend on the verdict
+            job.verdict = None  # when it waits again, its first reason is news
+    if waiting:
+        _mark_pods(ssn, job, why)
+
+
+def _settle_phase(ssn: Session, job: Job, found: Listed) -> str:
+    """Set and return the phase of a job. If that changes the phase of a job that allocate has refused, its minimum is
+    no longer reserved."""
+    phase = phase_of(job, _is_stuck(found), ssn.compat)
+    if phase in WAITING and _is_left_over(ssn, job):
+        phase = "Completed"
+    if phase != job.phase:
+        ssn.accounting.set_phase(job, phase)
+        if phase == "Pending":
+            job.whole_with = 0
+        if job.blocked is not None and job.blocked.action == "allocate":
+            ssn.pass_over(job)
+    return phase
+
+
+def _is_left_over(ssn: Session, job: Job) -> bool:
+    """Return whether a PodGroup only looks incomplete, because its failed workload has deleted pods."""
+    if job.obj is None or job.derived is not None or len(job.tasks) > readiness.completed(job.counts):
+        return False
+    return has_ended_owner(ssn.cache, job.obj.metadata)
+
+
+def _tell(ssn: Session, job: Job, why: Diagnosis) -> None:
+    """Record an event that says why a PodGroup waits. Under `wholeTexts`, also record Volcano's second event."""
+    whole = ssn.compat.whole_texts
+    text = texts.gang_message(job.counts[PENDING], job, whole=whole)
+    if whole and job.refusal is not None and job.refusal.text:
+        ssn.event(job, "Normal", REASON_UNSCHEDULABLE, joined(job.refusal.text, why.sentence))
+    ssn.event(job, "Warning", REASON_UNSCHEDULABLE, joined(text, why.sentence))
+
+
+def _is_stuck(conditions: Listed) -> bool:
+    for condition in conditions:  # noqa: SIM110 (asked for every touched job: a loop costs a third of any())
+        if condition.type == REASON_UNSCHEDULABLE and condition.status == "True":
+            return True
+    return False
+
+
+def _mark_pods(ssn: Session, job: Job, why: Diagnosis) -> None:
+    """Write the reason on each pending pod. Gated pods keep the API server's own condition. Until a new obstacle has
+    lasted long enough to be reported, only pods without any reason get it.
+
+    Autoscalers add nodes for the set of `Unschedulable` pods. So that set has all pods of a gang that lacks nodes, also
+    those that would fit, and no more pods than their queue could hold.
+    """
+    writer, whole = ssn.cache.status_writer, ssn.compat.whole_texts
+    told, nodes_help = Told(why.brief, why.key, why.sentence), why.nodes_help
+    settled = job.verdict is not None and job.verdict.obstacle == told.obstacle
+    denied = ssn.node_requests.ask(ssn, job) if nodes_help and not whole else None
+    job_text = ""  # most pods have a text of their own
+    for status in (ALLOCATED, PENDING, PIPELINED):
+        if not job.counts[status]:
+            continue
+        tasks = job.pending.values() if status == PENDING else [t for t in job.tasks.values() if t.status == status]
+        for task in tasks:
+            if task.gated:
+                continue
+            said = texts.task_reason(task, job, whole=whole)
+            reason, message, nominated = said.reason, said.message, said.nominated
+            if not (whole or nominated or nodes_help):
+                reason, message = why.reason, ""  # whatever the nodes say: another one would not help
+            elif not whole and (reason == REASON_SCHEDULABLE or task.attempt is not None):
+                reason, message = REASON_UNSCHEDULABLE, ""
+            is_due = settled or (task.marked is None and why.code != codes.INCOMPLETE)
+            if not nominated and (not is_due or is_doubtful(ssn, task, reason)):
+                continue
+            if denied is not None and task.uid in denied.pods and not nominated:
+                job_text = job_text or texts.job_message(job, whole=False)
+                writer.mark(task, denied.why.reason, job_text, "", *_with_note(told, denied.why))
+            elif message and whole:
+                writer.mark(task, reason, message, nominated, obstacle=told.obstacle)
+            else:
+                if not message:
+                    message = job_text = job_text or texts.job_message(job, whole=whole)
+                writer.mark(task, reason, message, nominated, told.brief, told.obstacle, told.sentence)
+
+
+def _with_note(told: Told, note: Why) -> Told:
+    return Told(*[f"{text}; {note.sentence}" if text else note.sentence for text in told])

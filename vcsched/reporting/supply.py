@@ -1,0 +1,192 @@
+"""The nodes that a job could use, and what they have in all and free. Withheld resources count as free here."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final, NamedTuple
+from weakref import WeakSet
+
+import numpy as np
+
+from vcsched.columns.space import PODS
+from vcsched.columns.table import FloatArray
+from vcsched.model import readiness
+from vcsched.queues.demand import Needs, needed_tasks, needs_of
+from vcsched.search.slots import slots_in
+
+if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.cache.withheld import HoldScope
+    from vcsched.columns.table import BoolArray
+    from vcsched.model.form import Form
+    from vcsched.model.job import Job
+    from vcsched.model.task import Request, Task
+    from vcsched.model.waiting.fit_errors import FitRecord
+    from vcsched.shares.reach import FormReach, NodePools
+    from vcsched.shares.usable import Usable
+
+_CACHED: Final = 200  # entries of each kind; all are dropped when there are more
+
+
+class Slots(NamedTuple):
+    by_row: FloatArray
+    total: float
+
+
+class UsableNodes:
+    """The nodes in `mask`, with their allocatable `sums` by resource. `sources` are the masks that it was made of."""
+
+    def __init__(self, mask: BoolArray, allocatable: FloatArray, sources: object) -> None:
+        self.mask = mask
+        self.sources = sources  # keeps alive what the key of the cache refers to by id
+        self.sums: list[float] = allocatable.sum(axis=1, where=mask).tolist()
+        self._allocatable = allocatable
+        self.fit_beside_daemons: WeakSet[Form] = WeakSet()  # the forms of which that is known
+        self.down: dict[str, int] = {}  # the results of `Supply.down`
+        self.totals: dict[str, float] = {}  # the results of `Supply.total`
+        self._offering: dict[int, int] = {}
+
+    def offering(self, column: int) -> int:
+        """Return how many of the nodes have a resource."""
+        if column not in self._offering:
+            self._offering[column] = int(np.count_nonzero(self._allocatable[column][self.mask]))
+        return self._offering[column]
+
+    def slots(self, amounts: FloatArray, request: Request) -> FloatArray:
+        """Return for each row how many such pods fit `amounts` (float64[C, n]); 0 outside of the set."""
+        return np.where(self.mask, slots_in(amounts, [item for item in request.items if item[0] != PODS]), 0.0)
+
+
+class PodKind:
+    """`count` needed pods like `task`, with equal requests and nodes. `fit` is from their last attempt, if any."""
+
+    def __init__(self, task: Task, reach: FormReach, nodes: UsableNodes, fit: FitRecord | None) -> None:
+        self.task = task
+        self.reach = reach
+        self.nodes = nodes
+        self.fit = fit
+        self.count = 0
+
+    @property
+    def is_narrowed(self) -> bool:
+        """Whether more than taints, affinity and node groups excludes nodes, such as the zone of a volume."""
+        return self.nodes.mask is not self.reach.allowed
+
+
+class JobDemand:
+    """What a job `needs`, its needed pods by kind, and the `nodes` that any of them could use."""
+
+    def __init__(self, job: Job, needs: Needs, kinds: list[PodKind], nodes: UsableNodes) -> None:
+        self.job = job
+        self.needs = needs
+        self.kinds = kinds
+        self.nodes = nodes
+
+
+class Supply:
+    """Cache of node sets, by the masks that they are made of, until a node changes. Free amounts and slots are cached
+    by set until a hold or the resources of any node change."""
+
+    def __init__(self, cache: SchedulerCache, usable: Usable) -> None:
+        self.cache, self.state, self.usable = cache, cache.cluster_state, usable
+        self._pools: NodePools | None = None
+        self._sets: dict[tuple[int, ...], UsableNodes] = {}
+        self._version: tuple[int, int] = -1, -1
+        self._amounts: dict[HoldScope | None, FloatArray] = {}
+        self._free: dict[tuple[UsableNodes, int], float] = {}
+        self._slots: dict[tuple[UsableNodes, Request, HoldScope | None], Slots] = {}
+
+    def demand_of(self, job: Job) -> JobDemand:
+        """Return a job's demand. Pods that do not exist yet are assumed to run on any node in service."""
+        pools = self._refresh()
+        fits = {job.tasks[uid].form: fit for uid, fit in job.fit_errors.items() if uid in job.tasks}
+        by_form: dict[Form, PodKind] = {}
+        kinds: dict[tuple[UsableNodes, Request], PodKind] = {}
+        for task in needed_tasks(job):
+            if task.form not in by_form:
+                reach = pools.reach(task.form, self.usable.groups_of(job), self.state.health.runs_into(task))
+                fit = fits.get(task.form)
+                nodes = self._nodes(reach.allowed, None if task.volume_claims and len(job.pending) > 1 else fit)
+                by_form[task.form] = kinds.setdefault((nodes, task.request), PodKind(task, reach, nodes, fit))
+            by_form[task.form].count += 1
+        sets = list(dict.fromkeys([kind.nodes for kind in kinds.values()]))
+        if not sets or readiness.valid(job.counts) < job.min_available:
+            sets.append(self._nodes(pools.in_service, None))
+        return JobDemand(job, needs_of(job), list(kinds.values()), sets[0] if len(sets) == 1 else self._union(sets))
+
+    def version(self) -> object:
+        """Return a value that changes with any node, its resources, or a hold."""
+        return self._refresh(), self._version
+
+    def allocatable(self) -> FloatArray:
+        return self.state.nodes.alloc[:, : self.state.nodes.n]
+
+    def unused(self, beside: HoldScope | None = None) -> FloatArray:
+        """Return the free amounts by resource and node row, optionally without some holds."""
+        if beside not in self._amounts:
+            withheld = self.cache.withheld
+            self._amounts[beside] = (
+                withheld.unused() if beside is None else withheld.table().without(self.unused(), beside)
+            )
+        return self._amounts[beside]
+
+    def total(self, nodes: UsableNodes, name: str) -> float:
+        """Return what these nodes have of a resource. A device that several nodes reach counts once."""
+        if name not in nodes.totals:
+            nodes.totals[name] = min(nodes.sums[self.state.space.index[name]], self.cache.usage.total(name))
+        return nodes.totals[name]
+
+    def free(self, nodes: UsableNodes, name: str) -> float:
+        """Return what is free of a resource on these nodes."""
+        column = self.state.space.index[name]
+        if (nodes, column) not in self._free:
+            self._free[nodes, column] = float(self.unused()[column] @ nodes.mask)
+        free = self._free[nodes, column]
+        return min(free, max(0.0, self.cache.usage.free(name))) if name in self.state.overcounted else free
+
+    def down(self, demand: JobDemand, name: str) -> int:
+        """Return how many more nodes with a resource the job could use if they were in service. It is 0
+        where that is unknown, as for pods whose volumes exclude nodes."""
+        kind = next((kind for kind in demand.kinds if kind.task.request.get(name)), None)
+        nodes = demand.nodes if kind is None else kind.nodes
+        if name not in nodes.down and (kind is None or not kind.is_narrowed):
+            rows = self.usable.pools().down(None if kind is None else kind.task.form, self.usable.groups_of(demand.job))
+            nodes.down[name] = int(np.count_nonzero(self.allocatable()[self.state.space.index[name], rows]))
+        return nodes.down.get(name, 0)
+
+    def slots(self, kind: PodKind, beside: HoldScope | None = None) -> Slots:
+        """Return how many such pods fit `unused(beside)`."""
+        key = kind.nodes, kind.task.request, beside
+        if key not in self._slots:
+            by_row = kind.nodes.slots(self.unused(beside), kind.task.request)
+            self._slots[key] = Slots(by_row, float(by_row.sum()))
+        return self._slots[key]
+
+    def _refresh(self) -> NodePools:
+        pools, version = self.usable.pools(), (self.state.room_log.position, self.cache.withheld.version)
+        if pools is not self._pools or len(self._sets) > _CACHED:
+            self._pools, self._sets, self._version = pools, {}, (-1, -1)
+        if version != self._version or len(self._slots) + len(self._amounts) > _CACHED:
+            self._version, self._amounts, self._free, self._slots = version, {}, {}, {}
+        return pools
+
+    def _nodes(self, allowed: BoolArray, fit: FitRecord | None) -> UsableNodes:
+        """Return the allowed nodes without those that a node filter refused, and that have not changed since."""
+        excluded = fit.excluded if fit is not None else None
+        key = id(allowed), 0 if excluded is None else id(excluded.mask)
+        if key not in self._sets:
+            mask = allowed
+            changed = None if excluded is None else self.state.node_log.all_since(excluded.position)
+            if excluded is not None and changed is not None and excluded.epoch == self.state.epoch:
+                rows = np.setdiff1d(np.flatnonzero(excluded.mask & allowed[: len(excluded.mask)]), changed)
+                if len(rows):
+                    mask = allowed.copy()
+                    mask[rows] = False
+            self._sets[key] = UsableNodes(mask, self.allocatable(), (allowed, excluded))
+        found = self._sets[key]
+        return self._nodes(allowed, None) if excluded is not None and found.mask is allowed else found
+
+    def _union(self, sets: list[UsableNodes]) -> UsableNodes:
+        key = tuple([id(each) for each in sets])
+        if key not in self._sets:
+            self._sets[key] = UsableNodes(np.logical_or.reduce([each.mask for each in sets]), self.allocatable(), sets)
+        return self._sets[key]

@@ -1,0 +1,1 @@
+"""The parts that the plugins which divide the cluster have in common: usable capacity, guarantees and reclaim."""

@@ -1,0 +1,196 @@
+"""Keeps unused guarantees free. Each queue's own limit leaves them, but several queues together could still take them.
+
+The rule is a limit that all queues share. A queue below its share therefore reclaims from the borrowers, and does not
+take the idle resources of a guarantee. If borrowers hold a part of a guarantee already, a job that evicts need not free
+that part: the owner reclaims it when it has a job.
+"""
+
+from __future__ import annotations
+
+from functools import partial
+from math import inf
+from typing import TYPE_CHECKING, NamedTuple
+
+import numpy as np
+
+from vcsched.cache.writes.nominations import nominated_node_name
+from vcsched.columns.space import PODS
+from vcsched.columns.table import FloatArray, IntArray
+from vcsched.framework.rule_points import Limit
+from vcsched.model.amounts.limits import Excess
+from vcsched.model.waiting.blocked import RetryHint
+from vcsched.model.waiting.notes import Why
+from vcsched.queues.demand import needs_of
+from vcsched.queues.reasons import (
+    dearest,
+    guaranteed_away,
+)
+from vcsched.shares.reserved_idle import ReservedIdle
+from vcsched.shares.totals import left_by_others
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping, Sequence
+
+    from vcsched.columns.table import Cells
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.queue import Queue
+    from vcsched.model.task import Task
+
+
+class _Usage(NamedTuple):
+    position: int  # in the log of the nodes' free resources
+    taken: FloatArray  # by row: what a queue holds, plus what its descendants hold or are guaranteed
+    unused: FloatArray  # by row: the rest of its own guarantee
+    left: float  # neither held nor guaranteed
+    unused_count: int  # of the queues that have such a rest
+
+
+class Guarantees:
+    """What the guarantees of other queues leave to a queue. It outlives sessions, as its retry hints do.
+
+    `columns` are the resources of which some queue has a guarantee. If there are none, nothing has to be asked.
+    """
+
+    _ssn: Session
+    _reserved: ReservedIdle
+
+    def __init__(self) -> None:
+        self.columns: list[int] = []
+        self._amounts: FloatArray = np.zeros((0, 0))
+        self._most: FloatArray = np.zeros((0, 0))
+        self._levels: Sequence[tuple[IntArray, IntArray]] = ()
+        self._paths: Mapping[str, tuple[int, ...]] = {}
+        self._total: list[float] = []
+        self._usages: dict[int, _Usage] = {}
+        self._preemptor: Job | None = None
+        self._lent: dict[int, list[float]] = {}  # by column, how far each of its `_margins` was below 0
+        self._held: list[float] = []  # by column, what its queue held
+
+    def set_amounts(self, amounts: FloatArray) -> None:
+        """Set what is kept free, by resource and queue row."""
+        self._amounts = amounts
+        self.columns = [column for column in np.flatnonzero(amounts.any(axis=1)).tolist() if column != PODS]
+
+    def set_tree(
+        self, levels: Sequence[tuple[IntArray, IntArray]], paths: Mapping[str, tuple[int, ...]], most: FloatArray
+    ) -> None:
+        """Set the hierarchy: the rows of each level with those of their parents, top first, the rows from the root to
+        each queue, and the limits by resource and row. A guarantee is also kept within the limit of each ancestor."""
+        self._levels, self._paths, self._most = levels, paths, most
+
+    def begin(self, ssn: Session) -> None:
+        """Start a session. Dedicated nodes count, because they may be where a guarantee is meant to be used."""
+        self._ssn, self._reserved, self._usages = ssn, ReservedIdle(ssn), {}
+        if self.columns:
+            ssn.set_preemptor = self.set_preemptor
+            total = np.array(left_by_others(ssn)) + ssn.usable.unusable - ssn.usable.out_of_service
+            self._total = ssn.cache.autoscaler.unbounded(total, but=ssn.cache.autoscaler.exhausted).tolist()
+
+    def set_preemptor(self, job: Job | None) -> None:
+        """Record what is lent of the guarantees before a job evicts. None ends its search."""
+        self._preemptor, self._lent = job, {}
+        if job is not None and job.queue is not None:
+            self._held = self._ssn.queue_table.charged[:, job.queue.row].tolist()
+            for column in self.columns:
+                self._lent[column] = [max(0.0, -margin) for margin in self._margins(job.queue, column, _rank(job))]
+
+    def is_exchange(self, queue: Queue, task: Task, limit: Cells) -> bool:
+        """Return whether a task only replaces its victims in a queue that holds more than the guarantees leave as its
+        limit. The caller checks capabilities."""
+        if not self.columns or not (task.job is self._preemptor or nominated_node_name(task)):
+            return False
+        for column, amount in task.request.items:
+            most = limit[column][queue.row]
+            if column in self.columns:
+                most = max(most, self._held[column]) if task.job is self._preemptor else inf
+            if amount > 0 and column != PODS and self._ssn.queue_table.cells.charged[column][queue.row] + amount > most:
+                return False
+        return True
+
+    def short(self, queue: Queue, task: Task) -> list[tuple[int, float]]:
+        """Return the columns and amounts of a task's request that would take what others are guaranteed.
+
+        A partially bound gang may be completed, and a nominated task takes what was freed for it.
+        A trial is not judged, because it may assume the end of only some pods, nor is a task that cannot start, so that
+        its reason comes from the nodes and autoscalers see it.
+        """
+        job, ssn = task.job, self._ssn
+        if not self.columns or job is None or ssn.open_trials or ssn.usable.is_unmet(queue, task):
+            return []
+        if (job.partially_bound and not job.is_whole()) or nominated_node_name(task):
+            return []
+        evicts = job is self._preemptor
+        return [(c, n) for c, n in task.request.items if n > 0 and n > self._left(queue, c, _rank(job), evicts=evicts)]
+
+    def hint(self, queue: Queue, task: Task) -> RetryHint | None:
+        """Return what has to become free for a task; None if no guarantee refuses it."""
+        short = self.short(queue, task)
+        if not short or task.job is None:
+            return None
+        (column, amount), rank = short[0], _rank(task.job)
+        return RetryHint(partial(self._left, queue, column, rank), amount, ("guarantees", queue, column, rank))
+
+    def under_limit(self, queue: Queue, task: Task) -> Limit | None:
+        """Return the shared limit if it refuses a task."""
+        short = self.short(queue, task)
+        return Limit(list(self._ssn.queues.values()), {column for column, _ in short}) if short else None
+
+    def why(self, queue: Queue, job: Job) -> Why | None:
+        """Explain that a job needs what others are guaranteed and do not use; None if it does not."""
+        ssn, needs, found = self._ssn, needs_of(job), []
+        for column in self.columns:
+            name, held = ssn.space.names[column], ssn.queue_table.cells.charged[column][queue.row]
+            if needs.limited().get(name, 0.0) > (left := self._left(queue, column, _rank(job))):
+                found.append(Excess(name, held, held + left, needs.limited()[name]))
+        if not found:
+            return None
+        excess = dearest(found)
+        column, path = ssn.space.index[excess.name], self._path(queue)
+        unused = self._usage(column).unused
+        owners = {other.name: float(unused[other.row]) for other in ssn.queues.values() if other.row not in path}
+        besides = ", in use or reserved" if self._reserved.against(queue, column, _rank(job)) else " or in use"
+        return guaranteed_away(queue.name, excess, needs, owners, besides)
+
+    def _left(self, queue: Queue, column: int, rank: float, *, evicts: bool = False) -> float:
+        """Return how much more of a resource a queue may take; infinity if the others use their guarantees."""
+        if column not in self.columns:
+            return inf
+        (_, _, unused, _, unused_count), path = self._usage(column), self._path(queue)
+        if unused_count == sum([bool(unused[row]) for row in path]):
+            return inf
+        margins = self._margins(queue, column, rank)
+        if evicts:
+            margins = [margin + lent for margin, lent in zip(margins, self._lent[column], strict=True)]
+        left = margins[0]
+        for level in range(1, len(path)):
+            left = min(max(left, 0.0) + float(unused[path[level - 1]]), margins[level])
+        return max(left, 0.0) + float(unused[queue.row])
+
+    def _margins(self, queue: Queue, column: int, rank: float) -> list[float]:
+        """Return what is neither held nor guaranteed: in the cluster, and within the limit of each ancestor."""
+        usage = self._usage(column)
+        within = [float(self._most[column, row] - usage.taken[row]) for row in self._path(queue)[:-1]]
+        return [usage.left - self._reserved.against(queue, column, rank), *within]
+
+    def _usage(self, column: int) -> _Usage:
+        """Return the usage of a resource. It is cached until a node's pods change or a session begins."""
+        position = self._ssn.cluster_state.room_log.position
+        if (known := self._usages.get(column)) is not None and known.position == position:
+            return known
+        amounts = self._amounts[column]
+        taken = self._ssn.queue_table.charged[column, : len(amounts)]
+        for rows, parents in reversed(self._levels):
+            taken = taken + np.bincount(parents, weights=np.maximum(taken, amounts)[rows], minlength=len(amounts))
+        unused = np.maximum(amounts - taken, 0.0)
+        left = self._total[column] - float(self._ssn.queue_table.charged[column].sum() + unused.sum())
+        self._usages[column] = _Usage(position, taken, unused, left, int(np.count_nonzero(unused)))
+        return self._usages[column]
+
+    def _path(self, queue: Queue) -> tuple[int, ...]:
+        return self._paths.get(queue.name) or (queue.row,)
+
+
+def _rank(job: Job) -> float:
+    """Return the lowest priority of the reservations that count against a job. None do if it has one itself."""
+    return inf if job.reserved is not None else float(job.priority)

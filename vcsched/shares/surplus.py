@@ -1,0 +1,178 @@
+"""The reclaim rules of fair shares: a queue reclaims up to what it deserves, from queues that hold more than they
+deserve (spec 05 §7)."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Sequence
+from typing import TYPE_CHECKING
+
+from vcsched.columns.space import PODS
+from vcsched.framework.plugin import PERMIT
+from vcsched.framework.rule_points import Limit, TakesBack
+from vcsched.shares.borrowing import total_of
+
+if TYPE_CHECKING:
+    from vcsched.columns.table import Cells
+    from vcsched.model.queue import Queue
+    from vcsched.model.task import Request, Task
+    from vcsched.shares.contested_types import Rivals
+    from vcsched.shares.crowding import Crowding
+
+
+class Surplus:
+    """Decides in one session which queues may reclaim and which pods they may evict.
+
+    `terms` has the charged and deserved amounts by queue row and the tolerance, for each resource. `lasting` is the
+    amount up to which a queue may reclaim. `most` has the limits on what it may hold, now and once restarting pods are
+    back. With `asked_for`, a pod is a victim only if it requests a resource of which its queue holds too much.
+
+    With `rivals`, a job that requests devices is judged by those alone. `contested` are the columns of which queues
+    request more than there is. `crowding` adds the pods that keep GPUs idle.
+    """
+
+    def __init__(
+        self,
+        charged: Cells,
+        terms: list[tuple[memoryview[float], memoryview[float], float]],
+        lasting: Cells,
+        most: Sequence[Cells],
+        is_open: Callable[[Queue], bool],
+        *,
+        asked_for: bool,
+        rivals: Rivals | None = None,
+        contested: Collection[int] = (),
+        crowding: Crowding | None = None,
+    ) -> None:
+        self._rivals, self._contested, self._crowding = rivals, contested, crowding
+        self._charged = charged
+        self._terms = terms
+        self._lasting = lasting
+        self._most = most
+        self.is_open = is_open
+        self._asked_for = asked_for
+
+    def may_reclaim(self, queue: Queue, tasks: Sequence[Task]) -> bool:
+        """Return whether the queue is open and would stay within `lasting` with all these tasks."""
+        if not self.is_open(queue):
+            return False
+        wanted = total_of([task.request.as_pending() for task in tasks])
+        if self._rivals is not None:
+            wanted = self._rivals.columns.main(wanted)
+        return all(amount <= self._owed(column, queue.row) for column, amount in wanted.items())
+
+    def _owed(self, column: int, row: int) -> float:
+        """Return what a queue may still reclaim. The division stops within the tolerance of the exact shares, which
+        Volcano's rules ignore."""
+        error = 0.0 if self._rivals is None else self._terms[column][2]
+        return self._lasting[column][row] - self._charged[column][row] + error
+
+    def victims(self, reclaimer: Task, candidates: Sequence[Task]) -> tuple[Sequence[Task], int]:
+        """Return the candidates whose queue still holds more than it deserves after the earlier victims are gone."""
+        left: dict[int, list[float]] = {}
+        victims: list[Task] = []
+        for task in candidates:
+            job = task.job
+            if job is None or job.queue is None:
+                continue
+            row = job.queue.row
+            held = left.get(row)
+            if held is None:
+                held = left[row] = [charged[row] for charged in self._charged]
+            if not (self._gives_way(reclaimer, task.request, held, row) or self._crowds(reclaimer, task, victims)):
+                continue
+            for column, amount in task.request.items:
+                held[column] -= amount
+            victims.append(task)
+        return victims, PERMIT
+
+    def could_spare(self, queue: Queue, request: Request, *, more: float = 0.0) -> bool:
+        """Return whether some job could reclaim such a pod from the queue if that held `more` further ones."""
+        held = [charged[queue.row] for charged in self._charged]
+        for column, amount in request.items if more else ():
+            held[column] += more * amount
+        return self._relieves(request, held, queue.row)
+
+    def under_limit(self, queue: Queue, task: Task) -> Limit | None:
+        """Return the queue's own limit if the task would exceed it, otherwise None."""
+        row, short = queue.row, set()
+        for column, amount in task.request.items:
+            if amount > 0 and column != PODS:
+                held = self._charged[column][row] + amount
+                if any(held > most[column][row] for most in self._most):
+                    short.add(column)
+        return Limit([queue], short) if short else None
+
+    @property
+    def takes_back(self) -> TakesBack:
+        """The functions that predict whether a victim's queue would reclaim its resources back."""
+        return TakesBack(self.claims, self.owes, self.lacks)
+
+    def claims(self, home: Queue, victim: Request) -> bool:
+        """Return whether a queue could reclaim for such a pod after losing one: it is open, and within `lasting` in the
+        resources by which the pod is judged."""
+        if not self.is_open(home):
+            return False
+        judged = total_of([victim.as_pending()]) if self._rivals is None else self._rivals.main(victim)
+        return all(self._owed(column, home.row) >= 0 for column in judged)
+
+    def owes(self, queue: Queue, request: Request) -> bool:
+        """Whether a queue could lose such a pod if it held one more."""
+        if self._rivals is None:
+            return self.could_spare(queue, request, more=1.0)
+        main, row = self._rivals.main(request), queue.row
+        return any(self._is_over(column, row, self._charged[column][row] + amount) for column, amount in main.items())
+
+    def lacks(self, home: Queue, victim: Request) -> bool:
+        """Whether a queue would hold less than it deserves of something without such a pod."""
+        for column, amount in victim.as_pending().items:
+            left = self._charged[column][home.row] - amount
+            if amount > 0 and column != PODS and self._lasting[column][home.row] - left >= self._terms[column][2]:
+                return True
+        return False
+
+    def _gives_way(self, reclaimer: Task, victim: Request, held: list[float], row: int) -> bool:
+        """Return whether the queue in this row loses a pod while it has `held`. Between pods that want the same devices
+        these decide. Other resources count only if there are devices for all, and the reclaimer is owed that resource.
+        """
+        rivals = self._rivals
+        common = [] if rivals is None else rivals.common(reclaimer.request, victim)
+        if rivals is None or not common:
+            return self._relieves(victim.without_types(), held, row)
+
+        def is_over(column: int) -> bool:
+            return self._is_over(column, row, held[column])
+
+        if any(rivals.gives_way(victim, column, is_over) for column in common):
+            return True
+        home = reclaimer.job.queue if reclaimer.job is not None else None
+        if home is None:
+            return False
+        own = home.row
+        for column in rivals.remaining(reclaimer, victim, lambda c: self._most[0][c][own] - self._charged[c][own]):
+            if rivals.wins(reclaimer, victim, column, self._owed(column, own), is_over):
+                return True
+        if any(column in self._contested for column in common):
+            return False
+        others = total_of([victim.without_types()]).keys() - {rivals.columns.base_of(column) for column in common}
+        return any(is_over(c) and self._charged[c][home.row] < self._lasting[c][home.row] for c in others)
+
+    def _crowds(self, reclaimer: Task, victim: Task, earlier: list[Task]) -> bool:
+        """Return whether a pod keeps GPUs from the reclaimer, and could not evict it in turn by the other rules."""
+        home = reclaimer.job.queue if reclaimer.job is not None else None
+        if home is None or self._crowding is None or not self._crowding.gives_way(reclaimer, victim, earlier):
+            return False
+        request, held = self._crowding.in_place_of(reclaimer, home, victim)
+        return not self._gives_way(victim, request, held, home.row)
+
+    def _is_over(self, column: int, row: int, held: float) -> bool:
+        _, deserved, least = self._terms[column]
+        return held - deserved[row] >= least
+
+    def _relieves(self, request: Request, held: list[float], row: int) -> bool:
+        """Return whether `held` exceeds what the queue in this row deserves of a requested resource, or without
+        `asked_for` of any resource."""
+        if self._asked_for:
+            columns = [column for column, amount in request.items if amount > 0 and column != PODS]
+        else:
+            columns = list(range(len(held)))
+        return any(self._is_over(column, row, held[column]) for column in columns)

@@ -1,0 +1,135 @@
+"""Keeps jobs and pods off the GPU types of which their queue may take no more."""
+
+from __future__ import annotations
+
+from copy import copy
+from typing import TYPE_CHECKING, Any, Final
+
+import numpy as np
+
+from vcsched.cache.gpu_types.scopes import TypeRules
+from vcsched.cache.writes.nominations import nominated_node_name
+from vcsched.framework.plugin import UNSCHEDULABLE
+from vcsched.model.task import Request
+from vcsched.queues.demand import needs_of
+from vcsched.shares.reach import filters_of
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from vcsched.columns.table import FloatArray
+    from vcsched.conf.configuration import Configuration
+    from vcsched.framework.plugin import Ask, Nodes, Plugin
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.queue import Queue
+    from vcsched.model.task import Task
+
+OVER_TYPE_LIMIT: Final = (
+    "node(s) with {name}, of which the queue may take no more (its capability or a guarantee of others)"
+)
+
+
+def type_rules(configuration: Configuration) -> TypeRules:
+    """Return what decides under a configuration which types a pod can use."""
+    filters = filters_of(configuration)
+    has_limits = any(entry.name in ("proportion", "capacity") for entry in configuration.entries())
+    return TypeRules(not configuration.compatibility.shares_count_all, filters.taints, filters.affinity, has_limits)
+
+
+def unlimited_types(ssn: Session) -> list[int]:
+    """Return the columns of the types that no capability or guarantee names. Only their nodes limit them."""
+    typed, table = ssn.type_columns.typed, ssn.queue_table
+    if not typed:
+        return []
+    is_named = (np.isfinite(table.capability) | (table.guarantee > 0))[:, table.alive]
+    return [column for column in typed if not is_named[column].any()]
+
+
+def choices(ssn: Session, task: Task) -> dict[int, float]:
+    """Return the types among which the node of a pending pod decides, with what it would take of each."""
+    request, names, columns = task.request, ssn.space.names, ssn.type_columns
+    if request.types is None or task.node is not None:
+        return {}
+    undecided = [column for column in sorted(request.types.scope) if names[column] not in request.types.amounts]
+    return {column: request.get(names[columns.base_of(column)]) for column in undecided}
+
+
+def refuse_types(
+    plugin: Plugin,
+    ssn: Session,
+    reason: str,
+    refused: Callable[[Ask], tuple[str, ...]],
+    applies: Callable[[Ask], bool] | None = None,
+) -> None:
+    """Add a filter that keeps a pod off the nodes of the types that `refused` names. `reason` has the field `name`."""
+
+    def refuse(ask: Ask, nodes: Nodes, verdict: Any) -> None:
+        for name in refused(ask):
+            verdict.fail(nodes.alloc[name] > 0, reason.format(name=name), UNSCHEDULABLE)
+
+    ssn.predicate.add(plugin, vector=refuse, reads="job", applies=applies, version=refused)
+    ssn.refusals.node_limits.append(refuse)
+    ssn.limited_by_node.append(lambda task: bool(refused(ssn.search.ask(task))))
+
+
+def has_types(ask: Ask) -> bool:
+    """Return whether a pod requests GPUs that have types."""
+    return ask.task.request.types is not None
+
+
+class TypeFilter:
+    """The filter of a plugin that limits queues."""
+
+    _ssn: Session
+    _limited: set[int]
+    _limits: FloatArray
+    _allows: Callable[[Queue, Task], bool]
+
+    def register(self, plugin: Plugin, ssn: Session, limits: FloatArray, allows: Callable[[Queue, Task], bool]) -> None:
+        """Add the filter to a session, if some type is limited. `limits` are by resource and queue row."""
+        self._ssn, self._limits, self._allows = ssn, limits, allows
+        self._limited = ssn.type_columns.typed.keys() - unlimited_types(ssn)
+        if self._limited:
+            refuse_types(plugin, ssn, OVER_TYPE_LIMIT, self.refused, has_types)
+
+    def admits(self, job: Job) -> bool:
+        """Return False, and record why, if a job's minimum alone exceeds a capability of its type."""
+        ssn = self._ssn
+        if not self._limited or not job.min_types:
+            return True
+        for capability in ssn.diagnoser.capabilities.by_queue().get(job.queue_name, []):
+            if any(amount > capability.most[ssn.space.index[name]] for name, amount in job.min_types.items()):
+                ssn.refusals.record(job, ssn.diagnoser.over_capabilities(job, needs_of(job))[0])
+                ssn.retry_on_hint(job, ssn.blocked_jobs.later_if_changed())  # a new node may give it another type
+                return False
+        return True
+
+    def refused(self, ask: Ask) -> tuple[str, ...]:
+        """Return the types that a pod may not take now. A trial assumes the end of pods, so there the gang only has to
+        fit the limit alone."""
+        ssn, task, types = self._ssn, ask.task, ask.task.request.types
+        if types is None or ask.queue is None or ask.job is None or task.node is not None:
+            return ()
+        names, undecided, found = ssn.space.names, choices(ssn, task), []
+        for column in sorted(self._limited):
+            amount = task.request.get(names[ssn.type_columns.base_of(column)])
+            if not amount or not (column in undecided or self._limits[column, ask.queue.row] <= 0):
+                continue
+            if ssn.open_trials:
+                held = ssn.job_table.cells.charged[column][ask.job.row]
+                is_allowed = bool(held + amount <= self._limits[column, ask.queue.row])
+            else:
+                probe, leaves = self._probe(task, column, amount), ssn.leaves_reserved
+                is_allowed = self._allows(ask.queue, probe) and (leaves is None or leaves(ask.queue, probe))
+            if not is_allowed:
+                found.append(names[column])
+        return tuple(found)
+
+    def _probe(self, task: Task, column: int, amount: float) -> Task:
+        """Return a stand-in that requests only one type. A nomination entitles it to the type of that node alone."""
+        probe, node = copy(task), self._ssn.nodes.get(nominated_node_name(task))
+        probe.request = Request(((column, amount),), {}, False, 0.0, 0.0)
+        if node is None or not self._ssn.node_table.alloc[column, node.row]:
+            probe.marked, probe.nominated = None, ""
+        return probe

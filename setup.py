@@ -19,8 +19,14 @@ COMPILED = [
     "autoscaling/*.py",
     "cache/*.py",
     "cache/affinity/*.py",
+    "cache/gangs/*.py",
     "cache/gpu_types/*.py",
     "cache/handlers/*.py",
+    "cache/health/stranded.py",
+    "cache/held/numa.py",
+    "cache/held/overdue.py",
+    "cache/queues/*.py",
+    "cache/sums/*.py",
     "cache/topology/*.py",
     "cache/writes/*.py",
     "columns/*.py",
@@ -52,7 +58,7 @@ COMPILED = [
 because the watchdog finds the running session in its stack frames."""
 
 EXCLUDED = {
-    "cache/tables.py": "the type of a cell differs from table to table",
+    "cache/sums/tables.py": "the type of a cell differs from table to table",
     "queues/table.py": "is such a table",
     "columns/table.py": "is the base class of those tables",
     "framework/scheduler.py": "is only an alias",

@@ -22,7 +22,7 @@ from vcsched.cli.replay.course import Course
 from vcsched.cli.replay.history import HOUR_S, History
 from vcsched.cli.replay.sources import read
 from vcsched.cli.replay.workload import Workload
-from vcsched.cli.user_files import read_configuration
+from vcsched.cli.text.user_files import read_configuration
 from vcsched.conf.configuration import Configuration
 from vcsched.daemon.trials.conf_check import as_meant
 from vcsched.framework.registry import Registry

@@ -8,8 +8,8 @@ import pytest
 
 from tests.matrix.cluster import Cluster
 from tests.matrix.configuration import configuration
-from vcsched.eviction.idle_runs import MAX_AGE_S
-from vcsched.eviction.search import VictimSearch
+from vcsched.eviction.retry.idle_runs import MAX_AGE_S
+from vcsched.eviction.search.victim_search import VictimSearch
 
 
 @pytest.fixture(params=["preempt", "gangpreempt", "reclaim", "gangreclaim"])

@@ -8,7 +8,7 @@ import pytest
 
 from tests.actions.playing import LiveWorld
 from tests.actions.test_successors import EVICTING, cluster
-from vcsched.cache.successors import WITHIN_S
+from vcsched.cache.gangs.successors import WITHIN_S
 from vcsched.conf.loader import BUILT_IN
 from vcsched.simulator.world import role
 

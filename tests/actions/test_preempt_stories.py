@@ -8,7 +8,7 @@ import pytest
 
 from tests.actions.playing import LiveWorld
 from tests.actions.situations import CAPACITY, HOST, LOOSE, SHIPPED, TOPOLOGY_AWARE
-from vcsched.cache.lingering import OVERDUE_S
+from vcsched.cache.gangs.lingering import OVERDUE_S
 
 BOTH = pytest.mark.parametrize("conf", [SHIPPED, TOPOLOGY_AWARE], ids=["normal", "topology-aware"])
 

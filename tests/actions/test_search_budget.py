@@ -12,7 +12,7 @@ from tests.matrix.configuration import configuration
 from tests.matrix.needs import VgpuMemory
 from vcsched.actions.enqueue import Enqueue
 from vcsched.daemon.questions.podgroup import podgroup
-from vcsched.eviction.best_case import MOST_REMOVED
+from vcsched.eviction.admission.best_case import MOST_REMOVED
 from vcsched.framework.search_budget import SearchBudget
 from vcsched.kube import keys
 

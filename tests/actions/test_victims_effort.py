@@ -9,7 +9,7 @@ from tests.actions.situations import SHIPPED, TOPOLOGY_AWARE
 from vcsched.actions.shuffle import Shuffle
 from vcsched.cache.dumper.beyond import beyond
 from vcsched.cache.dumper.values import Resources
-from vcsched.eviction.lower_jobs import JobVictims
+from vcsched.eviction.victims.lower_jobs import JobVictims
 from vcsched.framework.combining import Registered
 from vcsched.kube.link import Evict
 

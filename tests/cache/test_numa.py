@@ -13,7 +13,7 @@ import pytest
 from tests.plugins.numa_aware.worlds import NumaWorld
 from vcsched.cache.dumper.nodes import node_document
 from vcsched.cache.dumper.values import Resources
-from vcsched.cache.numa import change
+from vcsched.cache.held.numa import change
 from vcsched.kube.link import Inbound, Unreadable, Upsert
 from vcsched.kube.objects import Numatopology, decode
 from vcsched.kube.watch.unreadable import explain

@@ -10,7 +10,7 @@ from tests.generators.faults import no_faults
 from tests.harness import SessionWorld
 from tests.health.worlds import GPU, SHIPPED
 from tests.scheduling.mixed import TREE, Mixed
-from vcsched.cache import resource_names
+from vcsched.cache.sums import resource_names
 from vcsched.columns.space import MOST_OF_ONE, MOST_UNOFFERED
 from vcsched.daemon.questions.queues import queues
 

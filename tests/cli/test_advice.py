@@ -7,7 +7,7 @@ from types import SimpleNamespace
 import pytest
 from click.testing import CliRunner
 
-from vcsched.cli.asking import UnavailableError
+from vcsched.cli.client.asking import UnavailableError
 from vcsched.cli.explain import command
 from vcsched.cli.explain.words import age
 from vcsched.daemon.http.asker import Asker

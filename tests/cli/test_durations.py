@@ -7,8 +7,8 @@ import pytest
 from click.testing import CliRunner
 
 from vcsched.cli import maintenance, record
-from vcsched.cli.durations import duration_s
 from vcsched.cli.main import main
+from vcsched.cli.text.durations import duration_s
 
 
 def parsed(line):

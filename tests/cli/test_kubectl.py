@@ -21,10 +21,11 @@ from click.testing import CliRunner
 
 from tests.e2e.installation import as_installed
 from tests.workloads.operators import definition, made, pod, samples, template
-from vcsched.cli import asking, deferral, failover, leader
+from vcsched.cli.client import asking, failover, leader
+from vcsched.cli.client.page_proxy import PageProxy
 from vcsched.cli.main import _COMMANDS, main
-from vcsched.cli.page_proxy import PageProxy
-from vcsched.cli.targets import target
+from vcsched.cli.workloads import deferral
+from vcsched.cli.workloads.targets import target
 from vcsched.kube import keys
 from vcsched.kube.selector_text import parse_selector
 from vcsched.model.rules.selectors import compile_label_selector

@@ -2,7 +2,7 @@
 
 import yaml
 
-from vcsched.cli.user_files import read_configuration
+from vcsched.cli.text.user_files import read_configuration
 
 
 def test_a_configuration_is_found_in_the_sub_chart_of_a_helm_release(tmp_path):

@@ -7,8 +7,8 @@ import urllib.request
 import pytest
 
 from tests.cli.test_kubectl import serve  # noqa: F401
-from vcsched.cli.page_proxy import PageProxy
-from vcsched.cli.service_proxy import PLAIN_PAGE, ServiceProxy
+from vcsched.cli.client.page_proxy import PageProxy
+from vcsched.cli.client.service_proxy import PLAIN_PAGE, ServiceProxy
 from vcsched.kube import keys
 from vcsched.kube.http.login import Login
 from vcsched.simulator.cluster import kubeconfig

@@ -8,8 +8,8 @@ import pytest
 import yaml
 from click.testing import CliRunner
 
-from vcsched.cli.asking import WrongUseError
 from vcsched.cli.check_conf import check_conf
+from vcsched.cli.client.asking import WrongUseError
 from vcsched.cli.plan import job_lines, plan
 from vcsched.daemon.trials import plan as trial
 from vcsched.daemon.trials.branch import Branch, UnusableError

@@ -5,7 +5,7 @@ import pytest
 from tests.cli.container import Submitted, _at_home, write  # noqa: F401
 from vcsched.cli.logs.progress import Progress
 from vcsched.cli.submit import launcher, options
-from vcsched.cli.workloads import Found
+from vcsched.cli.workloads.finding import Found
 from vcsched.kube import keys
 from vcsched.kube.workloads.kinds import JOB
 

@@ -7,7 +7,7 @@ import pytest
 from click.testing import CliRunner
 
 from tests.stub_server import serving
-from vcsched.cli import failover
+from vcsched.cli.client import failover
 from vcsched.cli.main import main
 from vcsched.kube.keys import TOKEN_HEADER
 from vcsched.kube.serving import tls_context

@@ -16,8 +16,8 @@ from click.shell_completion import ShellComplete
 
 from tests.cli.test_kubectl import _nothing_else, stage  # noqa: F401
 from tests.workloads.operators import made
-from vcsched.cli import asking, suggestions
-from vcsched.cli.cluster import Cluster
+from vcsched.cli.client import asking, suggestions
+from vcsched.cli.client.cluster import Cluster
 from vcsched.cli.main import main
 from vcsched.cli.submit import checks, policies
 from vcsched.kube import keys

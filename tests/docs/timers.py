@@ -7,24 +7,32 @@ ROWS = {
     "[Search budget](../design.md#the-search-budget)": {
         "framework.search_budget.LEAST_STEPS": "Steps, such as tentative evictions, for a session's failed searches",
         "framework.search_budget.STEPS_PER_S": "The same for each second since the last session, if that is more",
-        "eviction.search.MANY_STEPS": "Steps after which a failed victim search is not repeated at every change",
-        "eviction.failures.MAX_AGE_S": "Time after which a failed victim search is repeated in any case",
-        "eviction.best_case.MOST_REMOVED": "Possible victims beyond which a job is admitted to evict without a dry run",
+        "eviction.search.victim_search.MANY_STEPS": (
+            "Steps after which a failed victim search is not repeated at every change"
+        ),
+        "eviction.retry.failures.MAX_AGE_S": "Time after which a failed victim search is repeated in any case",
+        "eviction.admission.best_case.MOST_REMOVED": (
+            "Possible victims beyond which a job is admitted to evict without a dry run"
+        ),
         "placement.backtracking.SEARCH_BUDGET": "Placements tried in one exhaustive search for a gang's nodes",
         "placement.backtracking.SESSION_BUDGET": "Placements tried in one session to rearrange gangs that do not fit",
     },
     "[Victim search](eviction.md)": {
-        "eviction.search.ENOUGH_NODES": "Working plans after which the search for one pod ends",
-        "eviction.search.PRICED_NODES": "Nodes that cost more than the best plan, after which it also ends",
-        "eviction.reprieve.MOST_REPACKED": "Preemptors that are rearranged to spare a victim",
-        "eviction.committer.BATCH": "Victims and preemptors that are collected before the evictions are committed",
+        "eviction.search.victim_search.ENOUGH_NODES": "Working plans after which the search for one pod ends",
+        "eviction.search.victim_search.PRICED_NODES": (
+            "Nodes that cost more than the best plan, after which it also ends"
+        ),
+        "eviction.search.reprieve.MOST_REPACKED": "Preemptors that are rearranged to spare a victim",
+        "eviction.search.committer.BATCH": (
+            "Victims and preemptors that are collected before the evictions are committed"
+        ),
         "eviction.whole_gangs.selection.FEW_OFFERS": "Most gangs and surplus pods whose combinations are enumerated",
         "eviction.whole_gangs.planner.JOB_BUDGET": "Combinations that are enumerated for one job",
         "eviction.whole_gangs.planner.SESSION_BUDGET": "The same for all jobs of one action",
         "eviction.whole_gangs.planner.LONG_STEPS": "Steps after which no further combination is enumerated",
     },
     "[Evictions](eviction.md#how-evictions-are-carried-out)": {
-        "eviction.patience.AT_ONCE_S": "Reclaim is not deferred if it loses less work than a wait of this length",
+        "eviction.retry.patience.AT_ONCE_S": "Reclaim is not deferred if it loses less work than a wait of this length",
         "shares.request_peaks.REMEMBERED_S": "Least time for which lost pods count for a queue's share in reclaim",
         "cache.writes.evictions._AFTER_REFUSAL": "Pause after the API server has refused an eviction",
         "cache.writes.evictions._TRUCE": "Pause before a queue takes back what was reclaimed from it",
@@ -32,10 +40,10 @@ ROWS = {
         "cache.writes.evictor.FREED_FOR_S": "Time after an eviction in which a crashing preemptor keeps its resources",
     },
     "[Holds](../concepts/waiting.md#why-idle-resources-are-held)": {
-        "cache.lingering.OVERDUE_S": "Wait for a terminating pod beyond its grace period",
-        "cache.lingering.AT_MOST_S": "Longest wait for a terminating pod, whatever its grace period",
-        "cache.successors.WITHIN_S": "Wait for the replacement of a lost pod, once that is gone",
-        "cache.successors.MOST_JOB_PAUSE_S": "Longest back-off of the Job controller that extends this wait",
+        "cache.gangs.lingering.OVERDUE_S": "Wait for a terminating pod beyond its grace period",
+        "cache.gangs.lingering.AT_MOST_S": "Longest wait for a terminating pod, whatever its grace period",
+        "cache.gangs.successors.WITHIN_S": "Wait for the replacement of a lost pod, once that is gone",
+        "cache.gangs.successors.MOST_JOB_PAUSE_S": "Longest back-off of the Job controller that extends this wait",
         "plugins.predicates.nominated.HELD_S": "Hold for a pod that another scheduler has nominated",
         "cache.volumes.attachments.DETACH_S": "Wait for a victim's volume to be detached",
         "cache.devices.allocations.DEALLOCATION_S": "Wait for a victim's ResourceClaim to be deallocated",
@@ -84,9 +92,9 @@ ROWS = {
         "cache.writes.node_locks.ADMISSION_S": "Wait for a kubelet to admit a pod with a shared GPU",
     },
     "[Node failures](../tasks/node-failures.md)": {
-        "cache.stranded.UNREACHABLE_S": "Least time for which a node is unreachable before a force deletion",
-        "cache.stranded.KUEUE_OVERDUE_S": "Wait after the grace period of a pod with Kueue's annotation",
-        "cache.stranded.LARGE": "Part of the nodes whose outage stops all force deletions",
+        "cache.health.stranded.UNREACHABLE_S": "Least time for which a node is unreachable before a force deletion",
+        "cache.health.stranded.KUEUE_OVERDUE_S": "Wait after the grace period of a pod with Kueue's annotation",
+        "cache.health.stranded.LARGE": "Part of the nodes whose outage stops all force deletions",
         "cache.health.failures.REPEATED": "Different jobs whose pods fail in a row before a node is tried last",
         "cache.health.failures.MEMORY_S": "Time for which a failure counts against a node",
         "cache.health.failures._BACK_OFF": "Time for which a node that rejects pods is set aside",

@@ -21,7 +21,7 @@ from tests.e2e.conftest import OUR_ACCOUNT
 from tests.e2e.controllers.process import ACCOUNT, Controllers, wait
 from tests.e2e.installation import WITHOUT_CONTROLLERS
 from tests.history.process import History
-from vcsched.cli import failover
+from vcsched.cli.client import failover
 from vcsched.cli.main import main
 from vcsched.kube import caller_tokens
 from vcsched.kube.keys import TOKEN_HEADER

@@ -17,7 +17,7 @@ from tests.e2e.daemon import CONFIGURATION, Daemon
 from tests.e2e.installation import Installation
 from tests.e2e.kubelet import Kubelet
 from tests.workloads.operators import QUEUE, group, members
-from vcsched.cli.asking import ask
+from vcsched.cli.client.asking import ask
 from vcsched.kube import keys
 
 pytestmark = pytest.mark.controlplane

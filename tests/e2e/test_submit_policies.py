@@ -6,7 +6,7 @@ import time
 import pytest
 from click.testing import CliRunner
 
-from vcsched.cli.cluster import connected
+from vcsched.cli.client.cluster import connected
 from vcsched.cli.main import main
 from vcsched.cli.submit import command, policies
 from vcsched.kube.http.errors import ApiError

@@ -11,7 +11,7 @@ from hypothesis import HealthCheck, given, settings
 from tests.actions.playing import LiveWorld
 from tests.actions.situations import CAPACITY, CONFIGURATIONS, HIERARCHICAL, LOOSE, ONE_TIER, SHIPPED, situations
 from tests.generators.effort import examples
-from vcsched.eviction import index
+from vcsched.eviction.search import index
 from vcsched.kube.keys import HIERARCHY, HIERARCHY_WEIGHTS
 
 OF_HISTORIES = {

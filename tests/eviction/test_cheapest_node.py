@@ -9,8 +9,8 @@ from tests.actions.playing import LiveWorld
 from tests.actions.situations import CONFIGURATIONS, Gang, Situation, situations
 from tests.eviction.test_failed_searches import PREEMPT
 from tests.generators.effort import examples, play_until
-from vcsched.eviction.index import Candidate
-from vcsched.eviction.search import ENOUGH_NODES, VictimSearch
+from vcsched.eviction.search.index import Candidate
+from vcsched.eviction.search.victim_search import ENOUGH_NODES, VictimSearch
 
 
 class Judged(VictimSearch):

@@ -10,8 +10,8 @@ import pytest
 from tests.actions.playing import LiveWorld
 from tests.actions.situations import CAPACITY_ONE_TIER
 from vcsched.conf.arguments import Arguments
-from vcsched.eviction.failures import MAX_AGE_S, FailedAttempts
-from vcsched.eviction.lower_jobs import JobVictims
+from vcsched.eviction.retry.failures import MAX_AGE_S, FailedAttempts
+from vcsched.eviction.victims.lower_jobs import JobVictims
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin
 from vcsched.framework.session import Session
 from vcsched.model.task import Task

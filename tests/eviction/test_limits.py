@@ -11,8 +11,8 @@ from tests.actions.laws import Laws
 from tests.actions.playing import LiveWorld
 from tests.actions.situations import CAPACITY, SHIPPED, TOPOLOGY_AWARE, TREE
 from vcsched.columns.journal import EVICT
-from vcsched.eviction.limits import AT_ONCE, LimitVictims
-from vcsched.eviction.victims import PreemptionContext
+from vcsched.eviction.victims.candidates import PreemptionContext
+from vcsched.eviction.victims.limits import AT_ONCE, LimitVictims
 
 CONFS = {"capacity": CAPACITY, "proportion": SHIPPED, "topology-aware": TOPOLOGY_AWARE}
 

@@ -7,7 +7,7 @@ from hypothesis import HealthCheck, given, settings
 
 from tests.actions.situations import CONFIGURATIONS, Situation, situations
 from tests.generators.effort import examples, play_until
-from vcsched.eviction.shares import is_claimed_back, may_take, predictors
+from vcsched.eviction.victims.shares import is_claimed_back, may_take, predictors
 
 
 def compared(situation: Situation) -> int:

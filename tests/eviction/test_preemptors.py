@@ -7,7 +7,7 @@ from tests.actions.situations import CAPACITY, SHIPPED
 from vcsched.conf.arguments import Arguments
 from vcsched.daemon.trials.life import Life
 from vcsched.daemon.trials.outcome import outcome
-from vcsched.eviction.preemptors import Preemptors, by_queue
+from vcsched.eviction.search.preemptors import Preemptors, by_queue
 from vcsched.framework.api import Plugin, Session
 from vcsched.framework.signatures import job_signature
 

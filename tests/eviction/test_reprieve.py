@@ -5,7 +5,7 @@ import pytest
 from tests.actions.test_search_budget import PREEMPT
 from tests.harness import SessionWorld
 from tests.scheduling.mixed import CONF, GUIDE, Mixed
-from vcsched.eviction.reprieve import reprieve_victims
+from vcsched.eviction.search.reprieve import reprieve_victims
 from vcsched.kube.keys import HOSTNAME
 
 PODS = 64

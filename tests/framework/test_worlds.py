@@ -23,7 +23,7 @@ from tests.generators.portrait import portrait
 from tests.harness import SessionWorld
 from tests.stories.events import Event, histories, stories
 from tests.stories.story import Story
-from vcsched.cache.compaction import compact
+from vcsched.cache.sums.compaction import compact
 from vcsched.cache.verify import verify
 from vcsched.columns.space import PODS
 from vcsched.framework.blocked_jobs import BlockedJobs, RetryCandidates

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from tests.harness import SessionWorld
-from vcsched.cache import successors
+from vcsched.cache.gangs import successors
 from vcsched.conf import reader
 from vcsched.conf.findings import ConfigurationError
 from vcsched.daemon.trials import branch

@@ -15,7 +15,7 @@ from click.testing import CliRunner
 
 from tests.harness import SessionWorld, wire
 from tests.released.json_keys import keys
-from vcsched.cli import asking
+from vcsched.cli.client import asking
 from vcsched.cli.main import main
 from vcsched.cli.replay.report import page
 from vcsched.cli.replay.sources import read

@@ -21,7 +21,7 @@ from tests.released.stored import assert_has, scheduler_with_history
 from tests.week.cluster.scheduler import CONFIGURATIONS
 from tests.workloads.conftest import WorkloadWorld
 from tests.workloads.operators import QUEUE, everything, indexed, made, template
-from vcsched.cli import asking
+from vcsched.cli.client import asking
 from vcsched.cli.main import main
 from vcsched.daemon.questions.answers import answers
 from vcsched.daemon.trials.branch import Branch

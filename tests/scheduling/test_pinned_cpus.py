@@ -6,7 +6,7 @@ import pytest
 
 from tests.plugins.numa_aware.worlds import NumaWorld
 from tests.scheduling.loading import load
-from vcsched.cache.lingering import OVERDUE_S
+from vcsched.cache.gangs.lingering import OVERDUE_S
 
 CASE = "numa-aware-stops-preemption"
 CPUS = {"low0-0": "0-3", "low1-0": "4-7"}

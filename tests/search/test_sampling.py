@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from vcsched.cache.tables import NodeTable
+from vcsched.cache.sums.tables import NodeTable
 from vcsched.columns.space import Space
 from vcsched.search.sampling import Sampling, SamplingFlags
 

@@ -26,7 +26,7 @@ from tests.stories.events import (
     Event,
 )
 from vcsched.cache.cache import SchedulerCache
-from vcsched.cache.compaction import compact
+from vcsched.cache.sums.compaction import compact
 from vcsched.conf.loader import BUILT_IN
 from vcsched.kube.link import Outbound, Wrote
 from vcsched.simulator.world import World

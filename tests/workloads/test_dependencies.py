@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from tests.workloads.operators import everything, indexed, job_set, made, pod, samples, template
-from vcsched.cache.lingering import OVERDUE_S
+from vcsched.cache.gangs.lingering import OVERDUE_S
 from vcsched.cli.replay.course import Course
 from vcsched.cli.replay.sources import read
 from vcsched.controllers.job.lifecycle import BY_POLICY

@@ -4,8 +4,8 @@ import pytest
 
 from tests.workloads.operators import indexed, made, pod, template
 from tests.workloads.test_dependencies import ended, runs, submit
-from vcsched.cache.job_states import state_of
-from vcsched.cache.pod_owners import stated
+from vcsched.cache.gangs.job_states import state_of
+from vcsched.cache.gangs.pod_owners import stated
 from vcsched.cache.writes.evictions import EvictionLedger
 from vcsched.kube.keys import AFTER, GROUP_NAME, KEEP_BROKEN_GANG, REPLACED_JOB
 from vcsched.simulator.storage.registry import stamp_of

@@ -7,7 +7,7 @@ from tests.history.world import as_watched
 from tests.week.cluster.scheduler import CONFIGURATIONS
 from tests.workloads.conftest import WorkloadWorld
 from tests.workloads.operators import indexed, made, pod, template
-from vcsched.cache.job_states import state_of
+from vcsched.cache.gangs.job_states import state_of
 from vcsched.history.collect.tracker import Tracker
 from vcsched.history.records import Batch
 from vcsched.history.settings import Settings

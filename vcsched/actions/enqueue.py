@@ -15,9 +15,9 @@ from typing import TYPE_CHECKING, ClassVar
 
 from vcsched.actions._rotation import Turns
 from vcsched.autoscaling.admission import could_get_nodes
-from vcsched.eviction.admission import EvictionProspects
-from vcsched.eviction.entitlements import Entitlements
-from vcsched.eviction.obtainable import Obtainable
+from vcsched.eviction.admission.entitlements import Entitlements
+from vcsched.eviction.admission.obtainable import Obtainable
+from vcsched.eviction.admission.prospects import EvictionProspects
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session

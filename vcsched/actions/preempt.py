@@ -12,16 +12,16 @@ from typing import TYPE_CHECKING, ClassVar
 
 import numpy as np
 
-from vcsched.eviction.cost import loss_of
-from vcsched.eviction.idle_runs import IdleRuns
-from vcsched.eviction.limits import LimitVictims
-from vcsched.eviction.lower_jobs import JobVictims, LowerJobs
-from vcsched.eviction.preemptors import Preemptors, by_queue, pending_jobs
-from vcsched.eviction.reference import preempt_search
-from vcsched.eviction.rules import Cost, VictimRules
-from vcsched.eviction.search import VictimSearch
-from vcsched.eviction.shares import under_limit
-from vcsched.eviction.victims import PreemptionContext
+from vcsched.eviction.retry.idle_runs import IdleRuns
+from vcsched.eviction.search.cost import loss_of
+from vcsched.eviction.search.preemptors import Preemptors, by_queue, pending_jobs
+from vcsched.eviction.search.reference import preempt_search
+from vcsched.eviction.search.rules import Cost, VictimRules
+from vcsched.eviction.search.victim_search import VictimSearch
+from vcsched.eviction.victims.candidates import PreemptionContext
+from vcsched.eviction.victims.limits import LimitVictims
+from vcsched.eviction.victims.lower_jobs import JobVictims, LowerJobs
+from vcsched.eviction.victims.shares import under_limit
 from vcsched.framework.orders import queue_of_queues, waiting_tasks
 from vcsched.model.status import EVICTABLE
 from vcsched.placement.fit import may_hold
@@ -31,8 +31,8 @@ if TYPE_CHECKING:
     from collections.abc import Hashable, Iterable
 
     from vcsched.columns.table import FloatArray
-    from vcsched.eviction.dry_run import Eviction
-    from vcsched.eviction.index import Bounds
+    from vcsched.eviction.search.dry_run import Eviction
+    from vcsched.eviction.search.index import Bounds
     from vcsched.framework.rule_points import Victims
     from vcsched.framework.session import Session
     from vcsched.model.job import Job

@@ -2,7 +2,7 @@
 
 Queues that are below their share take turns in queue order, and their starving jobs follow in job order. Then
 arrays and elastic jobs take the rest of the share.
-`eviction.search` finds the victims; this module says which pods they may be, and how ties are broken.
+`eviction.search.victim_search` finds the victims; this module says which pods they may be, and how ties are broken.
 """
 
 from __future__ import annotations
@@ -13,17 +13,17 @@ from typing import TYPE_CHECKING, ClassVar
 import numpy as np
 
 from vcsched.conf.action_arguments import patience_s
-from vcsched.eviction.cost import loss_of
-from vcsched.eviction.idle_runs import IdleRuns
-from vcsched.eviction.limits import LimitVictims
-from vcsched.eviction.over_share import OverShare
-from vcsched.eviction.patience import deferral_of
-from vcsched.eviction.preemptors import Preemptors, by_queue, pending_jobs
-from vcsched.eviction.reference import reclaim_search
-from vcsched.eviction.rules import Cost, VictimRules
-from vcsched.eviction.search import VictimSearch
-from vcsched.eviction.shares import is_claimed_back, may_take, predictors, under_limit
-from vcsched.eviction.victims import PreemptionContext
+from vcsched.eviction.retry.idle_runs import IdleRuns
+from vcsched.eviction.retry.patience import deferral_of
+from vcsched.eviction.search.cost import loss_of
+from vcsched.eviction.search.preemptors import Preemptors, by_queue, pending_jobs
+from vcsched.eviction.search.reference import reclaim_search
+from vcsched.eviction.search.rules import Cost, VictimRules
+from vcsched.eviction.search.victim_search import VictimSearch
+from vcsched.eviction.victims.candidates import PreemptionContext
+from vcsched.eviction.victims.limits import LimitVictims
+from vcsched.eviction.victims.over_share import OverShare
+from vcsched.eviction.victims.shares import is_claimed_back, may_take, predictors, under_limit
 from vcsched.eviction.whole_gangs.own_types import OwnTypes
 from vcsched.framework.orders import queue_of_queues
 from vcsched.model import readiness
@@ -36,8 +36,8 @@ if TYPE_CHECKING:
     from collections.abc import Hashable, Iterable, Iterator
 
     from vcsched.columns.table import FloatArray
-    from vcsched.eviction.dry_run import Eviction
-    from vcsched.eviction.index import Bounds
+    from vcsched.eviction.search.dry_run import Eviction
+    from vcsched.eviction.search.index import Bounds
     from vcsched.framework.rule_points import Limit, Victims
     from vcsched.framework.session import Session
     from vcsched.framework.statement import Statement

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, ClassVar
 
-from vcsched.eviction.victims import is_critical, is_refused
+from vcsched.eviction.victims.candidates import is_critical, is_refused
 from vcsched.model.status import RUNNING
 
 if TYPE_CHECKING:

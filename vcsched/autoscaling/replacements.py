@@ -8,7 +8,7 @@ from vcsched.autoscaling.arrivals import Demand
 from vcsched.autoscaling.shortfall import domains_of, requests_in_place
 from vcsched.cache.autoscaling.autoscaler import removal_warning
 from vcsched.cache.autoscaling.request_pods import NodeRequest
-from vcsched.cache.job_states import STOPPED, state_of
+from vcsched.cache.gangs.job_states import STOPPED, state_of
 from vcsched.kube.keys import DO_NOT_DISRUPT, KARPENTER_POOL
 from vcsched.model import readiness
 from vcsched.model.status import HOLDING, RELEASING

@@ -14,40 +14,40 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 from typing import Any
 
-from vcsched.cache.accounting import Accounting
 from vcsched.cache.affinity.counters import PodCounters
 from vcsched.cache.autoscaling.autoscaler import Autoscaler
-from vcsched.cache.class_quotas import ClassQuotas
 from vcsched.cache.cluster_state import ClusterState
-from vcsched.cache.compaction import compact_if_due
-from vcsched.cache.contributions import contribution
 from vcsched.cache.dependencies.replacements import Replacements
 from vcsched.cache.dependencies.waits import Dependencies
 from vcsched.cache.derived.gangs import DerivedGangs
 from vcsched.cache.devices.devices import Devices
-from vcsched.cache.eviction_terms import EvictionTerms
 from vcsched.cache.forms import Forms, ShapeKey, Shapes
+from vcsched.cache.gangs.class_quotas import ClassQuotas
+from vcsched.cache.gangs.eviction_terms import EvictionTerms
+from vcsched.cache.gangs.groups import Groups
+from vcsched.cache.gangs.lingering import LingeringPods
+from vcsched.cache.gangs.successors import Successors
 from vcsched.cache.gpu_types.charges import GpuTypes
-from vcsched.cache.groups import Groups
 from vcsched.cache.handlers import HANDLERS, loads, pods, queues
+from vcsched.cache.health.stranded import StrandedPods
 from vcsched.cache.held.registry import HELD_KINDS
 from vcsched.cache.held.resources import HeldResources
-from vcsched.cache.lingering import LingeringPods
-from vcsched.cache.namespace_queues import NamespaceQueues
 from vcsched.cache.options import CacheOptions
-from vcsched.cache.queue_access import QueueAccess
+from vcsched.cache.queues.namespace_queues import NamespaceQueues
+from vcsched.cache.queues.queue_access import QueueAccess
 from vcsched.cache.released import Holdings, IdleResourceHolds
-from vcsched.cache.resource_names import free_unused_columns
 from vcsched.cache.shards import Shards
 from vcsched.cache.sharing.ledger import SharedDevices
 from vcsched.cache.sharing.sources import Sources
 from vcsched.cache.stages.placeholders import Placeholders
 from vcsched.cache.stages.rollouts import Rollouts
-from vcsched.cache.stranded import StrandedPods
-from vcsched.cache.successors import Successors
-from vcsched.cache.usage import ResourceUsage
+from vcsched.cache.sums.accounting import Accounting
+from vcsched.cache.sums.compaction import compact_if_due
+from vcsched.cache.sums.contributions import contribution
+from vcsched.cache.sums.resource_names import free_unused_columns
+from vcsched.cache.sums.usage import ResourceUsage
+from vcsched.cache.sums.withheld import Withheld
 from vcsched.cache.volumes.storage import Storage
-from vcsched.cache.withheld import Withheld
 from vcsched.cache.writes.binder import Binder
 from vcsched.cache.writes.config_maps import ConfigMaps
 from vcsched.cache.writes.evictor import Evictor

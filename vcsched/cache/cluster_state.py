@@ -15,8 +15,8 @@ import numpy as np
 from mypy_extensions import mypyc_attr
 
 from vcsched.cache.health.tracker import NodeHealth
-from vcsched.cache.numa import NumaNodes
-from vcsched.cache.tables import JobTable, NodeTable
+from vcsched.cache.held.numa import NumaNodes
+from vcsched.cache.sums.tables import JobTable, NodeTable
 from vcsched.cache.topology.domains import Domains
 from vcsched.columns.change_log import ChangeLog
 from vcsched.columns.distinct_rows import DistinctRows

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from typing import TYPE_CHECKING, Protocol
 
-from vcsched.cache.tables import Cluster
+from vcsched.cache.sums.tables import Cluster
 
 if TYPE_CHECKING:
     from vcsched.cache.affinity.partitions import Topology

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
-from vcsched.cache.usage import ResourceUsage, ResourceUsers
+from vcsched.cache.sums.usage import ResourceUsage, ResourceUsers
 from vcsched.columns.space import PODS
 
 if TYPE_CHECKING:

@@ -8,11 +8,10 @@ from typing import Any
 
 import click
 
-from vcsched.cli.cluster import Cluster
+from vcsched.cli.client.cluster import Cluster
 from vcsched.cli.explain.words import listed
 from vcsched.cli.logs.progress import LOG_FILE, Progress, say
-from vcsched.cli.pod_groups import GROUPS, LABELLED, group_name
-from vcsched.cli.workloads import (
+from vcsched.cli.workloads.finding import (
     PLAIN,
     POD,
     WORKLOADS,
@@ -23,6 +22,7 @@ from vcsched.cli.workloads import (
     find_one,
     served_kinds,
 )
+from vcsched.cli.workloads.pod_groups import GROUPS, LABELLED, group_name
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.keys import REASON_NODE_NOT_READY
 from vcsched.kube.objects import KINDS, Pod

@@ -12,10 +12,10 @@ from typing import IO, Any
 import click
 import yaml
 
-from vcsched.cli.asking import OUTPUT
+from vcsched.cli.client.asking import OUTPUT
 from vcsched.cli.migrate.nested_values import unwrapped
 from vcsched.cli.shipped import ConfigurationFile
-from vcsched.cli.user_files import configuration_in, decoded
+from vcsched.cli.text.user_files import configuration_in, decoded
 from vcsched.conf import compat
 from vcsched.conf.findings import Finding
 from vcsched.daemon.trials.conf_check import Report, arguments_of, check

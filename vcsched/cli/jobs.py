@@ -7,12 +7,12 @@ from typing import Any
 
 import click
 
-from vcsched.cli import suggestions
-from vcsched.cli.asking import ask, asks, namespace_or_default, show
+from vcsched.cli.client import suggestions
+from vcsched.cli.client.asking import ask, asks, namespace_or_default, show
+from vcsched.cli.client.options import ALL_NAMESPACES, NAMESPACE, SELECTOR
 from vcsched.cli.explain.words import age
-from vcsched.cli.options import ALL_NAMESPACES, NAMESPACE, SELECTOR
 from vcsched.cli.past.times import length, period_options
-from vcsched.cli.tables import table
+from vcsched.cli.text.tables import table
 from vcsched.model.waiting.codes import DEPENDENCY
 
 _LIVE = ("pending", "running", "suspended")

@@ -9,11 +9,11 @@ from typing import Any
 
 import click
 
-from vcsched.cli.asking import OUTPUT, show
-from vcsched.cli.cluster import Cluster, connected
-from vcsched.cli.durations import distance_s, duration_s
-from vcsched.cli.options import CLUSTER, SELECTOR, checked_name
-from vcsched.cli.tables import table
+from vcsched.cli.client.asking import OUTPUT, show
+from vcsched.cli.client.cluster import Cluster, connected
+from vcsched.cli.client.options import CLUSTER, SELECTOR, checked_name
+from vcsched.cli.text.durations import distance_s, duration_s
+from vcsched.cli.text.tables import table
 from vcsched.kube.keys import MAINTENANCE
 from vcsched.kube.objects import KINDS, Node
 from vcsched.kube.printable import printable

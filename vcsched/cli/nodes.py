@@ -6,10 +6,10 @@ from typing import Any
 
 import click
 
-from vcsched.cli.asking import ask, asks, show
+from vcsched.cli.client.asking import ask, asks, show
+from vcsched.cli.client.options import SELECTOR
 from vcsched.cli.explain.words import listed
-from vcsched.cli.options import SELECTOR
-from vcsched.cli.tables import table
+from vcsched.cli.text.tables import table
 from vcsched.kube.keys import ZONE
 from vcsched.kube.printable import printable
 

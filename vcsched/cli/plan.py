@@ -13,10 +13,10 @@ from typing import Any
 
 import click
 
-from vcsched.cli.asking import ask, asks, namespace_or_default, show
+from vcsched.cli.client.asking import ask, asks, namespace_or_default, show
 from vcsched.cli.explain.words import counted, listed
 from vcsched.cli.shipped import ConfigurationPath
-from vcsched.cli.user_files import manifests, read_configuration
+from vcsched.cli.text.user_files import manifests, read_configuration
 from vcsched.model.work import hours_text
 
 SHOWN = 10  # nodes, queues or jobs that are named

@@ -7,7 +7,7 @@ from typing import Any
 
 import click
 
-from vcsched.cli.asking import ask, asks, show
+from vcsched.cli.client.asking import ask, asks, show
 from vcsched.conf.duration import short_duration
 from vcsched.kube.printable import printable
 

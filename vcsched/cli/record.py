@@ -6,8 +6,8 @@ from typing import Any
 
 import click
 
-from vcsched.cli.asking import ask, asks, show
-from vcsched.cli.durations import whole_seconds
+from vcsched.cli.client.asking import ask, asks, show
+from vcsched.cli.text.durations import whole_seconds
 
 
 @click.command(epilog="Example: vcsched record --for 24h")

@@ -14,16 +14,16 @@ from typing import Any
 import click
 from click.core import ParameterSource
 
-from vcsched.cli import suggestions
-from vcsched.cli.cluster import connected
+from vcsched.cli.client import suggestions
+from vcsched.cli.client.cluster import connected
+from vcsched.cli.client.options import checked_name, default_namespace, kubectl_flags
 from vcsched.cli.explain.words import age
 from vcsched.cli.logs.command import find_job, kind_and_name
 from vcsched.cli.logs.progress import Progress, say
-from vcsched.cli.options import checked_name, default_namespace, kubectl_flags
 from vcsched.cli.submit import launcher, manifest, options
 from vcsched.cli.submit.creation import create, say_start
 from vcsched.cli.submit.directives import CommandForSlurmUsers
-from vcsched.cli.workloads import Found
+from vcsched.cli.workloads.finding import Found
 from vcsched.kube import keys
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.workloads.outline import Obj, at

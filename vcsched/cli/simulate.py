@@ -17,7 +17,7 @@ import click
 import uvloop
 import yaml
 
-from vcsched.cli.user_files import read_text
+from vcsched.cli.text.user_files import read_text
 from vcsched.kube import yaml_text
 from vcsched.simulator.cluster import Settings, Simulation, kubeconfig, serve
 from vcsched.simulator.fragments import number

@@ -7,7 +7,7 @@ from typing import Any
 
 import click
 
-from vcsched.cli.workloads import WORKLOADS, change_all, set_suspended
+from vcsched.cli.workloads.finding import WORKLOADS, change_all, set_suspended
 
 
 @click.command(epilog="Example: vcsched suspend pytorchjob/train")

@@ -9,9 +9,9 @@ from rich.console import Console
 from rich.live import Live
 from rich.text import Text
 
-from vcsched.cli.asking import ask, asks, show
-from vcsched.cli.durations import Seconds
+from vcsched.cli.client.asking import ask, asks, show
 from vcsched.cli.queues import lines
+from vcsched.cli.text.durations import Seconds
 
 
 @click.command(epilog="Example: vcsched top --every 5")

@@ -17,7 +17,7 @@ from typing import Any
 
 import click
 
-from vcsched.cli.options import CLUSTER, checked_name, default_namespace, given
+from vcsched.cli.client.options import CLUSTER, checked_name, default_namespace, given
 from vcsched.kube.http.errors import LoginError
 from vcsched.kube.printable import printable
 
@@ -36,10 +36,10 @@ def ui(namespace: str, lease: str, page_port: int, port: int, token: str) -> Non
 
     The scheduler must run with --page-address, as the one in deploy/ does.
     """
-    from vcsched.cli import cluster  # slow to import
-    from vcsched.cli.leader import forwarded, may_forward
-    from vcsched.cli.page_proxy import PageProxy
-    from vcsched.cli.service_proxy import PLAIN_PAGE, NoAccessError, ServiceProxy
+    from vcsched.cli.client import cluster  # slow to import
+    from vcsched.cli.client.leader import forwarded, may_forward
+    from vcsched.cli.client.page_proxy import PageProxy
+    from vcsched.cli.client.service_proxy import PLAIN_PAGE, NoAccessError, ServiceProxy
 
     try:
         login, home = cluster.log_in(), checked_name(namespace, "namespace")

@@ -11,14 +11,14 @@ from typing import Any
 
 import click
 
-from vcsched.cli import suggestions
-from vcsched.cli.asking import SCHEDULER, ask, show
-from vcsched.cli.gpu_types import type_advice
-from vcsched.cli.options import ALL_NAMESPACES, SELECTOR
+from vcsched.cli.client import suggestions
+from vcsched.cli.client.asking import SCHEDULER, ask, show
+from vcsched.cli.client.options import ALL_NAMESPACES, SELECTOR
 from vcsched.cli.past.coverage import COLUMNS, TEMPORARY, Coverage
 from vcsched.cli.past.questions import warn_of_gaps
 from vcsched.cli.past.times import length, moment, period_options
-from vcsched.cli.tables import table
+from vcsched.cli.text.gpu_types import type_advice
+from vcsched.cli.text.tables import table
 from vcsched.kube.printable import printable
 
 _HOURS = {"gpuHours": "GPU-HOURS", "cpuHours": "CPU-HOURS", "lostGpuHours": "LOST-GPU-H", "lostCpuHours": "LOST-CPU-H"}

@@ -7,10 +7,10 @@ from typing import Any
 
 import click
 
-from vcsched.cli.asking import ask, asks, show
+from vcsched.cli.client.asking import ask, asks, show
 from vcsched.cli.explain.words import age, ahead, number, row
 from vcsched.cli.jobs import show_jobs
-from vcsched.cli.targets import TARGET, Target, answer_about, target
+from vcsched.cli.workloads.targets import TARGET, Target, answer_about, target
 from vcsched.model.waiting import codes
 
 _STATUS_OF_ENDED = {"completed": 0, "failed": 1}

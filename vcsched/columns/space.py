@@ -2,7 +2,7 @@
 
 Columns 0, 1, 2 are always cpu, memory and pods; further resources get the next free column when they
 are first seen. One that a node has offered keeps it for the life of the process, and the others lose it when
-`cache.resource_names` finds them unused. Tables that hold amounts register here and grow with the space
+`cache.sums.resource_names` finds them unused. Tables that hold amounts register here and grow with the space
 (docs/design.md#tables).
 """
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections import deque
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from vcsched.cache.job_states import counts_as_waiting
+from vcsched.cache.gangs.job_states import counts_as_waiting
 from vcsched.daemon.questions.board import main_resource
 from vcsched.daemon.questions.names import shown
 from vcsched.model.job_names import ANOTHER_JOB

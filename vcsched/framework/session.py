@@ -37,7 +37,7 @@ if TYPE_CHECKING:
     from vcsched.autoscaling.scale_ups import ScaleUps
     from vcsched.cache.cache import SchedulerCache
     from vcsched.cache.cluster_view import ClusterView
-    from vcsched.cache.tables import JobSums, NodeSums
+    from vcsched.cache.sums.tables import JobSums, NodeSums
     from vcsched.columns.table import BoolArray, FloatArray, IntArray
     from vcsched.conf.compat import Compatibility
     from vcsched.conf.configuration import Configuration

@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from vcsched.model.waiting.notes import Invalid, Said
 
 Contribution = tuple[tuple[int, int, float], ...]
-"""What a job adds to its queue's reserved sums (`cache.contributions`): (which sum, column, amount); above 0."""
+"""What a job adds to its queue's reserved sums (`cache.sums.contributions`): (which sum, column, amount); above 0."""
 
 
 @dataclass(frozen=True, slots=True)

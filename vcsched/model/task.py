@@ -205,7 +205,7 @@ class Task:
         self.write = 0  # number of the bind or eviction in flight
         self.assumed = False  # status is ours, not yet the API server's
         self.held: tuple[HeldResource, ...] = ()  # the kinds of things that it holds besides plain amounts
-        self.cpus: Chosen | None = None  # that the kubelet will pin for it on its node; `cache.numa` chooses them
+        self.cpus: Chosen | None = None  # that the kubelet will pin for it on its node; `cache.held.numa` chooses them
         self.cards: CardAssignment | None = None  # its parts of shared devices; `cache.sharing` follows them
         self.volume_claims: tuple[Claim, ...] = ()  # of its volumes; `cache.volumes` finds them
         self.disks: tuple[tuple[str, str], ...] = ()  # that it names itself, as `Claim.handle`

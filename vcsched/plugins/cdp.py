@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
-from vcsched.eviction.victims import add_protection
+from vcsched.eviction.victims.candidates import add_protection
 from vcsched.framework.plugin import PERMIT, Plugin
 from vcsched.kube.keys import COOLDOWN_TIME
 from vcsched.model.gotext import parse_duration

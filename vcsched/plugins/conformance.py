@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
-from vcsched.eviction.victims import is_critical
+from vcsched.eviction.victims.candidates import is_critical
 from vcsched.framework.plugin import PERMIT, Plugin
 from vcsched.framework.rule_points import VictimPolicyTraits
 from vcsched.model.protection import is_waived

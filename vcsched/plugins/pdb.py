@@ -13,7 +13,7 @@ from itertools import islice
 from math import ceil
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from vcsched.eviction.victims import add_protection
+from vcsched.eviction.victims.candidates import add_protection
 from vcsched.framework.plugin import EVICT, PERMIT, Ledger, Op, Plugin
 from vcsched.kube.objects import PodDisruptionBudget
 from vcsched.model import readiness

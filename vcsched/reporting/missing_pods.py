@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from vcsched.cache.successors import MOST_JOB_PAUSE_S
+from vcsched.cache.gangs.successors import MOST_JOB_PAUSE_S
 from vcsched.cache.writes.evictions import DELETED, FORCE_DELETE
 from vcsched.kube.keys import EVICTED_FOR
 from vcsched.model import podflags, readiness

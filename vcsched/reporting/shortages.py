@@ -13,7 +13,7 @@ from vcsched.queues.demand import Needs
 from vcsched.search.slots import slots_in
 
 if TYPE_CHECKING:
-    from vcsched.cache.usage import ResourceUsage
+    from vcsched.cache.sums.usage import ResourceUsage
     from vcsched.model.job import Job
     from vcsched.model.waiting.notes import Why
     from vcsched.reporting.supply import JobDemand, PodKind, Supply, UsableNodes

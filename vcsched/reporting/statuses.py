@@ -8,7 +8,7 @@ from __future__ import annotations
 from itertools import islice
 from typing import TYPE_CHECKING
 
-from vcsched.cache.job_states import STOPPED, has_ended_owner, state_of
+from vcsched.cache.gangs.job_states import STOPPED, has_ended_owner, state_of
 from vcsched.cache.writes.status_writer import joined
 from vcsched.framework.conditions import Listed
 from vcsched.framework.faults import FAULTS

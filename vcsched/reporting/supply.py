@@ -15,7 +15,7 @@ from vcsched.search.slots import slots_in
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
-    from vcsched.cache.withheld import HoldScope
+    from vcsched.cache.sums.withheld import HoldScope
     from vcsched.columns.table import BoolArray
     from vcsched.model.form import Form
     from vcsched.model.job import Job

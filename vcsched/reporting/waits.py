@@ -5,7 +5,7 @@ from __future__ import annotations
 import logging
 from typing import TYPE_CHECKING
 
-from vcsched.cache.job_states import counts_as_waiting
+from vcsched.cache.gangs.job_states import counts_as_waiting
 from vcsched.model.waiting import codes
 
 if TYPE_CHECKING:

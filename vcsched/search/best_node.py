@@ -18,7 +18,7 @@ from vcsched.search.memo import cells_of
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
-    from vcsched.cache.tables import Cluster
+    from vcsched.cache.sums.tables import Cluster
     from vcsched.columns.table import Cells
     from vcsched.model.task import Request
     from vcsched.search.memo import Footprint

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any
 from vcsched.search.nodes import Cell, OneNode
 
 if TYPE_CHECKING:
-    from vcsched.cache.tables import Cluster, NodeSums
+    from vcsched.cache.sums.tables import Cluster, NodeSums
 
 Footprint = tuple[tuple[str, int], ...]
 """(column of the node table, resource column or -1) pairs, in a fixed order."""

@@ -6,13 +6,13 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from vcsched.cache.tables import NodeColumns, NodeSums, NodeTable
+from vcsched.cache.sums.tables import NodeColumns, NodeSums, NodeTable
 from vcsched.columns.intern import InternView
 from vcsched.columns.maths import ARRAYS, FLOATS, Maths
 from vcsched.columns.table import Cells, FloatArray
 
 if TYPE_CHECKING:
-    from vcsched.cache.tables import Cluster
+    from vcsched.cache.sums.tables import Cluster
     from vcsched.model.node import Node
 
 

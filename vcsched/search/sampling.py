@@ -11,7 +11,7 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from vcsched.cache.tables import NodeSums
+from vcsched.cache.sums.tables import NodeSums
 from vcsched.columns.table import BoolArray, IntArray, cells
 
 

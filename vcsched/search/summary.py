@@ -16,7 +16,7 @@ from vcsched.search.room_part import RoomPart
 
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
-    from vcsched.cache.tables import NodeSums
+    from vcsched.cache.sums.tables import NodeSums
     from vcsched.columns.distinct_rows import Numbers
     from vcsched.model.task import Request
     from vcsched.search.rules import Ask

@@ -18,7 +18,7 @@ from tests.workloads.test_operator_podgroups import podgroup_for
 from tests.workloads.test_stages import staged
 from vcsched import formats
 from vcsched.cache.dumper.dump import dump_json
-from vcsched.cli import asking
+from vcsched.cli.client import asking
 from vcsched.cli.replay.command import replay
 from vcsched.cli.replay.course import Course
 from vcsched.cli.replay.sources import read

@@ -20,7 +20,7 @@ from tests.workloads.operators import (
     template,
 )
 from tests.workloads.test_described import DOCUMENTED_KINDS, simulation
-from vcsched.cli.asking import ask
+from vcsched.cli.client.asking import ask
 from vcsched.kube import keys
 
 pytestmark = pytest.mark.slow

@@ -25,7 +25,7 @@ from vcsched.model.rules.pod_affinity import PodAffinityRule, PodTerm, pod_affin
 from vcsched.model.rules.selectors import LabelRule, Selector
 
 if TYPE_CHECKING:
-    from vcsched.cache.tables import Cluster
+    from vcsched.cache.sums.tables import Cluster
     from vcsched.model.form import Form
     from vcsched.model.task import Task
 

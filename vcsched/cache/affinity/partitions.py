@@ -17,7 +17,7 @@ from vcsched.model.rules.node_affinity import evaluate, rule_of
 from vcsched.model.rules.taints import untolerated
 
 if TYPE_CHECKING:
-    from vcsched.cache.tables import Cluster
+    from vcsched.cache.sums.tables import Cluster
     from vcsched.kube.objects import Taint
     from vcsched.model.node import Node
 

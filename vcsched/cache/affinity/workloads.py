@@ -14,7 +14,7 @@ from vcsched.model.rules.selectors import NOBODY, LabelRule, Selector, compile_p
 from vcsched.model.rules.spread import default_rule
 
 if TYPE_CHECKING:
-    from vcsched.cache.tables import Cluster
+    from vcsched.cache.sums.tables import Cluster
     from vcsched.kube.objects import Pod
 
 _OWNERS = {

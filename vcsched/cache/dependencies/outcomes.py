@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
-from vcsched.cache.job_states import state_of
+from vcsched.cache.gangs.job_states import state_of
 from vcsched.kube.objects import VolcanoJob
 from vcsched.kube.workloads import kinds, status
 from vcsched.kube.workloads.status import CANCELLED, COMPLETED, FAILED

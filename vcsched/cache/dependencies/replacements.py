@@ -10,7 +10,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from vcsched.cache.dependencies.origins import Origin
-from vcsched.cache.groups import minimum_of
+from vcsched.cache.gangs.groups import minimum_of
 from vcsched.kube.keys import QUEUED_SINCE, REPLACED_JOB
 from vcsched.kube.link import Condition, PodStatus, Wrote
 from vcsched.kube.objects import Pod, PodGroup, key_of

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from vcsched.cache.job_states import has_ended_owner
+from vcsched.cache.gangs.job_states import has_ended_owner
 from vcsched.kube import link
 from vcsched.kube.keys import REASON_SCHEDULED, REASON_UNSCHEDULABLE
 from vcsched.kube.objects import PodGroup, PodGroupStatus

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 from weakref import WeakKeyDictionary
 
 from vcsched.cache.devices.allocations import extended_spec, served_on
-from vcsched.cache.status_sums import CHARGED
+from vcsched.cache.sums.status_sums import CHARGED
 from vcsched.model.amounts.charge import NO_CHARGE, Charge, DividedCharge, all_of, exactly, one_of
 from vcsched.model.rules.devices.claims import Choice
 from vcsched.model.rules.devices.requests import MOST_DEVICES

@@ -27,7 +27,7 @@ from vcsched.model.rules.devices.requests import spec_of
 from vcsched.model.status import PENDING, TERMINATED
 
 if TYPE_CHECKING:
-    from vcsched.cache.accounting import Accounting
+    from vcsched.cache.sums.accounting import Accounting
     from vcsched.kube import objects
     from vcsched.kube.objects import Pod
     from vcsched.kube.objects.devices import DeviceResult

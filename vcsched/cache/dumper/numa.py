@@ -9,7 +9,7 @@ from vcsched.kube.keys import CPU, TOPOLOGY_DECISION
 from vcsched.model.rules.numa import write_set
 
 if TYPE_CHECKING:
-    from vcsched.cache.numa import NumaNodes
+    from vcsched.cache.held.numa import NumaNodes
     from vcsched.kube.objects import Pod
     from vcsched.model.rules.numa import Cpus
 

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterator
 
     from vcsched.cache.cache import SchedulerCache
-    from vcsched.cache.numa import NumaNodes
+    from vcsched.cache.held.numa import NumaNodes
 
 
 class Senseless(Exception):

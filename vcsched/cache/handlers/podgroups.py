@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from vcsched.cache.groups import minimum_of
+from vcsched.cache.gangs.groups import minimum_of
 from vcsched.kube.keys import TASK_STAGES
 from vcsched.model.limits import group_excess
 

@@ -1,4 +1,4 @@
-"""Pinned CPUs as a held resource. `cache.numa` is their allocator."""
+"""Pinned CPUs as a held resource. `cache.held.numa` is their allocator."""
 
 from __future__ import annotations
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from vcsched.cache.status_sums import CHARGED
+from vcsched.cache.sums.status_sums import CHARGED
 from vcsched.model.amounts.charge import Charge, DividedCharge
 
 if TYPE_CHECKING:

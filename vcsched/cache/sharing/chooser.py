@@ -12,7 +12,7 @@ from vcsched.model.status import UNRESOLVABLE, UNSCHEDULABLE, Fit
 if TYPE_CHECKING:
     from collections.abc import Hashable, Mapping, Sequence
 
-    from vcsched.cache.numa import NumaNodes
+    from vcsched.cache.held.numa import NumaNodes
     from vcsched.cache.sharing.states import Board, Pool, State, States
     from vcsched.model.rules.pinned_cpus import Wanted
     from vcsched.model.rules.sharing.cards import Cost, Picks, Request

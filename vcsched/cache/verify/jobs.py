@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections import Counter
 from typing import TYPE_CHECKING
 
-from vcsched.cache.contributions import contribution
-from vcsched.cache.deltas import counted_in
-from vcsched.cache.status_sums import CHARGED, HOLDS, REQUESTED
+from vcsched.cache.sums.contributions import contribution
+from vcsched.cache.sums.deltas import counted_in
+from vcsched.cache.sums.status_sums import CHARGED, HOLDS, REQUESTED
 from vcsched.cache.verify.differences import Recomputed, same, same_objects
 from vcsched.kube.keys import QUEUE_ALLOCATION_GATE
 from vcsched.model.amounts.reserve import admission_minimum

@@ -6,7 +6,7 @@ from collections import Counter
 from typing import TYPE_CHECKING
 
 from vcsched.cache.handlers.nodes import capacity_of
-from vcsched.cache.status_sums import LEAVES, OCCUPIES, ON_NODE, PROMISED, status_on_node
+from vcsched.cache.sums.status_sums import LEAVES, OCCUPIES, ON_NODE, PROMISED, status_on_node
 from vcsched.cache.verify.differences import Recomputed, same, same_objects
 
 if TYPE_CHECKING:

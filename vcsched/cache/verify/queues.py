@@ -6,8 +6,8 @@ from __future__ import annotations
 import math
 from typing import TYPE_CHECKING
 
-from vcsched.cache.contributions import CONTRIBUTIONS
 from vcsched.cache.handlers.queues import limits_of
+from vcsched.cache.sums.contributions import CONTRIBUTIONS
 from vcsched.cache.verify.differences import Recomputed, same, same_objects
 from vcsched.model.amounts.resources import CPU, MEMORY
 

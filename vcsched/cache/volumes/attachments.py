@@ -11,7 +11,7 @@ from collections import Counter
 from functools import lru_cache
 from typing import TYPE_CHECKING
 
-from vcsched.cache.overdue import Leftovers
+from vcsched.cache.held.overdue import Leftovers
 
 if TYPE_CHECKING:
     from collections.abc import Mapping

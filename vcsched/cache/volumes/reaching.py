@@ -13,7 +13,7 @@ from vcsched.model.rules.selectors import IN
 
 if TYPE_CHECKING:
     from vcsched.cache.affinity.partitions import Topology
-    from vcsched.cache.tables import Cluster
+    from vcsched.cache.sums.tables import Cluster
     from vcsched.columns.table import BoolArray
     from vcsched.model.rules.node_affinity import NodeRule
     from vcsched.model.rules.volumes.reach import Reach

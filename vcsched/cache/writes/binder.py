@@ -30,8 +30,8 @@ from vcsched.model.waiting.pause import BackOff, Pause
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from vcsched.cache.accounting import Accounting
     from vcsched.cache.cluster_state import ClusterState
+    from vcsched.cache.sums.accounting import Accounting
     from vcsched.cache.writes.outbox import Outbox
     from vcsched.cache.writes.status_writer import StatusWriter
     from vcsched.model.job import Job

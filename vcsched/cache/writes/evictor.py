@@ -12,7 +12,7 @@ from __future__ import annotations
 import logging
 from typing import TYPE_CHECKING
 
-from vcsched.cache.pod_owners import controller_ref
+from vcsched.cache.gangs.pod_owners import controller_ref
 from vcsched.cache.writes.evictions import DELETED, Evicted, EvictionLedger
 from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.cache.writes.overtaken import OvertakenJobs

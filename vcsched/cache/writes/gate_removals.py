@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final
 from vcsched.kube.link import RemoveGate, Wrote
 
 if TYPE_CHECKING:
-    from vcsched.cache.accounting import Accounting
+    from vcsched.cache.sums.accounting import Accounting
     from vcsched.cache.writes.outbox import Outbox
     from vcsched.model.task import Task
 

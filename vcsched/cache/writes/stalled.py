@@ -12,8 +12,8 @@ from vcsched.model.status import BINDING
 from vcsched.model.waiting.pause import NO_PAUSE, Pause
 
 if TYPE_CHECKING:
-    from vcsched.cache.accounting import Accounting
     from vcsched.cache.cluster_state import ClusterState
+    from vcsched.cache.sums.accounting import Accounting
     from vcsched.model.job import Job
     from vcsched.model.task import Task
 

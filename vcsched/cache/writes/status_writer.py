@@ -35,8 +35,8 @@ from vcsched.model.waiting import texts
 from vcsched.model.waiting.notes import Mark
 
 if TYPE_CHECKING:
-    from vcsched.cache.accounting import Accounting
     from vcsched.cache.cluster_state import ClusterState
+    from vcsched.cache.sums.accounting import Accounting
     from vcsched.cache.writes.outbox import Outbox
     from vcsched.kube.objects import Queue as QueueObject
     from vcsched.kube.objects import scheduling

@@ -9,11 +9,11 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from vcsched.cli.asking import NotAllowedError, NotFoundError, UnavailableError, ask, asks, is_direct, show
+from vcsched.cli.client.asking import NotAllowedError, NotFoundError, UnavailableError, ask, asks, is_direct, show
 from vcsched.cli.explain import node, pod, podgroup, queue, waiting
 from vcsched.cli.explain.advice import follow_advice
 from vcsched.cli.explain.timeline import find_timeline, show_timeline
-from vcsched.cli.targets import TARGET, Target, answer_about, target
+from vcsched.cli.workloads.targets import TARGET, Target, answer_about, target
 
 if TYPE_CHECKING:
     from vcsched.cli.logs.last_lines import FailedJob

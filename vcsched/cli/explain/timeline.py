@@ -8,12 +8,12 @@ from typing import Any
 
 import click
 
-from vcsched.cli.asking import NotAllowedError, NotFoundError, ask, namespace_or_default, show
+from vcsched.cli.client.asking import NotAllowedError, NotFoundError, ask, namespace_or_default, show
 from vcsched.cli.explain.words import number
 from vcsched.cli.past.questions import first_submission, warn_of_gaps
 from vcsched.cli.past.times import length, moment
-from vcsched.cli.tables import table
-from vcsched.cli.targets import Target
+from vcsched.cli.text.tables import table
+from vcsched.cli.workloads.targets import Target
 
 
 def find_timeline(about: Target | None, own_namespace: str, daemon: str, token: str) -> Any:

@@ -8,9 +8,9 @@ from collections.abc import Iterator
 
 import click
 
-from vcsched.cli.cluster import Cluster
-from vcsched.cli.pod_groups import GROUPS, group_name
-from vcsched.cli.workloads import POD, Found, controller_of
+from vcsched.cli.client.cluster import Cluster
+from vcsched.cli.workloads.finding import POD, Found, controller_of
+from vcsched.cli.workloads.pod_groups import GROUPS, group_name
 from vcsched.kube import keys
 from vcsched.kube.objects import KINDS, Pod
 from vcsched.kube.workloads import kinds

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 import click
 
-from vcsched.cli import suggestions
-from vcsched.cli.asking import NotFoundError
-from vcsched.cli.cluster import Cluster, connected
+from vcsched.cli.client import suggestions
+from vcsched.cli.client.asking import NotFoundError
+from vcsched.cli.client.cluster import Cluster, connected
+from vcsched.cli.client.options import CLUSTER, NAMESPACE, checked_name, default_namespace
 from vcsched.cli.logs.by_pods import find_by_pods
 from vcsched.cli.logs.progress import Progress, say
 from vcsched.cli.logs.streams import Logs
-from vcsched.cli.options import CLUSTER, NAMESPACE, checked_name, default_namespace
-from vcsched.cli.targets import kind_of
-from vcsched.cli.workloads import Found, find_one, served_kinds
+from vcsched.cli.workloads.finding import Found, find_one, served_kinds
+from vcsched.cli.workloads.targets import kind_of
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.workloads.kinds import CREATORS
 

@@ -9,10 +9,10 @@ from contextlib import suppress
 
 import click
 
-from vcsched.cli.cluster import Cluster, connected
+from vcsched.cli.client.cluster import Cluster, connected
 from vcsched.cli.logs.progress import Progress, crashed_container, say, start_error
 from vcsched.cli.logs.streams import echo
-from vcsched.cli.workloads import find_one, served_kinds
+from vcsched.cli.workloads.finding import find_one, served_kinds
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.printable import printable
 from vcsched.kube.workloads.outline import Obj, at

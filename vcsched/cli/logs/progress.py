@@ -14,11 +14,11 @@ from typing import Any
 import click
 import msgspec
 
-from vcsched.cli import deferral
 from vcsched.cli.explain.words import listed
 from vcsched.cli.logs.by_pods import BY_PODS, NAME_LABELS, jobs_of
-from vcsched.cli.pod_groups import GROUPS, LABELLED, group_name
-from vcsched.cli.workloads import POD, VCJOB, Found
+from vcsched.cli.workloads import deferral
+from vcsched.cli.workloads.finding import POD, VCJOB, Found
+from vcsched.cli.workloads.pod_groups import GROUPS, LABELLED, group_name
 from vcsched.history.task_lists import failed_tasks_text, ranges_of
 from vcsched.kube import keys
 from vcsched.kube.http.client import Client

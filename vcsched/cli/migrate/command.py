@@ -10,11 +10,11 @@ from typing import Any
 import click
 import yaml
 
-from vcsched.cli.asking import OUTPUT, show
+from vcsched.cli.client.asking import OUTPUT, show
 from vcsched.cli.explain.words import listed, number
 from vcsched.cli.migrate import cluster, files, kai, kueue, volcano, yunikorn
 from vcsched.cli.migrate.model import Difference, InputError, Migration, Source
-from vcsched.cli.user_files import CHART_CONFIGURATION
+from vcsched.cli.text.user_files import CHART_CONFIGURATION
 
 _SYSTEMS = {"volcano": volcano, "kueue": kueue, "kai": kai, "yunikorn": yunikorn}
 _NAMED = 3  # objects that a table names for one difference

@@ -11,7 +11,7 @@ import yaml
 
 from vcsched.cli.migrate import nested_values
 from vcsched.cli.migrate.model import InputError, Obj, Source
-from vcsched.cli.user_files import decoded
+from vcsched.cli.text.user_files import decoded
 from vcsched.kube import yaml_text
 
 SUFFIXES = (".yaml", ".yml", ".json", ".conf")

@@ -11,7 +11,7 @@ import yaml
 
 from vcsched.cli.migrate.model import InputError, Obj
 from vcsched.cli.migrate.volcano_chart import is_custom
-from vcsched.cli.user_files import CHART_CONFIGURATION
+from vcsched.cli.text.user_files import CHART_CONFIGURATION
 from vcsched.kube import yaml_text
 
 _INSTALLERS = ("HelmRelease", "HelmChart", "Application", "ApplicationSet")

@@ -5,7 +5,7 @@ from __future__ import annotations
 import yaml
 
 from vcsched.cli.migrate.model import Migration, Obj, Source
-from vcsched.cli.user_files import CHART_CONFIGURATION
+from vcsched.cli.text.user_files import CHART_CONFIGURATION
 
 _OF_PODS = ("affinity", "tolerations", "ns", "sc")
 _OF_BOTH = (

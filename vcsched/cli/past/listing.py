@@ -10,10 +10,10 @@ from typing import Any
 
 import click
 
-from vcsched.cli.asking import UnavailableError, ask, show
+from vcsched.cli.client.asking import UnavailableError, ask, show
 from vcsched.cli.past.questions import first_submission, paged, warn_of_gaps
 from vcsched.cli.past.times import length, moment
-from vcsched.cli.tables import table
+from vcsched.cli.text.tables import table
 from vcsched.history.answers import ENDED
 
 _ROUNDING_S = 2.0

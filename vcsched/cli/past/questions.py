@@ -6,7 +6,7 @@ from typing import Any
 
 import click
 
-from vcsched.cli.asking import ask
+from vcsched.cli.client.asking import ask
 from vcsched.cli.past.times import moment
 from vcsched.kube.printable import printable
 

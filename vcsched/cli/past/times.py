@@ -7,8 +7,8 @@ from datetime import datetime
 
 import click
 
-from vcsched.cli.durations import distance_s
-from vcsched.cli.options import Decorator, together
+from vcsched.cli.client.options import Decorator, together
+from vcsched.cli.text.durations import distance_s
 
 _UNITS_S = {"d": 86400, "h": 3600, "m": 60, "s": 1}
 

@@ -12,8 +12,7 @@ from typing import Any
 import click
 
 from vcsched.built import built
-from vcsched.cli.asking import SCHEDULER, WrongUseError
-from vcsched.cli.durations import Seconds
+from vcsched.cli.client.asking import SCHEDULER, WrongUseError
 from vcsched.cli.past.times import period_options
 from vcsched.cli.replay.course import Course
 from vcsched.cli.replay.history import History
@@ -23,7 +22,8 @@ from vcsched.cli.replay.sources.errors import SourceError
 from vcsched.cli.replay.sources.queues import with_queues
 from vcsched.cli.replay.workload import Workload
 from vcsched.cli.shipped import ConfigurationPath
-from vcsched.cli.user_files import read_configuration
+from vcsched.cli.text.durations import Seconds
+from vcsched.cli.text.user_files import read_configuration
 from vcsched.conf.configuration import Configuration
 from vcsched.conf.loader import BUILT_IN
 from vcsched.conf.reader import parse

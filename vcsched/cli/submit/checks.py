@@ -10,8 +10,8 @@ from contextlib import contextmanager, suppress
 
 import click
 
-from vcsched.cli.asking import ask
-from vcsched.cli.cluster import Cluster
+from vcsched.cli.client.asking import ask
+from vcsched.cli.client.cluster import Cluster
 from vcsched.cli.explain.words import age
 from vcsched.kube import keys
 from vcsched.kube.http.errors import ApiError

@@ -8,9 +8,9 @@ from typing import Any
 import click
 import yaml
 
-from vcsched.cli import deferral, suggestions
-from vcsched.cli.asking import ask, show
-from vcsched.cli.cluster import connected
+from vcsched.cli.client import suggestions
+from vcsched.cli.client.asking import ask, show
+from vcsched.cli.client.cluster import connected
 from vcsched.cli.logs.progress import Progress, say
 from vcsched.cli.logs.streams import Logs
 from vcsched.cli.plan import job_lines
@@ -20,7 +20,8 @@ from vcsched.cli.submit.directives import CommandForSlurmUsers
 from vcsched.cli.submit.paths import path_warnings
 from vcsched.cli.submit.sbatch import apply_directives
 from vcsched.cli.submit.script import take_script, warn_of_late_options
-from vcsched.cli.workloads import Found
+from vcsched.cli.workloads import deferral
+from vcsched.cli.workloads.finding import Found
 from vcsched.kube.printable import printable
 from vcsched.kube.workloads.outline import Obj
 

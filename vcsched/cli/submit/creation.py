@@ -7,11 +7,11 @@ from contextlib import suppress
 
 import click
 
-from vcsched.cli import deferral
-from vcsched.cli.cluster import Cluster, connected
+from vcsched.cli.client.cluster import Cluster, connected
 from vcsched.cli.logs.progress import say
 from vcsched.cli.submit import checks, policies
-from vcsched.cli.workloads import Found
+from vcsched.cli.workloads import deferral
+from vcsched.cli.workloads.finding import Found
 from vcsched.kube import keys
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.printable import printable

@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 
 import click
 
-from vcsched.cli.asking import WrongUseError
+from vcsched.cli.client.asking import WrongUseError
 from vcsched.cli.submit.script import Script
 from vcsched.kube.printable import printable
 

@@ -14,7 +14,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
-from vcsched.cli.asking import WrongUseError
+from vcsched.cli.client.asking import WrongUseError
 from vcsched.kube.printable import printable
 
 FOLDER = "/vcsched"

@@ -11,11 +11,11 @@ from typing import NamedTuple
 
 import click
 
-from vcsched.cli import suggestions
-from vcsched.cli.asking import SCHEDULER, ask
-from vcsched.cli.durations import whole_seconds
-from vcsched.cli.options import NAMESPACE, checked_name, default_namespace, together
+from vcsched.cli.client import suggestions
+from vcsched.cli.client.asking import SCHEDULER, ask
+from vcsched.cli.client.options import NAMESPACE, checked_name, default_namespace, together
 from vcsched.cli.submit import files, launcher
+from vcsched.cli.text.durations import whole_seconds
 from vcsched.kube import keys
 from vcsched.kube.workloads.after import dependencies_in
 from vcsched.kube.workloads.arrays import MOST_TASKS, Array, numbers_of

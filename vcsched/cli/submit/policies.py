@@ -12,10 +12,10 @@ from contextlib import suppress
 
 import msgspec
 
-from vcsched.cli.cluster import Cluster
+from vcsched.cli.client.cluster import Cluster
 from vcsched.cli.logs.progress import say
 from vcsched.cli.submit import manifest
-from vcsched.cli.workloads import Found
+from vcsched.cli.workloads.finding import Found
 from vcsched.kube import keys
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.objects import PodSpec, ResourceQuota

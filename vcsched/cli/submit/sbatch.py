@@ -12,10 +12,10 @@ from pathlib import PurePosixPath
 import click
 from click.core import ParameterSource
 
-from vcsched.cli.gpu_types import type_advice
 from vcsched.cli.logs.progress import say
 from vcsched.cli.submit import directives, files, launcher, options
 from vcsched.cli.submit.directives import Directive
+from vcsched.cli.text.gpu_types import type_advice
 from vcsched.kube.workloads.outline import Obj
 from vcsched.model.amounts.quantity import exact
 

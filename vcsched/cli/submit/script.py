@@ -14,10 +14,10 @@ from typing import NamedTuple
 import click
 from click.core import ParameterSource
 
-from vcsched.cli.asking import WrongUseError
+from vcsched.cli.client.asking import WrongUseError
 from vcsched.cli.logs.progress import say
 from vcsched.cli.submit import files
-from vcsched.cli.user_files import decoded
+from vcsched.cli.text.user_files import decoded
 from vcsched.kube.printable import printable
 from vcsched.kube.workloads.outline import Obj
 

@@ -8,9 +8,9 @@ from typing import NamedTuple
 
 import click
 
-from vcsched.cli.durations import whole_seconds
-from vcsched.cli.pod_groups import POD_GROUPS
-from vcsched.cli.workloads import VCJOB, Found
+from vcsched.cli.text.durations import whole_seconds
+from vcsched.cli.workloads.finding import VCJOB, Found
+from vcsched.cli.workloads.pod_groups import POD_GROUPS
 from vcsched.conf.duration import short_duration
 from vcsched.kube import keys
 from vcsched.kube.workloads.kinds import JOB

@@ -7,14 +7,14 @@ from typing import Any
 
 import click
 
-from vcsched.cli import suggestions
-from vcsched.cli.asking import DAEMON
-from vcsched.cli.cluster import Cluster
+from vcsched.cli.client import suggestions
+from vcsched.cli.client.asking import DAEMON
+from vcsched.cli.client.cluster import Cluster
+from vcsched.cli.client.options import checked_name
 from vcsched.cli.logs.progress import Progress, say
-from vcsched.cli.options import checked_name
 from vcsched.cli.submit import checks, options, policies
 from vcsched.cli.update import changes, replacement
-from vcsched.cli.workloads import WORKLOADS, Found, change_all, controller_of
+from vcsched.cli.workloads.finding import WORKLOADS, Found, change_all, controller_of
 from vcsched.kube import keys
 from vcsched.kube.workloads.kinds import JOB
 from vcsched.kube.workloads.outline import Obj, at

@@ -11,11 +11,11 @@ from pathlib import Path
 
 import click
 
-from vcsched.cli.cluster import Cluster
+from vcsched.cli.client.cluster import Cluster
 from vcsched.cli.logs.progress import Progress, say
 from vcsched.cli.submit import creation, manifest
 from vcsched.cli.update.changes import annotate, templates
-from vcsched.cli.workloads import VCJOB, Found
+from vcsched.cli.workloads.finding import VCJOB, Found
 from vcsched.kube import keys
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.objects import KINDS, Pod, PodGroup

@@ -11,7 +11,7 @@ from collections import Counter
 from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Any
 
-from vcsched.cache.job_states import counts_as_running
+from vcsched.cache.gangs.job_states import counts_as_running
 from vcsched.daemon.questions.domains import domain_of
 from vcsched.daemon.questions.podless import needed_pods, podless
 from vcsched.daemon.questions.queue import bounds, deserved_of, offered_types

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Container, Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Any
 
-from vcsched.cache.job_states import owner_of, summary_for
+from vcsched.cache.gangs.job_states import owner_of, summary_for
 from vcsched.daemon.questions.states import PENDING, STOPPED
 from vcsched.kube.generated_groups import generated_name
 from vcsched.kube.keys import USER

@@ -7,9 +7,9 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from vcsched.daemon.questions.waiting import is_under_way
-from vcsched.eviction import gangs
-from vcsched.eviction.guaranteed import is_guaranteed
-from vcsched.eviction.victims import is_critical
+from vcsched.eviction.victims import gangs
+from vcsched.eviction.victims.candidates import is_critical
+from vcsched.eviction.victims.guaranteed import is_guaranteed
 from vcsched.kube.keys import PREEMPTABLE
 from vcsched.model.amounts.resources import dearest_first
 from vcsched.model.protection import is_waived

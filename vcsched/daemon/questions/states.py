@@ -1,6 +1,6 @@
 """What answers say about the state of a job, and what is wrong with it apart from scheduling.
 
-`cache.job_states` decides the state, and `containers` adds what the kubelet reports.
+`cache.gangs.job_states` decides the state, and `containers` adds what the kubelet reports.
 """
 
 from __future__ import annotations
@@ -9,8 +9,8 @@ from collections import Counter
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
-from vcsched.cache import job_states
-from vcsched.cache.job_states import (
+from vcsched.cache.gangs import job_states
+from vcsched.cache.gangs.job_states import (
     ENDED,
     FAILING,
     PENDING,

@@ -7,7 +7,7 @@ from collections.abc import Collection, Container, Iterable, Mapping
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 
-from vcsched.cache.job_states import counts_as_waiting, owner_of
+from vcsched.cache.gangs.job_states import counts_as_waiting, owner_of
 from vcsched.daemon.questions.podless import podless
 from vcsched.daemon.questions.schema import AllWaiting, Reason, Waiting
 from vcsched.daemon.questions.states import PENDING, is_stopped, trouble_of

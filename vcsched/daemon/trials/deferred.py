@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 import msgspec
 from msgspec.structs import replace
 
-from vcsched.cache.job_states import owner_of
+from vcsched.cache.gangs.job_states import owner_of
 from vcsched.daemon.trials.defaults import default_priority
 from vcsched.daemon.trials.life import Life, upserts
 from vcsched.daemon.trials.manifest import MOST_PODS, ManifestError

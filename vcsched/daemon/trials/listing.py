@@ -12,7 +12,7 @@ from contextlib import suppress
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from vcsched.cache.job_states import owner_of
+from vcsched.cache.gangs.job_states import owner_of
 from vcsched.daemon.questions.autoscaling import awaits_autoscaler, awaits_boot
 from vcsched.daemon.questions.board import resources_shown
 from vcsched.daemon.questions.podless import needed_pods, podless

@@ -5,7 +5,7 @@ from __future__ import annotations
 from math import inf
 from typing import TYPE_CHECKING, Final
 
-from vcsched.cache.pod_owners import controller_ref, is_batch, source_of, stated
+from vcsched.cache.gangs.pod_owners import controller_ref, is_batch, source_of, stated
 from vcsched.kube import keys
 from vcsched.kube.workloads import kinds
 from vcsched.kube.workloads.owners import RAY_HEAD

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from math import inf
 from typing import TYPE_CHECKING, Final
 
-from vcsched.cache.job_states import STOPPED, state_of
+from vcsched.cache.gangs.job_states import STOPPED, state_of
 from vcsched.eviction.release.exemptions import exemption
 from vcsched.eviction.release.search import Release, ReleaseSearch, pipelined
 from vcsched.kube.workloads.defaults import TOLERATION_S

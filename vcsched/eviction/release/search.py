@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections import deque
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from vcsched.cache.gangs.successors import as_replacement
 from vcsched.cache.handlers import pods
-from vcsched.cache.successors import as_replacement
 from vcsched.framework.faults import FAULTS
 from vcsched.framework.orders import by_queue, waiting_tasks
 from vcsched.framework.search_budget import steps_taken

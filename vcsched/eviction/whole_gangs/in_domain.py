@@ -12,9 +12,9 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Final
 
 from vcsched.columns.journal import EVICT, PIPELINE
-from vcsched.eviction.dry_run import Eviction
-from vcsched.eviction.gangs import count_partitions
-from vcsched.eviction.reprieve import reprieve_victims
+from vcsched.eviction.search.dry_run import Eviction
+from vcsched.eviction.search.reprieve import reprieve_victims
+from vcsched.eviction.victims.gangs import count_partitions
 from vcsched.eviction.whole_gangs.offers import total_work
 from vcsched.eviction.whole_gangs.plans import GangPlan, concluded, stranded
 from vcsched.eviction.whole_gangs.selection import FEW_OFFERS, Enumeration, Greedy
@@ -22,8 +22,8 @@ from vcsched.eviction.whole_gangs.slots import PendingPods, Slots, freed_by
 
 if TYPE_CHECKING:
     from vcsched.columns.node_set import NodeSet
-    from vcsched.eviction.rules import VictimRules
-    from vcsched.eviction.victims import PreemptionContext
+    from vcsched.eviction.search.rules import VictimRules
+    from vcsched.eviction.victims.candidates import PreemptionContext
     from vcsched.eviction.whole_gangs.offers import Offer
     from vcsched.framework.statement import Statement
 

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
-from vcsched.eviction import gangs
-from vcsched.eviction.cost import rounded, work_of
+from vcsched.eviction.search.cost import rounded, work_of
+from vcsched.eviction.victims import gangs
 from vcsched.model.status import EVICTABLE, HOLDING
 
 if TYPE_CHECKING:
-    from vcsched.eviction.victims import PreemptionContext
+    from vcsched.eviction.victims.candidates import PreemptionContext
     from vcsched.framework.statement import Statement
     from vcsched.model.job import Job
     from vcsched.model.task import Request, Task

@@ -6,14 +6,14 @@ from typing import TYPE_CHECKING
 
 from vcsched.columns.journal import EVICT
 from vcsched.columns.node_set import ALL_NODES
-from vcsched.eviction.cost import priorities_of
+from vcsched.eviction.search.cost import priorities_of
 from vcsched.eviction.whole_gangs.planner import GangPlanner
 from vcsched.eviction.whole_gangs.plans import concluded
 from vcsched.placement.one_type import single_types
 from vcsched.shares.borrowing import total_of
 
 if TYPE_CHECKING:
-    from vcsched.eviction.rules import VictimRules
+    from vcsched.eviction.search.rules import VictimRules
     from vcsched.framework.session import Session
     from vcsched.framework.statement import Statement
     from vcsched.model.job import Job

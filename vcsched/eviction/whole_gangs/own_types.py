@@ -12,7 +12,7 @@ import numpy as np
 
 from vcsched.columns.journal import EVICT
 from vcsched.columns.node_set import NodeSet
-from vcsched.eviction.shares import is_claimed_back
+from vcsched.eviction.victims.shares import is_claimed_back
 from vcsched.eviction.whole_gangs.planner import GangPlanner
 from vcsched.eviction.whole_gangs.plans import concluded
 from vcsched.framework.signatures import job_signature
@@ -23,7 +23,7 @@ from vcsched.shares.type_filter import choices
 if TYPE_CHECKING:
     from collections.abc import Hashable
 
-    from vcsched.eviction.rules import VictimRules
+    from vcsched.eviction.search.rules import VictimRules
     from vcsched.framework.statement import Statement
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue

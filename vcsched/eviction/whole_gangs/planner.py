@@ -31,7 +31,7 @@ from vcsched.placement.reasons import Reasons
 
 if TYPE_CHECKING:
     from vcsched.columns.table import FloatArray, IntArray
-    from vcsched.eviction.rules import VictimRules
+    from vcsched.eviction.search.rules import VictimRules
     from vcsched.framework.statement import Statement
     from vcsched.model.job import Job
     from vcsched.model.task import Task

@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, NamedTuple
 import numpy as np
 
 from vcsched.columns.journal import EVICT
-from vcsched.eviction.cost import loss_of
-from vcsched.eviction.gangs import count_partitions
+from vcsched.eviction.search.cost import loss_of
+from vcsched.eviction.victims.gangs import count_partitions
 from vcsched.search.slots import slots_in
 
 if TYPE_CHECKING:

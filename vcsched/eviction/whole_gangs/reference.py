@@ -12,10 +12,10 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
-from vcsched.eviction import gangs
-from vcsched.eviction.committer import EvictionCommitter
-from vcsched.eviction.preemptors import is_starving, pending_jobs
-from vcsched.eviction.victims import closed_for_good
+from vcsched.eviction.search.committer import EvictionCommitter
+from vcsched.eviction.search.preemptors import is_starving, pending_jobs
+from vcsched.eviction.victims import gangs
+from vcsched.eviction.victims.candidates import closed_for_good
 from vcsched.framework import orders
 from vcsched.framework.points import EvictionContext
 from vcsched.model import podflags

@@ -8,14 +8,14 @@ from itertools import combinations
 from math import comb
 from typing import TYPE_CHECKING, Final
 
-from vcsched.eviction import gangs
-from vcsched.eviction.cost import rounded
-from vcsched.eviction.cover import cheapest_cover, covered, minus
+from vcsched.eviction.search.cost import rounded
+from vcsched.eviction.search.cover import cheapest_cover, covered, minus
+from vcsched.eviction.victims import gangs
 from vcsched.eviction.whole_gangs.offers import Offer, is_surplus, total_work
 from vcsched.eviction.whole_gangs.slots import Slots, freed_by
 
 if TYPE_CHECKING:
-    from vcsched.eviction.victims import PreemptionContext
+    from vcsched.eviction.victims.candidates import PreemptionContext
     from vcsched.framework.statement import Statement
     from vcsched.model.job import Job
 

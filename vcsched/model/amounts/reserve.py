@@ -1,4 +1,4 @@
-"""What is reserved for a job when it is admitted; from the next session on `cache.contributions` has it.
+"""What is reserved for a job when it is admitted; from the next session on `cache.sums.contributions` has it.
 
 A queue must not admit more gangs than it can start, so the minimum of an admitted gang counts as used before its pods
 exist. Nothing is reserved for pods with scheduling gates. Spec 01 §3.7, spec 05 §1.2.

@@ -8,7 +8,7 @@ from vcsched.autoscaling.arrivals import Arrivals
 from vcsched.autoscaling.replacements import Replacements
 from vcsched.autoscaling.scale_ups import ScaleUps
 from vcsched.cache.autoscaling.autoscaler import is_leaving
-from vcsched.cache.pod_owners import controller_ref, is_batch
+from vcsched.cache.gangs.pod_owners import controller_ref, is_batch
 from vcsched.framework.plugin import UNRESOLVABLE, Ask, Form, Nodes, Plugin, Verdict, shared_by
 from vcsched.kube.keys import DO_NOT_DISRUPT, SAFE_TO_EVICT
 from vcsched.model.lengths import never_ends

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from vcsched.columns.space import PODS
-from vcsched.eviction.victims import as_things_stand
+from vcsched.eviction.victims.candidates import as_things_stand
 from vcsched.framework.plugin import PERMIT, REJECT
 from vcsched.framework.rule_points import Limit
 from vcsched.model.queue import ROOT

@@ -2,7 +2,7 @@
 
 A pod names a policy (`volcano.sh/numa-topology-policy`), and goes to nodes whose kubelet has the same. One that names
 none is held to the policy of its node, since the kubelet holds it to that. Which CPUs it gets is chosen where it is
-placed (`cache.numa`), and stands on the pod when it is bound.
+placed (`cache.held.numa`), and stands on the pod when it is bound.
 """
 
 from __future__ import annotations

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from vcsched.eviction.victims import is_critical, is_refused
+from vcsched.eviction.victims.candidates import is_critical, is_refused
 from vcsched.framework.plugin import ABSTAIN
 from vcsched.kube.keys import GUEST_OF
 from vcsched.model.lengths import never_ends

@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 from unicodedata import normalize
 
-from vcsched.cli.gpu_types import type_advice
 from vcsched.cli.replay.sources import slurm
 from vcsched.cli.replay.sources.sheet import Row, Sheet
+from vcsched.cli.text.gpu_types import type_advice
 
 _LONGEST_LABEL = 63
 

@@ -1,0 +1,62 @@
+"""Terminating pods that take too long: a finalizer or a hung kubelet keeps them, or their grace period is huge.
+
+The resources of a terminating pod count as about to be freed, and other pods are pipelined onto them. That has a time
+limit. Afterwards the pod counts as occupying its node, and a job that waited for it looks elsewhere.
+"""
+
+from __future__ import annotations
+
+from heapq import heappop, heappush
+from typing import TYPE_CHECKING, Final
+
+from vcsched.model.status import RELEASING
+
+if TYPE_CHECKING:
+    from vcsched.cache.sums.accounting import Accounting
+    from vcsched.kube.objects import Pod
+    from vcsched.model.task import Task
+
+OVERDUE_S: Final = 120.0
+"""How long after the end of its grace period a pod is still expected to go."""
+AT_LEAST_S: Final = 30.0
+"""A pod is awaited for this long in any case, because this machine's clock may be ahead of the API server's."""
+AT_MOST_S: Final = 3_600.0
+
+
+def longest_wait_s(pod: Pod, now: float) -> float:
+    """Return what is left of `AT_MOST_S` since a pod's deletion was requested, so that a restart does not renew it."""
+    meta = pod.metadata
+    if meta.deletion_timestamp is None:
+        return AT_MOST_S
+    requested = meta.deletion_timestamp.timestamp() - (meta.deletion_grace_period_seconds or 0)
+    return AT_MOST_S - max(0.0, now - requested)
+
+
+class LingeringPods:
+    """The deadlines of terminating pods, by the steady clock. `are_awaited`: every pod is awaited for ever."""
+
+    def __init__(self, accounting: Accounting) -> None:
+        self._accounting = accounting
+        self._deadlines: list[tuple[float, str]] = []
+        self.are_awaited = False
+
+    def terminating(self, task: Task, now: float, steady: float) -> None:
+        """Start the time limit of a pod that the API server shows as terminating on a node."""
+        deleted = task.pod.metadata.deletion_timestamp
+        if deleted is not None and task.node_name and not self.are_awaited:
+            wait_s = max(min(deleted.timestamp() - now + OVERDUE_S, longest_wait_s(task.pod, now)), AT_LEAST_S)
+            heappush(self._deadlines, (steady + wait_s, task.uid))
+
+    def expire(self, steady: float) -> None:
+        """Stop counting on the pods whose time is up, and on what pods have left behind."""
+        state = self._accounting.cluster_state
+        if not self.are_awaited:
+            for name in [name for kind in state.held.in_use for name in kind.expire(steady)]:
+                if (node := state.nodes_by_name.get(name)) is not None:
+                    state.freed_log.rows.append(node.row)
+                    state.changes += 1
+        while self._deadlines and self._deadlines[0][0] <= steady:
+            task = state.tasks.get(heappop(self._deadlines)[1])
+            if task is not None and task.status == RELEASING and not task.lingers and not self.are_awaited:
+                self._accounting.set_lingering(task)
+                state.changes += 1

@@ -1,0 +1,130 @@
+"""What a gang's pods have done, kept after their objects are deleted.
+
+Pods that have succeeded count for their gang's minimum. Their objects may be collected at any time, with their node for
+example, and the last pods of a Job would then wait for ever for the others. So they stay in the counts of their job
+until a new run begins: a pod comes from another owner or with the name of one of them, or a whole minimum is pending.
+The PodGroup's `status.succeeded` carries their number over a restart; a Job's also has those that ended meanwhile.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from typing import TYPE_CHECKING, Final
+
+from vcsched.model import readiness
+from vcsched.model.status import SUCCEEDED
+
+if TYPE_CHECKING:
+    from vcsched.cache.sums.accounting import Accounting
+    from vcsched.kube.objects import ObjectMeta, Workload
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+
+_MOST_PARKED: Final = 1_000  # groups without PodGroup and pods whose history is kept; the oldest is dropped first
+_MOST_RESTORED: Final = 10_000  # pods of one gang
+
+
+class History:
+    """Maintains `Job.collected`. With `is_kept` off, deleted pods are forgotten as in Volcano."""
+
+    def __init__(self, accounting: Accounting) -> None:
+        self.is_kept = True
+        self._accounting = accounting
+        self._parked: dict[str, dict[str, str]] = {}  # `Job.collected` by job key, which has the owner's uid
+
+    def collected(self, task: Task) -> None:
+        """Go on counting a succeeded pod that is about to be removed, as far as a minimum can need it."""
+        job = task.job
+        if not self.is_kept or job is None or job.min_available <= 1:
+            return
+        owner = _run_of(job, task)
+        if job.collected and owner != job.collected_owner:
+            return
+        enough = job.min_available
+        sub = task.subjob
+        is_needed = len(job.collected) < enough or (
+            sub is not None and sub.policy != "" and sub.collected < sub.min_available
+        )
+        if is_needed or sum(role == task.role for role in job.collected.values()) < enough:
+            job.collected_owner = owner
+            self._accounting.count_collected(job, task.name, task.role, sub)
+
+    def arrived(self, task: Task) -> None:
+        """Take in a new pod: continue the history of its job, or drop it if the pod begins a new run."""
+        job = task.job
+        if job is None or not (job.collected or self._parked):
+            return
+        owner = _run_of(job, task)
+        for name, role in self._parked.pop(job.key, {}).items():
+            job.collected_owner = owner
+            self._accounting.count_collected(job, name, role)
+        is_new = job.derived is not None and job.obj is None  # its minimum is not known yet
+        is_whole_run = not is_new and _is_whole_run(job)
+        if job.collected and (is_whole_run or owner != job.collected_owner or task.name in job.collected):
+            self._accounting.forget_collected(job)
+        self._assign_roles(job)
+
+    def park(self, job: Job) -> None:
+        """Keep the history of a group without PodGroup whose last pod is gone, since its owner may create more."""
+        if (job.bare or job.derived is not None) and job.collected:
+            self._parked[job.key] = job.collected
+            if len(self._parked) > _MOST_PARKED:
+                del self._parked[next(iter(self._parked))]
+
+    def restore(self, job: Job, owner: Workload | None = None) -> None:
+        """Count the succeeded pods that an earlier scheduler or the job's owner reported and that are gone. Their roles
+        and sub-groups are unknown."""
+        if not self.is_kept or job.obj is None or job.min_available <= 1:
+            return
+        succeeded = max(job.obj.status.succeeded, 0 if owner is None else owner.succeeded)
+        gone = min(succeeded - job.counts[SUCCEEDED], _most_needed(job), _MOST_RESTORED)
+        if gone <= 0 or _is_whole_run(job):
+            return
+        task = next(iter(job.tasks.values()), None)
+        job.collected_owner = _owner(job.obj.metadata) if task is None else _run_of(job, task)
+        job.restored = max(job.restored, gone)
+        for number in range(gone):
+            self._accounting.count_collected(job, _restored_name(number), "" if task is None else task.role)
+        self._assign_roles(job)
+
+    def _assign_roles(self, job: Job) -> None:
+        """Count the restored pods for the roles that have fewer pods than their minimum, and the rest for one that has
+        started. A role may only be waiting for a replacement, so each new pod corrects the guess. The owner of a
+        derived gang reports its finished roles itself."""
+        if not job.restored or job.derived is not None or not job.enforced_roles:
+            return
+        names = [_restored_name(number) for number in range(job.restored)]
+        guessed = Counter([job.collected[name] for name in names])
+        roles: list[str] = []
+        for role, minimum in job.enforced_roles.items():
+            counts = job.role_counts.get(role)
+            known = 0 if counts is None else readiness.valid(counts) - guessed[role]
+            roles += [role] * min(minimum - known, len(names) - len(roles))
+        started = next((task.role for task in job.tasks.values() if task.node_name), "")
+        roles += [started] * (len(names) - len(roles))
+        for name, role in zip(names, roles, strict=True):
+            self._accounting.move_collected(job, name, role)
+
+
+def _restored_name(number: int) -> str:
+    """Return the key of a restored pod in `Job.collected`, which no real pod can have as its name."""
+    return f" {number}"
+
+
+def _is_whole_run(job: Job) -> bool:
+    """Return whether a whole minimum is pending while no pod holds resources."""
+    return len(job.pending) >= job.min_available and not readiness.holding(job.counts)
+
+
+def _run_of(job: Job, task: Task) -> str:
+    """What the pods of one run have in common. Those of a derived gang may have several owners."""
+    return job.key if job.derived is not None else _owner(task.pod.metadata)
+
+
+def _most_needed(job: Job) -> int:
+    """Return how many succeeded pods the minima of a job can need."""
+    return max(job.min_available, sum([(p.min_sub_groups or 0) * (p.sub_group_size or 1) for p in job.policies]))
+
+
+def _owner(meta: ObjectMeta) -> str:
+    return next((owner.uid for owner in meta.owner_references if owner.controller), "")

@@ -1,0 +1,254 @@
+"""Successors: pods that gangs have lost, and that their controllers are about to make again.
+
+A controller needs a moment to see that a pod is gone, and some wait until its node has let it go, which takes as long
+as the pod may take to end. Meanwhile its gang lacks its minimum, and what it still holds is of no use to anybody. So
+until some seconds later the missing pods take part in sessions like all others: the gang is completed before newcomers
+have their turn. It is only promised its room, since nobody is there to have it, and that keeps others away until the
+session ends. Pods that had to make way for others are not expected back.
+
+When one rank is disrupted, the others often exit. Such a gang, and one that moves, is *recovering*: its pods are
+expected even if none is left on a node. So is a job that crashes soon after pods were evicted for it. Otherwise a
+borrower would start before each retry, and be evicted again.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Iterator
+from itertools import count
+from typing import TYPE_CHECKING, NamedTuple
+
+from msgspec.structs import replace
+
+from vcsched.cache.gangs.job_states import owner_of
+from vcsched.cache.gangs.lingering import longest_wait_s
+from vcsched.cache.handlers import pods
+from vcsched.kube.keys import TASK_SPEC
+from vcsched.kube.objects import Pod
+from vcsched.kube.objects.pod import PodStatus
+from vcsched.model import podflags, readiness
+from vcsched.model.status import FAILED, PENDING, RELEASING, STATUSES
+
+if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.model.job import Job
+    from vcsched.model.task import Counts, Task
+
+WITHIN_S = 15.0  # the successor of a pod that failed is made after ten, by the controller of Jobs
+JOB_PAUSE_S, MOST_JOB_PAUSE_S = 10.0, 600.0  # of that controller; the pause doubles with each further failure
+_MOST_FAILURES = 7  # more do not lengthen the pause
+MOST_GONE = 1_000  # placeholders for one gang after a restart: a PodGroup may ask for any number
+MOST_GONE_IN_ALL = 10_000  # for all gangs together
+
+
+class Lost(NamedTuple):
+    """A pod without which its gang is in pieces, and until when another is expected."""
+
+    pod: Pod
+    role: str
+    until: float
+    is_guess: bool = False  # it was gone before the scheduler began, so `pod` is a copy of another one
+
+
+class Successors:
+    """Remembers what gangs have lost, until it is there again or nobody has made it in time. `expected` are the pods
+    that take part in the running session without being there."""
+
+    def __init__(self, cache: SchedulerCache) -> None:
+        self.are_awaited = True
+        self.follows_gangs = False  # they are awaited, and the gang plugin is configured
+        self.expected: dict[Job, list[Task]] = {}
+        self._cache = cache
+        self._lost: dict[Job, dict[str, Lost]] = {}  # by uid
+
+    def lost(self, task: Task) -> None:
+        """A pod has failed, has been told to end, or is gone."""
+        job, pod = task.job, task.pod
+        if job is not None and _is_of_batch_job(pod) and task.uid not in job.failures:
+            job.failures = (*job.failures, task.uid)[:_MOST_FAILURES]
+        if not self.are_awaited or job is None or task.best_effort:
+            return
+        if self._crashes_on_freed(job, task):
+            job.has_crashed, job.is_recovering = True, not job.is_whole()
+        elif not job.whole_with:
+            return
+        if podflags.makes_way(pod):
+            job.is_recovering = job.is_recovering and podflags.is_released(pod)
+            if not job.is_recovering:
+                return
+        elif job.min_available > 1 and podflags.is_disrupted(pod) and not job.is_whole():
+            job.is_recovering = True
+        if job.is_partial_gang():
+            self._await(job, task)
+
+    def _crashes_on_freed(self, job: Job, task: Task) -> bool:
+        """Return whether a pod that will be retried has failed by itself soon after evictions for its job."""
+        if task.status != FAILED or job.freed_until <= self._cache.steady():
+            return False
+        meta = task.pod.metadata
+        return bool(meta.owner_references) and meta.deletion_timestamp is None and not podflags.is_disrupted(task.pod)
+
+    def move(self, job: Job, survivors: list[Task]) -> None:
+        """Expect the pods of a gang that were just evicted, so that it starts whole on other nodes."""
+        job.is_recovering = True
+        for task in [*survivors, *job.pending.values()]:  # or a pending pod would pass for a survivor's successor
+            self._await(job, task)
+
+    def _await(self, job: Job, task: Task) -> None:
+        pod = task.pod
+        within_s = _within_s(job)
+        if task.status == RELEASING and task.uid in self._cache.cluster_state.tasks:
+            now = self._cache.clock()
+            within_s = max(within_s, min(within_s + podflags.ends_in_s(pod, now), longest_wait_s(pod, now)))
+        self._expect(job, Lost(pod, task.role, self._cache.steady() + within_s))
+
+    def _expect(self, job: Job, lost: Lost) -> None:
+        self._lost.setdefault(job, {})[lost.pod.metadata.uid] = lost
+        replacing = self._cache.cluster_state.replacing
+        replacing[job] = max(lost.until, replacing.get(job, lost.until))
+        self._cache.accounting.touch(job)
+
+    def find_partially_bound(self) -> list[Job]:
+        """Mark the gangs that an earlier scheduler left in pieces, and expect what they have lost. To be called once
+        the first lists are in. The phase of a PodGroup may tell that its gang was never whole. Else it counts as if it
+        had been: what has run is not evicted because a part of it is lost."""
+        self._cache.derived.settle()
+        for job in self._cache.cluster_state.jobs.values():
+            self._cache.groups.history.restore(job, owner_of(self._cache, job))
+        partially_bound = [job for job in self._cache.cluster_state.jobs.values() if job.is_partial_gang()]
+        allowed = MOST_GONE_IN_ALL
+        for job in sorted(partially_bound, key=_missing):  # the largest gaps are the ones that go without
+            job.partially_bound = True
+            may_have_run = job.obj is None or job.derived is not None or job.phase in ("Running", "Unknown")
+            job.whole_with = job.min_available if may_have_run else 0
+            if may_have_run and self.are_awaited:
+                allowed -= self._look_back(job, min(MOST_GONE, allowed))
+        return partially_bound
+
+    def _look_back(self, job: Job, most: int) -> int:
+        """Find what a gang has lost. What pods asked for that are gone nobody knows: the same as others, of their role
+        if there are any. Makes at most `most` placeholders for those, and returns how many."""
+        alike = {task.role: task for task in job.tasks.values() if not task.best_effort}
+        for task in job.tasks.values():
+            if task.status in (FAILED, RELEASING):
+                self.lost(task)
+        until = self._cache.steady() + WITHIN_S
+        roles = _gone(job, most) if alike else []
+        numbers = count()
+        for role, missing in Counter(roles).items():
+            like = alike.get(role) or next(iter(alike.values()))
+            gone = [_named(like.pod, next(numbers), role) for _ in range(missing)]
+            for kind in like.held:
+                gone = kind.for_lost_pods(like, gone)
+            for pod in gone:
+                self._expect(job, Lost(pod, role, until, is_guess=True))
+        return len(roles)
+
+    def come(self) -> None:
+        """A session begins."""
+        now, replacing = self._cache.steady(), self._cache.cluster_state.replacing
+        for job in [job for job, until in replacing.items() if until <= now or not self._goes_on(job)]:
+            del replacing[job]
+            job.is_recovering = False
+            if job.attached:
+                self._cache.accounting.touch(job)
+        for job, lost in list(self._lost.items()):
+            left = {uid: each for uid, each in lost.items() if each.until > now}
+            if left and job.failures:
+                left = lost  # the controller creates all of them together, when its last pause is over
+            needed = _needed(job, left.values()) if job.attached and job.is_partial_gang() else []
+            if not needed:
+                del self._lost[job]
+                continue
+            self._lost[job] = left
+            tasks = [pods.build(self._cache, as_replacement(pod), ours=True) for pod in needed]
+            if tasks and not any(task.flaw for task in tasks):
+                self.expected[job] = tasks
+                for task in tasks:
+                    pods.insert(self._cache, task, PENDING)
+
+    def _goes_on(self, job: Job) -> bool:
+        """Return whether a gang still lacks pods. One without any on a node does not if its owner has stopped."""
+        if readiness.holding(job.counts) or not job.is_recovering:
+            return job.is_partial_gang()
+        owner = owner_of(self._cache, job)
+        return job.attached and (owner is None or not (owner.is_stopped or self._cache.derived.is_deleted(owner)))
+
+    def are_guessed(self, job: Job) -> bool:
+        """Return whether some expected pods of a gang may ask for more than their successors will."""
+        return job in self.expected and any(each.is_guess for each in self._lost[job].values())
+
+    def leave(self) -> None:
+        """The session decides nothing more. Nothing may be placed for them any longer."""
+        for tasks in self.expected.values():
+            for task in tasks:
+                pods.remove(self._cache, task)
+        self.expected = {}
+
+
+def _is_of_batch_job(pod: Pod) -> bool:
+    return any((owner.api_version, owner.kind) == ("batch/v1", "Job") for owner in pod.metadata.owner_references)
+
+
+def _within_s(job: Job) -> float:
+    """Return in how many seconds a lost pod's successor is due: the pause of the Job controller and a margin."""
+    pause_s: float = min(MOST_JOB_PAUSE_S, JOB_PAUSE_S * 2.0 ** max(0, len(job.failures) - 1))
+    return pause_s + WITHIN_S - JOB_PAUSE_S
+
+
+def _missing(job: Job) -> int:
+    return max(job.min_available, sum(job.enforced_roles.values())) - _there(job.counts)
+
+
+def _gone(job: Job, most: int) -> list[str]:
+    """The role of each pod that the gang's minima need beside those that have been on a node and are there; at most
+    `most` in all."""
+    roles: list[str] = []
+    for role, least in job.enforced_roles.items():
+        roles += [role] * min(most - len(roles), least - _there(job.role_counts.get(role)))
+    return roles + [""] * (min(most, job.min_available - _there(job.counts)) - len(roles))
+
+
+def _there(counts: Counts | None) -> int:
+    return sum(counts[:STATUSES]) - counts[PENDING] if counts else 0
+
+
+def _named(pod: Pod, number: int, role: str) -> Pod:
+    """A pod like this one, of a role, and with a name that nobody has."""
+    meta = pod.metadata
+    annotations = {**meta.annotations, TASK_SPEC: role} if role else meta.annotations
+    own = replace(meta, name=f"{meta.name} {number}", uid=f"{meta.uid} {number}", annotations=annotations)
+    return replace(pod, metadata=own)
+
+
+def _needed(job: Job, lost: Iterable[Lost]) -> list[Pod]:
+    """The pods without which the gang lacks one of its minima: those of its roles first."""
+    valid = {role: readiness.valid(counts) for role, counts in job.role_counts.items()}
+    lacking = {role: least - valid.get(role, 0) for role, least in job.enforced_roles.items()}
+    needed: list[Pod] = []
+    others: list[Pod] = []
+    for pod, role, _, _ in _not_there(job, lost):
+        lacking[role] = lacking.get(role, 0) - 1
+        (needed if lacking[role] >= 0 else others).append(pod)
+    missing = job.min_available - readiness.valid(job.counts) - len(needed)
+    return needed + others[: max(0, missing)]
+
+
+def _not_there(job: Job, lost: Iterable[Lost]) -> Iterator[Lost]:
+    """Pods that wait are the successors of those whose names they have, else of others of their role."""
+    by_name = {each.pod.metadata.name: each for each in lost}
+    there: Counter[str] = Counter()
+    for task in job.pending.values():
+        if by_name.pop(task.name, None) is None:
+            there[task.role] += 1
+    for each in by_name.values():
+        if there[each.role]:
+            there[each.role] -= 1
+        else:
+            yield each
+
+
+def as_replacement(pod: Pod) -> Pod:
+    """The pod as its controller will make it."""
+    meta = replace(pod.metadata, uid=f"{pod.metadata.uid} anew", deletion_timestamp=None)
+    return replace(pod, metadata=meta, spec=replace(pod.spec, node_name=""), status=PodStatus())

@@ -1,0 +1,384 @@
+"""Accounting: the only writer of sums, counts and index sets.
+
+A task's contribution to every sum is a function of (request, status, node, hidden). `place` takes the old contribution
+away and adds the new one, so undoing a move is the move back, in whatever order (docs/design.md#undo-journal).
+Everything a sum depends on is changed here and nowhere else; `cache.verify` recomputes it all from the objects.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from typing import TYPE_CHECKING
+
+from vcsched.cache.sums.contributions import CONTRIBUTIONS
+from vcsched.cache.sums.deltas import Deltas, add
+from vcsched.cache.sums.status_sums import COUNTS_IN, ON_NODE, SIGNS, status_on_node
+from vcsched.model.status import PENDING, RELEASING, STATUSES, SUCCEEDED
+
+if TYPE_CHECKING:
+    from vcsched.cache.cluster_state import ClusterState
+    from vcsched.columns.table import Cells, Table
+    from vcsched.model.job import Contribution, Job
+    from vcsched.model.node import Node
+    from vcsched.model.queue import Queue
+    from vcsched.model.subjob import SubJob
+    from vcsched.model.task import Request, Task
+
+
+class Accounting:
+    """Changes the status and place of tasks, jobs and queues, and every sum that follows from them."""
+
+    def __init__(self, cluster_state: ClusterState) -> None:
+        self.cluster_state = cluster_state
+        self.quiet = False  # set while a session's leftovers are undone, which is no reason to touch a job
+        self.tentative = False  # a session tries things out: what leaves a node may come back
+        nodes, jobs, queues = cluster_state.nodes, cluster_state.job_table, cluster_state.queue_table
+        self._on_node = [
+            [Deltas(nodes, _seen(SIGNS[effect], hidden), counts_pods=not hidden) for effect in ON_NODE]
+            for hidden in (False, True)
+        ]
+        """[hidden][status]: what a task on a node adds to it."""
+        first = [COUNTS_IN.index(counts) for counts in COUNTS_IN]  # statuses that count alike share their deltas
+        changes = {(a, b): _change(jobs, queues, COUNTS_IN[a], COUNTS_IN[b]) for a in set(first) for b in set(first)}
+        self._moves = [[changes[old, new] for new in first] for old in first]
+        """[old][new]: what a change of status adds to a job and its queue; None: nothing."""
+        self._members = [
+            [(Deltas(jobs, {**counts, "total": 1, "gated": gated}), Deltas(queues, counts)) for counts in COUNTS_IN]
+            for gated in (0, 1)
+        ]
+        """[held, and not by its queue][status]: what a task adds to its job and to the queue of the job."""
+
+    # ------------------------------------------------------------------ tasks
+
+    def place(self, task: Task, status: int, node: Node | None, *, hidden: bool = False) -> None:
+        """Give a task another status and node. `hidden`: evicted in this session, so filters no longer see it there."""
+        old, old_node, job, was_hidden = task.status, task.node, task.job, task.hidden
+        same_room = old_node is node and hidden == task.hidden and ON_NODE[old] == ON_NODE[status]
+        if old_node is not None and not same_room:
+            self._leave(task, old_node)
+        if job is not None:
+            if old == RELEASING and old_node is not None:
+                job.releasing_placed -= 1
+            if status == RELEASING and node is not None:
+                job.releasing_placed += 1
+            if old != status:
+                self._recount(job, task, old, status)
+        task.node = node
+        task.hidden = hidden
+        task.status = status
+        if node is not old_node and task.request.types is not None:
+            self._retype(task)
+        if node is not None and not same_room:
+            self._enter(task, node)
+        for kind in task.held:
+            kind.moved(task, old_node, was_hidden)
+
+    def _retype(self, task: Task) -> None:
+        """Charge a task that is between two nodes for the GPU type of the new one. DRA devices are chosen later."""
+        if task.devices is not None:
+            self.cluster_state.held.outdated[task] = None
+            return
+        request, job = self.cluster_state.gpu_types.on_node(task, task.request, task.node), task.job
+        for sign in (-1.0, 1.0) if request is not task.request else ():
+            if job is not None:
+                self._count(job, task, self._members[task.has_foreign_gate][task.status], sign)
+            task.request = request
+
+    def set_request(self, task: Task, request: Request) -> None:
+        """Give a task another request, because it takes other amounts of a held resource."""
+        node, job = task.node, task.job
+        for sign in (-1.0, 1.0):
+            if node is not None:
+                deltas = self._on_node[task.hidden][status_on_node(task)]
+                add(self.cluster_state.nodes.block, node.row, deltas[task.request], sign)
+            if job is not None:
+                self._count(job, task, self._members[task.has_foreign_gate][task.status], sign)
+            task.request = request
+        if node is not None:
+            self.cluster_state.room_log.rows.append(node.row)
+            if not self.tentative:
+                self.cluster_state.freed_log.rows.append(node.row)
+        if job is not None:
+            self.touch(job)
+
+    def set_lingering(self, task: Task) -> None:
+        """Count a terminating task as occupying its node from now on."""
+        node = task.node
+        if node is not None:
+            self._leave(task, node)
+        task.lingers = True
+        if node is not None:
+            self._enter(task, node)
+
+    def _leave(self, task: Task, node: Node) -> None:
+        del node.tasks[task.uid]
+        cluster_state, row = self.cluster_state, node.row
+        add(cluster_state.nodes.block, row, self._on_node[task.hidden][status_on_node(task)][task.request], -1.0)
+        cluster_state.room_log.rows.append(row)
+        if not self.tentative:
+            cluster_state.freed_log.rows.append(row)
+        if not task.hidden:
+            cluster_state.counters.removed(task, row)
+
+    def _enter(self, task: Task, node: Node) -> None:
+        node.tasks[task.uid] = task
+        cluster_state, row = self.cluster_state, node.row
+        add(cluster_state.nodes.block, row, self._on_node[task.hidden][status_on_node(task)][task.request], 1.0)
+        cluster_state.room_log.rows.append(row)
+        if not task.hidden:
+            cluster_state.counters.placed(task, row)
+
+    def _recount(self, job: Job, task: Task, old: int, new: int) -> None:
+        """A task of a job changed its status: counts, sums of job and queue, index sets."""
+        for tally in task.tallies:
+            tally[old] = tally[old] - 1  # in the compiled extension -= would work on objects
+            tally[new] = tally[new] + 1
+        if old == PENDING:
+            del job.pending[task.uid]
+            self._pending(job, task, -1)
+        elif new == PENDING:
+            job.pending[task.uid] = task
+            self._pending(job, task, 1)
+        if (move := self._moves[old][new]) is not None:
+            self._count(job, task, move, 1.0)
+        self.touch(job)
+
+    def _pending(self, job: Job, task: Task, sign: int) -> None:
+        if task.best_effort:
+            for tally in task.tallies:
+                tally[STATUSES] += sign
+            if job.counts[STATUSES] <= 1:
+                _keep(self.cluster_state.best_effort, job, job.counts[STATUSES] > 0)
+        elif not task.gated:
+            job.placeable += sign
+            if job.placeable <= 1:
+                _keep(self.cluster_state.placeable, job, job.placeable > 0)
+
+    def add_task(self, task: Task, status: int, node: Node | None) -> None:
+        """Bring a new task in. Its job, if it has one, must be set; `task.status` is ignored before."""
+        job = task.job
+        task.status = status
+        task.node = node
+        if job is not None:
+            job.tasks[task.uid] = task
+            for tally in task.tallies:
+                tally[status] += 1
+            if task.subjob is not None:
+                task.subjob.tasks[task.uid] = task
+            self._job_sums(job, task, 1)
+            if status == PENDING:
+                job.pending[task.uid] = task
+                self._pending(job, task, 1)
+            elif status == RELEASING and node is not None:
+                job.releasing_placed += 1
+            self.touch(job)
+        if node is not None:
+            self._enter(task, node)
+
+    def remove_task(self, task: Task) -> None:
+        """Take a task out for good."""
+        if task.node is not None:
+            self._leave(task, task.node)
+        job = task.job
+        if job is not None:
+            if task.status == PENDING:
+                del job.pending[task.uid]
+                self._pending(job, task, -1)
+            elif task.status == RELEASING and task.node is not None:
+                job.releasing_placed -= 1
+            del job.tasks[task.uid]
+            for tally in task.tallies:
+                tally[task.status] -= 1
+            if task.subjob is not None:
+                del task.subjob.tasks[task.uid]
+            self._job_sums(job, task, -1)
+            job.fit_errors.pop(task.uid, None)
+            self.touch(job)
+        task.node = None
+
+    def count_collected(self, job: Job, name: str, role: str, sub: SubJob | None = None) -> None:
+        """Count a pod without a task as succeeded, for its job, its role and its sub-group."""
+        if name not in job.collected:
+            if sub is not None and sub.policy:
+                sub.collected += 1
+                sub.counts[SUCCEEDED] += 1
+            job.collected[name] = role
+            job.counts[SUCCEEDED] += 1
+            job.role_counts.setdefault(role, [0] * (STATUSES + 1))[SUCCEEDED] += 1
+            self.touch(job)
+
+    def move_collected(self, job: Job, name: str, role: str) -> None:
+        """Count a pod of `count_collected` for this role instead."""
+        if role != job.collected[name]:
+            job.role_counts[job.collected[name]][SUCCEEDED] -= 1
+            job.role_counts.setdefault(role, [0] * (STATUSES + 1))[SUCCEEDED] += 1
+            job.collected[name] = role
+            self.touch(job)
+
+    def forget_collected(self, job: Job) -> None:
+        """Undo every `count_collected` of a job."""
+        for role in job.collected.values():
+            job.counts[SUCCEEDED] -= 1
+            job.role_counts[role][SUCCEEDED] -= 1
+        for sub in job.subjobs.values():
+            sub.counts[SUCCEEDED] -= sub.collected
+            sub.collected = 0
+        job.collected, job.restored = {}, 0
+        self.touch(job)
+
+    def _job_sums(self, job: Job, task: Task, sign: int) -> None:
+        self._count(job, task, self._members[task.has_foreign_gate][task.status], float(sign))
+        if task.gated:
+            job.gated_count += sign
+
+    def _count(self, job: Job, task: Task, deltas: tuple[Deltas, Deltas], sign: float) -> None:
+        """Add what a task counts to the sums of its job and of the job's queue, or subtract it."""
+        of_job, of_queue = deltas
+        add(self.cluster_state.job_table.block, job.row, of_job[task.request], sign)
+        if job.queue is not None:
+            add(self.cluster_state.queue_table.block, job.queue.row, of_queue[task.request], sign)
+
+    # ------------------------------------------------------------------ nodes
+
+    def set_capacity(self, node: Node, alloc: dict[str, float], plain: dict[str, float]) -> None:
+        """Give a node its allocatable amounts (with and without oversubscription); sums of tasks stay."""
+        nodes, index, row = self.cluster_state.nodes, self.cluster_state.space.index, node.row
+        nodes.alloc[:, row] = nodes.view_alloc[:, row] = 0.0
+        for name, amount in alloc.items():
+            nodes.cells.alloc[index[name]][row] = amount
+        for name, amount in plain.items():
+            nodes.cells.view_alloc[index[name]][row] = amount
+        nodes.idle[:, row] = nodes.alloc[:, row] - nodes.used[:, row]
+        nodes.future[:, row] = nodes.idle[:, row] + nodes.releasing[:, row] - nodes.pipelined[:, row]
+        nodes.alive[row] = True
+        for log in (self.cluster_state.room_log, self.cluster_state.node_log, self.cluster_state.freed_log):
+            log.rows.append(row)
+
+    def touch_nodes(self, rows: Iterable[int]) -> None:
+        """Mark nodes as changed although their objects are the same."""
+        state = self.cluster_state
+        for row in rows:
+            state.changes += 1
+            for log in (state.room_log, state.node_log, state.freed_log):
+                log.rows.append(row)
+
+    def drop_node(self, node: Node) -> None:
+        """Free the row of a deleted node, which stays as a tombstone. Its tasks must have been removed before."""
+        self.cluster_state.nodes.free(node.row)
+        self.cluster_state.room_log.rows.append(node.row)
+        self.cluster_state.node_log.rows.append(node.row)
+
+    # ------------------------------------------------------------------ jobs and queues
+
+    def touch(self, job: Job) -> None:
+        """Mark a job as changed, so that its status, reason and reservations are computed again."""
+        cluster_state = self.cluster_state
+        cluster_state.job_log.latest[job] = None
+        if job.queue is not None:
+            cluster_state.queue_log.latest[job.queue] = None
+        if self.quiet:
+            return
+        if not self.tentative:
+            cluster_state.untried[job] = None
+        if job.key in cluster_state.stale_contributions and job.key in cluster_state.touched:
+            return
+        cluster_state.touched[job.key] = job
+        cluster_state.stale_contributions[job.key] = job
+        if job.queue is not None:
+            cluster_state.touched_queues[job.queue.name] = job.queue
+
+    def index(self, job: Job) -> None:
+        """Put a job into the index sets it belongs to, and take it out of the others."""
+        cluster_state = self.cluster_state
+        _keep(cluster_state.waiting_admission, job, job.pending_phase)
+        _keep(cluster_state.placeable, job, job.placeable > 0)
+        _keep(cluster_state.best_effort, job, job.counts[STATUSES] > 0)
+        if job.phase != "Inqueue" or job.queue is None:
+            cluster_state.passed_over.discard(job)
+
+    def pass_over(self, job: Job) -> None:
+        """An admitted job cannot start as things are: until its phase changes its minimum is kept from nobody."""
+        self.cluster_state.passed_over.add(job)
+        self.touch(job)
+
+    def keep_minimum(self, job: Job) -> None:
+        """Undo `pass_over`: the job's minimum is kept from others again."""
+        self.cluster_state.passed_over.discard(job)
+        self.touch(job)
+
+    def set_phase(self, job: Job, phase: str) -> None:
+        """Change the phase as this scheduler sees it."""
+        if phase != job.phase:
+            job.phase, waited = phase, job.pending_phase
+            self.cluster_state.passed_over.discard(job)
+            self.touch(job)
+            if job.pending_phase != waited:
+                _keep(self.cluster_state.waiting_admission, job, job.pending_phase)
+                self.cluster_state.untried[job] = None
+
+    def attach(self, job: Job, queue: Queue) -> None:
+        """The job takes part in scheduling, charged to this queue."""
+        job.queue = queue
+        queue.jobs[job.key] = job
+        self.cluster_state.attached[job.key] = job
+        self._queue_sums(job, queue, 1.0)
+        self.cluster_state.touched_queues[queue.name] = queue
+        self.index(job)
+        self.touch(job)
+
+    def detach(self, job: Job) -> None:
+        """The job leaves its queue: no PodGroup, no queue, or another queue."""
+        if (queue := job.queue) is None:
+            return
+        self.touch(job)
+        self.cluster_state.departed[job.key] = job
+        self.cluster_state.touched_queues[queue.name] = queue
+        self._queue_sums(job, queue, -1.0)
+        self.set_contribution(job, None)
+        del queue.jobs[job.key]
+        queue.departures += 1
+        job.queue, job.fit_errors, job.refusal, job.invalid = None, {}, None, None  # reasons were of its old queue
+        del self.cluster_state.attached[job.key]
+        self.index(job)
+
+    def _queue_sums(self, job: Job, queue: Queue, sign: float) -> None:
+        jobs, queues = self.cluster_state.job_table, self.cluster_state.queue_table
+        if job.tasks:
+            queues.alloc[:, queue.row] += sign * jobs.alloc[:, job.row]
+            queues.charged[:, queue.row] += sign * jobs.charged[:, job.row]
+            queues.requested[:, queue.row] += sign * jobs.requested[:, job.row]
+        queues.cells.jobs[queue.row] += int(sign)
+        self.cluster_state.priorities.count(job, int(sign))
+
+    def set_contribution(self, job: Job, contribution: Contribution | None) -> None:
+        """Replace what a job adds to its queue's reserved sums, which `CONTRIBUTIONS` names, or asks for in vain."""
+        self.cluster_state.passed_over.changed(job)
+        if contribution == job.contribution or (queue := job.queue) is None:
+            return
+        self.cluster_state.queue_log.latest[queue] = None
+        self._contribute(queue.row, job.contribution or (), -1.0)
+        self._contribute(queue.row, contribution or (), 1.0)
+        job.contribution = contribution
+
+    def _contribute(self, row: int, contribution: Contribution, sign: float) -> None:
+        cells = self.cluster_state.queue_table.cells
+        for kind, column, amount in contribution:
+            sums: Cells = getattr(cells, CONTRIBUTIONS[kind])
+            sums[column][row] = sums[column][row] + sign * amount
+
+
+def _keep(index: dict[str, Job], job: Job, belongs: bool) -> None:
+    """Add a job to an index set or remove it. A job without a queue is in none."""
+    if belongs and job.queue is not None:
+        index[job.key] = job
+    else:
+        index.pop(job.key, None)
+
+
+def _seen(signs: Mapping[str, int], hidden: bool) -> Mapping[str, int]:
+    return signs if hidden else {**signs, "view_used": 1}
+
+
+def _change(jobs: Table, queues: Table, old: Mapping[str, int], new: Mapping[str, int]) -> tuple[Deltas, Deltas] | None:
+    signs = {name: new[name] - old[name] for name in new if new[name] != old[name]}
+    return (Deltas(jobs, signs), Deltas(queues, signs)) if signs else None

@@ -1,0 +1,111 @@
+"""The tables of the cluster state: nodes and jobs (docs/design.md#tables). Written by `cache.accounting`.
+
+A node has two sets of sums. The scheduler's own (`alloc` … `pipelined`) says what may be given out; the Kubernetes
+view (`view_*`) says what filters and scorers of Kubernetes would see: status allocatable without oversubscription,
+and the pods on the node without those evicted in this session.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from typing import TYPE_CHECKING, Any, Generic, Protocol
+
+from vcsched.columns.intern import InternColumn
+from vcsched.columns.space import Space
+from vcsched.columns.table import (
+    Amounts,
+    BoolArray,
+    Cells,
+    Flag,
+    FloatArray,
+    Number,
+    Sums,
+    Table,
+)
+
+if TYPE_CHECKING:
+    from vcsched.kube.objects import Namespace
+    from vcsched.model.node import Node
+
+
+class NodeColumns(Generic[Amounts, Number, Flag]):
+    """Every column of the node table, declared here and nowhere else.
+
+    The table has them as arrays and its `cells` as memoryviews; `search.nodes` shows them to filters and scores, many
+    rows as arrays or one row in floats.
+    """
+
+    alloc: Amounts  # allocatable, oversubscription included
+    used: Amounts
+    idle: Amounts  # alloc - used; may be negative
+    releasing: Amounts  # part of used that is leaving
+    pipelined: Amounts  # promised to tasks that wait for it
+    future: Amounts  # idle + releasing - pipelined
+    view_alloc: Amounts
+    view_used: Amounts
+    alive: Flag
+    view_pods: Number  # pods that count on the node
+    view_nonzero_cpu: Number  # milli; containers without a request count with the scorers' default
+    view_nonzero_memory: Number  # bytes; same
+    numa: Number  # the id of the state of the node's CPUs, written by `cache.held.numa`; 0 if it is unknown
+    cards: Number  # the shared devices of the node and their use, as a number of `cache.sharing`; 0: none
+
+
+class NodeSums(Sums, NodeColumns[FloatArray, FloatArray, BoolArray]):
+    """One row a node, in first-seen order; a removed node leaves a tombstone (`alive` 0)."""
+
+    cells: NodeColumns[Cells, memoryview[float], memoryview[int]]
+
+
+class NodeTable(Table, NodeSums, columns=NodeColumns):
+    """`NodeSums`, to be written by `cache.accounting`."""
+
+    def __init__(self, space: Space) -> None:
+        super().__init__(space, capacity=256, ordered=True)
+
+
+class JobColumns(Generic[Amounts]):
+    """Every column of the job table."""
+
+    alloc: Amounts  # of tasks that hold room: Allocated, Binding, Bound, Running
+    charged: Amounts  # alloc, and inside a session also Pipelined tasks; what shares are computed from
+    total: Amounts  # of all tasks, whatever their status
+    requested: Amounts  # of tasks that hold room or are Pending
+    gated: Amounts  # of tasks held by something else than the gate of their queue
+    minimum: Amounts  # spec.minResources
+
+
+class JobSums(Sums, JobColumns[FloatArray]):
+    """One row a job."""
+
+    cells: JobColumns[Cells]
+
+
+class JobTable(Table, JobSums, columns=JobColumns):
+    """`JobSums`, to be written by `cache.accounting`."""
+
+    BY_ROW = True  # jobs are mostly read one by one
+
+
+class Cluster(Protocol):
+    """The part of the cluster state that `cache.affinity` and `search` read: nodes, namespaces and workloads."""
+
+    @property
+    def nodes(self) -> NodeSums:
+        """The node table."""
+
+    @property
+    def node_at(self) -> list[Node | None]:
+        """The node of each row; None where one is gone."""
+
+    @property
+    def namespaces(self) -> Mapping[str, Namespace]: ...
+    @property
+    def workloads(self) -> Mapping[type, Mapping[str, Any]]:
+        """Services and controllers by kind and key."""
+
+    def label(self, key: str) -> InternColumn[str | None]:
+        """The interned column of a node label."""
+
+    def attribute(self, read: Callable[[Node], Any]) -> InternColumn[Any]:
+        """The interned column of something read off the node object."""

@@ -1,0 +1,207 @@
+"""What commands that ask the running scheduler share: their options, the question over HTTP, and how the answer is
+printed."""
+
+from __future__ import annotations
+
+import base64
+import http.client
+import json
+import socket
+import urllib.error
+import urllib.parse
+import urllib.request
+from collections.abc import Callable, Iterable, Mapping
+from typing import Any
+
+import click
+import yaml
+
+from vcsched.cli.client.failover import Request
+from vcsched.cli.client.options import CLUSTER, SCHEDULER_NAMESPACE, default_namespace, kubectl_flags, together
+from vcsched.formats import ANSWER, too_new
+from vcsched.kube.http.errors import LoginError
+from vcsched.kube.printable import printable, printable_lines
+from vcsched.kube.proxy import proxy_for
+
+TIMEOUT_S = 90.0
+WRONG_USE = 400
+LOCAL = "http://127.0.0.1:11251"
+_NO_ROUTE = ("404: Not Found", "404 page not found")
+
+
+class WrongUseError(click.ClickException):
+    """What was asked makes no sense to the scheduler."""
+
+    exit_code = 2
+
+
+class NotFoundError(click.ClickException):
+    """The scheduler does not know the object."""
+
+
+class NotAllowedError(click.ClickException):
+    """The caller may not ask about the namespace."""
+
+
+class UnavailableError(click.ClickException):
+    """The scheduler or the history cannot answer for the time being."""
+
+
+OUTPUT = click.option(
+    "-o",
+    "--output",
+    type=click.Choice(["table", "wide", "json", "yaml"]),
+    default="table",
+    show_default=True,
+    help="Output format; wide shows every detail.",
+)
+DAEMON = together(
+    SCHEDULER_NAMESPACE,
+    click.option(
+        "--daemon",
+        default="",
+        envvar="VCSCHED_DAEMON",
+        help="URL of a scheduler's --healthz-address. By default 127.0.0.1:11251, or the leader in the cluster.",
+    ),
+    click.option(
+        "--token",
+        default="",
+        envvar="VCSCHED_TOKEN",
+        help="Token to show the scheduler, as for a --daemon on another machine.",
+    ),
+)
+SCHEDULER = together(CLUSTER, DAEMON)
+"""The options that find the scheduler."""
+
+
+def asks(command: Callable[..., None]) -> Callable[..., None]:
+    """Gives a command the options that find the scheduler, and `--output`."""
+    return SCHEDULER(OUTPUT(command))
+
+
+def show(answer: Any, output: str, lines: Callable[[Any, bool], Iterable[str]]) -> None:
+    """Print an answer; `lines` is how a person reads it, in full if that is wanted."""
+    if output == "json":
+        click.echo(printable_lines(json.dumps(answer, indent=2, ensure_ascii=False)))
+    elif output == "yaml":
+        click.echo(yaml.safe_dump(answer, sort_keys=False, allow_unicode=True).rstrip())
+    else:
+        try:
+            click.echo("\n".join(map(printable, lines(answer, output == "wide"))))
+        except KeyError as error:
+            text = f"the scheduler is of another version, and its answer lacks {error}; use -o yaml, or upgrade it"
+            raise click.ClickException(text) from None
+
+
+def is_direct(daemon: str) -> bool:
+    """Return whether only --daemon is given, so that no kubeconfig is read."""
+    return bool(daemon) and not kubectl_flags()
+
+
+def namespace_or_default(namespace: str, daemon: str) -> str:
+    """Return the namespace that is given, or that of the kubeconfig."""
+    return namespace or ("default" if is_direct(daemon) else default_namespace())
+
+
+def ask(daemon: str, token: str, path: str, query: Mapping[str, str], body: str = "", method: str | None = None) -> Any:
+    """What the scheduler answers at `path`: the one at `daemon`, or without that the leader in the cluster.
+    ClickException with the next step if there is no answer; it ends with status 2 for what cannot be asked."""
+    if not query.get("namespace"):  # the scheduler knows only namespaces that have jobs
+        query = {**query, "own": namespace_or_default("", daemon)}
+    target, data = f"{path}?{urllib.parse.urlencode(query)}", body.encode() if body else None
+    method = method or ("POST" if data else "GET")
+    status, raw = _direct(daemon, token, method, target, data) if daemon else _found(token, method, target, data)
+    if status == 200:
+        try:
+            answer = json.loads(raw)
+        except ValueError:
+            raise click.ClickException("the answer is not that of a vcsched scheduler; check --daemon") from None
+        for each in answer if isinstance(answer, list) else [answer]:
+            if isinstance(each, dict) and (flaw := too_new(each.get("formatVersion", 1), ANSWER)):
+                raise click.ClickException(printable(f"the scheduler's answer cannot be read: {flaw}"))
+        return answer
+    said = printable(raw.decode(errors="replace").strip())
+    if status == 404 and said in _NO_ROUTE:
+        raise click.ClickException(
+            f"the scheduler is older than this command, or is not vcsched: it has no {path}; upgrade it"
+        )
+    errors = {WRONG_USE: WrongUseError, 403: NotAllowedError, 404: NotFoundError, 503: UnavailableError}
+    raise errors.get(status, click.ClickException)(said)
+
+
+def _found(token: str, method: str, target: str, data: bytes | None) -> tuple[int, bytes]:
+    """Ask the leader in the cluster of the kubeconfig. Unless a cluster is named, or kubectl calls, a scheduler on this
+    machine comes first; it is also that of a simulator."""
+    ctx = click.get_current_context(silent=True)
+    is_plugin = ctx is not None and ctx.command_path.startswith("kubectl ")
+    is_named = bool(is_plugin or kubectl_flags())
+    if not is_named and _listens(LOCAL):
+        return _direct(LOCAL, token, method, target, data)
+    from vcsched.cli.client import cluster, leader  # slow to import
+
+    try:
+        login = cluster.log_in()
+    except LoginError as error:
+        local = "" if is_named else f"no scheduler answers at {LOCAL}, and "
+        raise click.ClickException(printable(f"{local}{error}; give --kubeconfig or --daemon")) from None
+    try:
+        return leader.send(login, token, Request(method, target, data, TIMEOUT_S))
+    except leader.NoSchedulerError:
+        if urllib.parse.urlsplit(login.server).hostname in ("127.0.0.1", "localhost") and _listens(LOCAL):
+            return _direct(LOCAL, token, method, target, data)
+        raise
+
+
+def _listens(url: str) -> bool:
+    address = urllib.parse.urlsplit(url)
+    try:
+        socket.create_connection((address.hostname, address.port or 80), timeout=1.0).close()
+    except OSError:
+        return False
+    return True
+
+
+def _direct(daemon: str, token: str, method: str, target: str, data: bytes | None) -> tuple[int, bytes]:
+    url = _url(daemon)
+    try:
+        request = urllib.request.Request(f"{url}{target}", data, method=method)
+        if token:
+            request.add_unredirected_header("Authorization", f"Bearer {token}")
+        with urllib.request.build_opener(_GoProxy()).open(request, timeout=TIMEOUT_S) as reply:
+            return 200, reply.read()
+    except urllib.error.HTTPError as error:
+        return error.code, error.read()
+    except (OSError, ValueError, http.client.HTTPException) as error:
+        reason = getattr(error, "reason", error)
+        reason = getattr(reason, "strerror", None) or reason
+        raise click.ClickException(
+            printable(f"no scheduler answers at {url}: {reason}; it must run with --enable-healthz, ")
+            + "and takes a few seconds to start; without --daemon the one in the cluster of your kubeconfig is asked"
+        ) from None
+
+
+class _GoProxy(urllib.request.ProxyHandler):
+    """Chooses the proxy as kubectl does. urllib's own rules would send a token for loopback to `http_proxy`."""
+
+    def __init__(self) -> None:
+        super().__init__({})
+
+    def http_open(self, request: urllib.request.Request) -> None:
+        """Direct the request to its proxy, if it has one; the next handler sends it."""
+        if (proxy := proxy_for(request.full_url)) is None:
+            return
+        url = urllib.parse.urlsplit(proxy)
+        if url.scheme != "http":
+            raise ValueError(f"the proxy {url.scheme}://{url.hostname} is not supported, only one with http")
+        if url.username:
+            secret = urllib.parse.unquote(f"{url.username}:{url.password or ''}").encode()
+            request.add_unredirected_header("Proxy-Authorization", f"Basic {base64.b64encode(secret).decode()}")
+        request.set_proxy(url.netloc.rpartition("@")[2], url.scheme)
+
+    https_open = http_open
+
+
+def _url(daemon: str) -> str:
+    """The address with scheme and host: `:11251`, as the flag is written, is this machine."""
+    address = f"127.0.0.1{daemon}" if daemon.startswith(":") else daemon
+    return (address if "://" in address else f"http://{address}").rstrip("/")

@@ -1,0 +1,80 @@
+"""The API server of the user's kubeconfig, for commands that send a few requests one after the other."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
+from typing import Any
+
+import click
+
+from vcsched.cli.client.asking import WrongUseError
+from vcsched.cli.client.options import given, given_groups
+from vcsched.kube.http import kubeconfig
+from vcsched.kube.http.client import JSON, MERGE_PATCH, Client
+from vcsched.kube.http.errors import ApiError, LoginError
+from vcsched.kube.http.login import Login
+from vcsched.kube.printable import printable
+
+
+class Cluster:
+    """A connection. Its requests raise `ApiError`."""
+
+    def __init__(self, login: Login, runner: asyncio.Runner) -> None:
+        self.client = Client(login)
+        self.run = runner.run
+
+    def request(self, method: str, path: str, body: Any = None, query: Mapping[str, str] | None = None) -> Any:
+        """Send JSON and return the decoded answer. A PATCH is a merge patch."""
+        data = None if body is None else json.dumps(body).encode()
+        kind = MERGE_PATCH if method == "PATCH" else JSON
+        raw = self.run(self.client.request(method, path, data, kind, dict(query or {})))
+        try:
+            return json.loads(raw)
+        except ValueError:
+            raise ApiError(0, "Unreadable", f"{self.client.login.server} does not answer as an API server") from None
+
+    def find(self, path: str) -> Any:
+        """Return an object, or None if it or its kind does not exist."""
+        try:
+            return self.request("GET", path)
+        except ApiError as error:
+            if error.status != 404:
+                raise
+        return None
+
+    def may(self, **attributes: str) -> bool:
+        """Return whether the user has a right, given as the `resourceAttributes` of an access review."""
+        review = {"apiVersion": "authorization.k8s.io/v1", "kind": "SelfSubjectAccessReview"}
+        path = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews"
+        answer = self.request("POST", path, review | {"spec": {"resourceAttributes": attributes}})
+        return bool(answer["status"]["allowed"])
+
+
+def log_in() -> Login:
+    """Return the login that the command's options name. Raises `LoginError`."""
+    if not given("as") and (given("as_uid") or given_groups()):
+        raise WrongUseError("--as-group and --as-uid need a user in --as")
+    login = Login.load(given("kubeconfig") or kubeconfig.default_paths(), context=given("context"))
+    return login.impersonating(given("as"), given("as_uid"), given_groups()) if given("as") else login
+
+
+@contextmanager
+def connected(login: Login | None = None) -> Iterator[Cluster]:
+    """Connect to the cluster. An error of the login or of a request ends the command with one line."""
+    try:
+        with asyncio.Runner() as runner:
+            cluster = Cluster(login or log_in(), runner)
+            runner.run(cluster.client.open())
+            try:
+                yield cluster
+            finally:
+                runner.run(cluster.client.close())
+    except LoginError as error:
+        raise click.ClickException(printable(f"{error}; check --kubeconfig and --context")) from None
+    except ApiError as error:
+        raise (WrongUseError if error.status in (400, 422) else click.ClickException)(
+            printable(error.message)
+        ) from None

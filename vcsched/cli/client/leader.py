@@ -1,0 +1,95 @@
+"""Reaches the leading scheduler through the API server.
+
+A user who may port-forward to the scheduler's pods is an administrator, and sees everything. Others go through
+`service_proxy`, and see the namespaces in which they may list PodGroups.
+"""
+
+from __future__ import annotations
+
+import http.client
+from functools import partial
+from typing import Any
+
+import click
+
+from vcsched.cli.client.cluster import Cluster, connected
+from vcsched.cli.client.failover import STANDBY, Answer, Request, patiently
+from vcsched.cli.client.options import checked_name, given
+from vcsched.cli.client.service_proxy import ServiceProxy
+from vcsched.kube.http.errors import ApiError
+from vcsched.kube.http.login import Login
+from vcsched.kube.http.port_forward import port_forward
+from vcsched.kube.printable import printable
+
+PORT = 11251
+_PODS = {"labelSelector": "app=volcano-scheduler"}
+_VERBS = ("create", "get")  # a WebSocket is opened with GET
+
+
+class NoSchedulerError(click.ClickException):
+    """The cluster has no scheduler pod."""
+
+
+def send(login: Login, token: str, request: Request) -> Answer:
+    """Return the leader's answer, and wait for it during a failover. Raises `click.ClickException`."""
+    home = checked_name(given("scheduler_namespace") or "volcano-system", "namespace")
+    if may_forward(login, home):
+        return patiently(partial(forwarded, login, home, request))
+    proxy = ServiceProxy(login, home, token)
+    if (ctx := click.get_current_context(silent=True)) is not None:  # one token serves all questions of a command
+        proxy = ctx.meta.setdefault("vcsched.service_proxy", proxy)
+    return patiently(partial(proxy.send, request))
+
+
+def may_forward(login: Login, home: str) -> bool:
+    """Return whether the user may port-forward to the pods of the scheduler's namespace."""
+    with connected(login) as cluster:
+        return all(
+            cluster.may(namespace=home, verb=verb, resource="pods", subresource="portforward") for verb in _VERBS
+        )
+
+
+def forwarded(login: Login, home: str, request: Request, lease: str = "volcano", port: int = 0) -> Answer:
+    """Ask each replica by port-forward until the leader answers. `port` is by default that of the health checks."""
+    with connected(login) as cluster:
+        pods = _replicas(cluster, home, lease)
+    if not pods:
+        text = f"no scheduler pod runs in namespace {home} of {login.server}; give --scheduler-namespace or --daemon"
+        raise NoSchedulerError(text)
+    refusals = []
+    for pod in pods:
+        if pod.get("status", {}).get("phase") == "Running":
+            status, body = _ask_pod(login, pod, request, port)
+            if status != 502 and not (status == 503 and body.startswith(STANDBY.encode())):
+                return status, body
+            refusals.append((status, body))
+    return refusals[0] if refusals else (503, f"no scheduler pod in namespace {home} is running yet".encode())
+
+
+def _replicas(cluster: Cluster, home: str, lease_name: str) -> list[Any]:
+    """Return the scheduler's pods, the holder of the lease first. Only the scheduler's namespace is searched, since any
+    user can give a pod its label."""
+    pods: list[Any] = cluster.request("GET", f"/api/v1/namespaces/{home}/pods", query=_PODS)["items"] or []
+    path = f"/apis/coordination.k8s.io/v1/namespaces/{home}/leases/{lease_name}"
+    try:
+        lease = cluster.find(path) if pods[1:] else None
+    except ApiError:
+        lease = None  # a standby says so, and the next pod is asked
+    holder = ((lease or {}).get("spec", {}).get("holderIdentity") or "").rpartition("_")[0]
+    return sorted(pods, key=lambda pod: pod["metadata"]["name"] != holder)
+
+
+def _ask_pod(login: Login, pod: Any, request: Request, port: int) -> Answer:
+    name, home = pod["metadata"]["name"], pod["metadata"]["namespace"]
+    ports = (each for container in pod["spec"]["containers"] for each in container.get("ports") or ())
+    flag = "--page-address" if port else "--enable-healthz"
+    port = port or next((each["containerPort"] for each in ports if each.get("name") == "healthz"), PORT)
+    connection = http.client.HTTPConnection("127.0.0.1", port)
+    try:
+        with port_forward(login, home, name, port, request.timeout_s) as connection.sock:
+            connection.request(request.method, request.target, request.body)
+            reply = connection.getresponse()
+            return reply.status, reply.read()
+    except (OSError, http.client.HTTPException) as error:
+        said = printable(" ".join(str(error).split()))
+        return 502, f"the scheduler {home}/{name} cannot be reached: {said}; it must run with {flag}".encode()

@@ -1,0 +1,72 @@
+"""Serves the web page by passing on each request of the browser in the user's name."""
+
+from __future__ import annotations
+
+import mimetypes
+import re
+from collections.abc import Callable
+from contextlib import suppress
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from urllib.parse import quote
+
+import click
+
+from vcsched.cli.client.asking import TIMEOUT_S
+from vcsched.cli.client.failover import Answer, Request, patiently
+
+_PATH = re.compile(r"/|(/[-\w]+)+(\.\w+)?", re.ASCII)  # no "..", which would lead to other paths of the API server
+
+
+class PageProxy(ThreadingHTTPServer):
+    """Passes requests on with `send`, which may raise `click.ClickException`. `own` is the user's namespace.
+
+    Only the first request waits for a failover: the page asks again by itself.
+    """
+
+    def __init__(self, address: tuple[str, int], send: Callable[[Request], Answer], own: str = "") -> None:
+        self.own, self.send = own, send
+        patiently(lambda: send(Request("GET", "/", None, TIMEOUT_S)))  # a missing grant ends the command at once
+        super().__init__(address, _Handler)
+
+
+class _Handler(BaseHTTPRequestHandler):
+    server: PageProxy
+
+    def do_GET(self) -> None:
+        path = self.path.partition("?")[0]
+        status, body = self._answer(path)
+        kind = "text/html" if path == "/" else mimetypes.guess_type(path)[0] or "application/json"
+        self.send_response(status)
+        self.send_header("Content-Type", f"{kind if status == 200 else 'text/plain'}; charset=utf-8")
+        self.send_header("Content-Security-Policy", "default-src 'self'; frame-ancestors 'none'")
+        self.send_header("X-Content-Type-Options", "nosniff")
+        self.end_headers()
+        self.wfile.write(body)
+
+    def do_POST(self) -> None:
+        self.do_GET()
+
+    def _answer(self, path: str) -> tuple[int, bytes]:
+        """The user's credentials are added here, so requests that other websites send are refused."""
+        host, length = self.headers.get("Host", ""), self.headers.get("Content-Length", "")
+        if (
+            host.partition(":")[0] not in ("127.0.0.1", "localhost")
+            or self.headers.get("Origin") not in (None, f"http://{host}")
+            or (path != "/" and self.headers.get("Sec-Fetch-Site") in ("cross-site", "same-site"))
+        ):
+            return 403, b"requests from pages of another origin are refused"
+        if not _PATH.fullmatch(path):
+            return 404, b"not found"
+        body = self.rfile.read(int(length)) if length.isdecimal() else None
+        hint = f"{'&' if '?' in self.path else '?'}own={quote(self.server.own)}" if self.server.own else ""
+        try:
+            return self.server.send(Request(self.command, self.path + hint, body, TIMEOUT_S))
+        except click.ClickException as error:
+            return 502, str(error).encode()
+
+    def handle(self) -> None:
+        with suppress(ConnectionError):  # the browser has left
+            super().handle()
+
+    def log_message(self, format: str, *args: object) -> None:
+        """Log no requests."""

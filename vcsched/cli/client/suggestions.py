@@ -1,0 +1,68 @@
+"""Names from the cluster, for completion. Whatever fails or takes long offers nothing, and prints nothing."""
+
+from __future__ import annotations
+
+import re
+import threading
+from collections.abc import Callable
+from contextlib import suppress
+from typing import Any
+
+import click
+
+from vcsched.cli.client.asking import ask, is_direct, namespace_or_default
+from vcsched.cli.client.options import checked_name
+
+PATIENCE_S = 5.0
+
+Params = dict[str, Any]
+
+
+def _completer(names: Callable[[Params, str], list[str]]) -> Callable[[click.Context, click.Parameter, str], list[str]]:
+    def complete(ctx: click.Context, _: click.Parameter, begun: str) -> list[str]:
+        found: list[str] = []
+
+        def fetch() -> None:
+            with suppress(click.ClickException), ctx.scope(cleanup=False):
+                found.extend(names({"daemon": "", "token": ""} | ctx.params, begun))
+
+        thread = threading.Thread(target=fetch, daemon=True)
+        thread.start()
+        thread.join(PATIENCE_S)
+        return sorted({each for each in found if each.startswith(begun) and re.fullmatch(r"[\w./-]+", each)})
+
+    return complete
+
+
+@_completer
+def queues(params: Params, _: str) -> list[str]:
+    """Complete the name of a queue."""
+    return [each["name"] for each in ask(params["daemon"], params["token"], "/queues", {})["queues"]]
+
+
+@_completer
+def gpu_types(params: Params, _: str) -> list[str]:
+    """Complete a GPU type."""
+    return [each["gpuType"] for each in ask(params["daemon"], params["token"], "/nodes", {})["groups"]]
+
+
+@_completer
+def jobs(params: Params, begun: str) -> list[str]:
+    """Complete NAME or KIND/NAME of a job. Unlike the scheduler, the API server also lists ended ones."""
+    from vcsched.cli.client.cluster import connected  # slow to import
+    from vcsched.cli.workloads.finding import listed_jobs, served_kinds
+
+    namespace = checked_name(namespace_or_default(params["namespace"], params["daemon"]), "namespace")
+    if is_direct(params["daemon"]):
+        answer = ask(params["daemon"], params["token"], "/jobs", {"namespace": namespace})
+        names = [f"{each['kind'].lower()}/{each['name']}" for each in answer["jobs"]]
+    else:
+        with connected() as cluster:
+            names = list(map(str, listed_jobs(cluster, served_kinds(cluster), "", namespace, {})))
+    return names if "/" in begun else [each.partition("/")[2] for each in names]
+
+
+def dependencies(ctx: click.Context, option: click.Parameter, begun: str) -> list[str]:
+    """Complete the last job of a value of --after."""
+    last = begun.rpartition(",")[2].removeprefix("any:")
+    return [begun.removesuffix(last) + each for each in jobs(ctx, option, last)]

@@ -1,0 +1,177 @@
+"""Checks of what `queue create` and `queue set` write, against the cluster and the other queues."""
+
+from __future__ import annotations
+
+import sys
+from collections import defaultdict
+from collections.abc import Iterable, Iterator
+from contextlib import suppress
+
+import click
+
+from vcsched.cli.client.asking import ask
+from vcsched.cli.client.cluster import Cluster
+from vcsched.cli.text.gpu_types import type_advice
+from vcsched.controllers import quota
+from vcsched.controllers.admission.queues import Tree
+from vcsched.kube.http.errors import ApiError
+from vcsched.kube.keys import DEVICE_CLASS_PREFIX, NVIDIA_GPU, PODS
+from vcsched.kube.objects import KINDS, Namespace, Queue
+from vcsched.kube.printable import printable
+from vcsched.kube.workloads.outline import Obj, at, items
+from vcsched.model.amounts import resources
+from vcsched.model.amounts.gpu_types import UNKNOWN, is_typed, split_name, typed_name
+from vcsched.model.amounts.quantity import QuantityError, exact
+
+_ABOVE_CLUSTER = {
+    "guarantee": "other queues can start no pod that needs it",
+    "deserved": "the queue cannot get that much",
+}
+
+
+def without_effect(fields: Obj, daemon: str, token: str) -> str:
+    """Return why the scheduler would ignore one of these fields, or "". Queues may be created before it runs."""
+    amounts = {field: value for field, value in fields.items() if isinstance(value, dict)}
+    settings = [(field, name) for field, value in amounts.items() for name in value if value[name] is not None]
+    settings += [("weight", "")] if fields.get("weight", 1) != 1 else []
+    try:
+        answer = ask(daemon, token, "/queues", {}) if settings else {}
+        nodes = ask(daemon, token, "/nodes", {}) if any(is_typed(name) for _, name in settings) else {}
+        warnings = (
+            [] if answer.get("autoscaled") else list(_above_cluster(fields, answer.get("offered", []), daemon, token))
+        )
+    except click.ClickException as error:
+        click.echo(f"Warning: the scheduler has not checked the queue: {error.message}", err=True)
+        return ""
+    for field, name in settings:
+        offered = answer.get("offered", [name])
+        if answer.get("autoscaled") and NVIDIA_GPU not in offered:
+            offered = [*offered, NVIDIA_GPU]
+        if name and (flaw := _not_offered(name, offered, nodes)):
+            if not answer.get("autoscaled"):
+                return f"--{field}: {flaw}"
+            warnings.append(f"--{field}: at present {flaw}")
+        is_required = field == "deserved" and "guarantee" in fields  # admission wants it to cover the guarantee
+        if not is_required and (cause := answer.get("ignored", {}).get(field)):
+            return f"--{field} would be ignored: {cause}"
+    warn(warnings)
+    return ""
+
+
+def warn(warnings: Iterable[str]) -> None:
+    for text in warnings:
+        click.echo(printable(f"Warning: {text}"), err=True)
+
+
+def _stated(fields: Obj, *wanted: str) -> list[tuple[str, str, str]]:
+    """Return the field, the resource and the amount of everything that the `wanted` fields set."""
+    return [(field, name, amount) for field in wanted for name, amount in fields.get(field, {}).items() if amount]
+
+
+def _above_cluster(fields: Obj, offered: list[str], daemon: str, token: str) -> Iterator[str]:
+    """Yield a warning for each share that all nodes together do not have. It is no error, since nodes may be added."""
+    for field, name, amount in _stated(fields, *_ABOVE_CLUSTER):
+        counted = name if name in offered else split_name(name)[0]  # the only type is not counted separately
+        if counted not in offered:
+            continue
+        total = ask(daemon, token, "/queues", {"resource": counted})["total"]
+        rounded = resources.human(name, resources.amounts({name: amount}).get(name, 0.0))  # as the total is
+        if rounded != total and exact(amount) > exact(total):
+            yield f"--{field} {name}={amount} is more than the cluster has ({total}); {_ABOVE_CLUSTER[field]}"
+
+
+def fractions(fields: Obj) -> Iterator[str]:
+    """Yield a warning for each fractional amount of pods or of an extended resource, such as GPUs."""
+    for field, name, amount in _stated(fields, "capability", "deserved", "guarantee"):
+        if (name == PODS or "/" in name) and exact(amount) % 1:
+            yield f"--{field} {name}={amount} is not a whole number, and Kubernetes counts this resource in whole units"
+
+
+def above_capability(made: Obj, changed: Obj, daemon: str, token: str) -> Iterator[str]:
+    """Yield a warning for each share that the queue's own capability rules out, if amounts are among the `changed`
+    fields. Admission is optional, and compares only equal names."""
+    if not changed.keys() & {"capability", "deserved", "guarantee"}:
+        return
+    with suppress(QuantityError):  # the scheduler reports an amount that cannot be read
+        limits = quota.amounts(at(made, "spec.capability"))
+        for field, path in ("guarantee", "spec.guarantee.resource"), ("deserved", "spec.deserved"):
+            shares = quota.amounts(at(made, path))
+            for names, limited in _comparable(shares, limits, daemon, token):
+                if sum(shares[name] for name in names) > sum(limits[name] for name in limited):
+                    excess = f"{field} {_terms(shares, names)} is more than the capability {_terms(limits, limited)}"
+                    yield f"{excess}; the queue cannot use that much"
+
+
+def _comparable(
+    shares: quota.Amounts, limits: quota.Amounts, daemon: str, token: str
+) -> Iterator[tuple[list[str], list[str]]]:
+    """Yield names of shares with the names of the capabilities that limit their sum."""
+    for name, limit in limits.items():
+        if limit or name not in (resources.CPU, resources.MEMORY):  # 0 of these is no limit
+            if name in shares:
+                yield [name], [name]
+            if typed := _typed(name, shares):
+                yield typed, [name]
+    for name in shares:
+        if _typed(name, limits) and (typed := _offered_types(name, daemon, token)) and limits.keys() >= set(typed):
+            yield [name], typed
+
+
+def _typed(resource: str, names: Iterable[str]) -> list[str]:
+    return sorted(name for name in names if is_typed(name) and split_name(name)[0] == resource)
+
+
+def _terms(amounts: quota.Amounts, names: list[str]) -> str:
+    return " + ".join(f"{name}={quota.quantity(name, amounts[name])}" for name in names)
+
+
+def _offered_types(resource: str, daemon: str, token: str) -> list[str]:
+    """Return the names of a resource's GPU types that nodes have; none if the scheduler does not answer."""
+    try:
+        offered, groups = (
+            ask(daemon, token, "/queues", {}).get("offered", []),
+            ask(daemon, token, "/nodes", {})["groups"],
+        )
+    except click.ClickException:
+        return []
+    return [typed_name(resource, [each]) for each in sorted(_types(resource, offered, groups))]
+
+
+def _types(resource: str, offered: list[str], groups: list[Obj]) -> set[str]:
+    """Return the GPU types of a resource. The scheduler may count them only once there are several."""
+    types = {each for other, named in map(split_name, offered) if other == resource for each in named}
+    return types or {each for group in groups for each in group["gpuType"].split(",") if each}
+
+
+def tree_flaws(cluster: Cluster, made: Obj, changed: Obj) -> list[str]:
+    """Return how a queue whose amounts or parent are among the `changed` fields conflicts with its relatives. The
+    webhook refuses the same, but it is optional. The depth is left to the controllers, which have its limit."""
+    queues: dict[str, Obj] = {}
+    if changed.keys() & {"parent", "capability", "deserved", "guarantee"}:
+        with suppress(ApiError):  # the queue is written, even if the caller may not list the others
+            listed = items(cluster.request("GET", KINDS[Queue].path()), "items")
+            queues = {each["metadata"]["name"]: each for each in (*listed, made)}
+    children: dict[str, list[Obj]] = defaultdict(list)
+    for each in queues.values():
+        children[at(each, "spec.parent")].append(each)
+    return Tree(queues, lambda name: list(children[name])).flaws(made, sys.maxsize) if queues else []
+
+
+def missing_namespaces(cluster: Cluster, spec: Obj) -> Iterator[str]:
+    """Yield a warning for each allowed namespace that does not exist. It is no error, since it may be created later."""
+    for name in spec.get("allowedNamespaces", []):
+        with suppress(ApiError):  # the caller may not be allowed to read namespaces
+            if name != "*" and cluster.find(KINDS[Namespace].path(name=name)) is None:
+                yield f"--allowed-namespaces: there is no namespace {name}; create it, or correct the list"
+
+
+def _not_offered(name: str, offered: list[str], nodes: Obj) -> str:
+    """Return that no node or pool offers a resource or its type, or "". `nodes` is the answer of `vcsched nodes`."""
+    resource, wanted = split_name(name)
+    # The scheduler may count a device class only once a pod claims it.
+    if DEVICE_CLASS_PREFIX not in resource and resource not in offered:
+        return f"no node offers {resource}; the resources are {', '.join(offered)}"
+    types = _types(resource, offered, nodes.get("groups", [])).union(nodes.get("poolTypes") or ())
+    if wanted and wanted[0] not in (*types, UNKNOWN):
+        return f"no node offers {resource} of the type {wanted[0]}; {type_advice(wanted[0], types)}"
+    return ""

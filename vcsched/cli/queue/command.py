@@ -1,0 +1,240 @@
+"""`vcsched queue`: create, change, open, close and delete queues."""
+
+from __future__ import annotations
+
+import re
+import time
+from typing import Any
+
+import click
+
+from vcsched.cli.client.asking import OUTPUT, WrongUseError, ask, asks, show
+from vcsched.cli.client.cluster import Cluster, connected
+from vcsched.cli.client.options import CLUSTER, checked_name, together
+from vcsched.cli.queue import checks
+from vcsched.cli.text.durations import duration_s
+from vcsched.cli.workloads.finding import COMMAND, send_command
+from vcsched.cli.workloads.targets import kind_of
+from vcsched.kube.keys import PROTECTION_LIMIT
+from vcsched.kube.objects import KINDS, Queue
+from vcsched.kube.printable import printable
+from vcsched.kube.workloads.outline import Obj, at, items
+from vcsched.model.amounts.gpu_types import is_gpu, is_typed
+from vcsched.model.amounts.quantity import QuantityError, exact
+from vcsched.model.gotext import parse_duration
+
+QUEUE = KINDS[Queue]
+WAIT_S = 15.0
+_AMOUNTS = "RESOURCE=AMOUNT,..."
+_NAMESPACE = re.compile(r"\*|[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?")
+
+
+def _name(_: click.Context, __: click.Parameter, word: str) -> str:
+    kind, _slash, name = word.rpartition("/")
+    return checked_name(name if kind_of(kind) == "queue" else word, "queue name")
+
+
+def _amounts(ctx: click.Context, _: click.Parameter, text: str) -> dict[str, str | None]:
+    """For `set`, RESOURCE- is None, which removes it in a merge patch."""
+    words = [each.strip() for each in text.split(",") if each]
+    removed = [each for each in words if ctx.command.name == "set" and each.endswith("-") and "=" not in each]
+    found = {name.strip(): amount for name, _, amount in (each.partition("=") for each in words if each not in removed)}
+    for name in filter(is_typed, found):
+        resource, _colon, gpu_type = name.partition(":")
+        if not is_gpu(resource) or not re.fullmatch(r"[A-Za-z0-9_.-]+", gpu_type):
+            raise click.BadParameter(f"{name!r} is not a GPU resource with one type, such as nvidia.com/gpu:Tesla-T4")
+    try:
+        if all(name and exact(amount) >= 0 for name, amount in found.items()):
+            return {**found, **{each[:-1]: None for each in removed}}
+    except QuantityError:
+        pass
+    raise click.BadParameter(f"{text!r} is not {_AMOUNTS}, such as cpu=64,memory=1Ti")
+
+
+def _limit(ctx: click.Context, _: click.Parameter, text: str | None) -> Obj:
+    """Return the metadata that sets a protection limit. For `set`, `none` removes it."""
+    if text is None:
+        return {}
+    if text == "none":
+        return {"annotations": {PROTECTION_LIMIT: None}} if ctx.command.name == "set" else {}
+    if parse_duration(text) is None and (length_s := duration_s(text)) is not None:
+        text = f"{length_s:.0f}s" if length_s % 3600 else f"{length_s // 3600:.0f}h"  # every release reads this
+    if (seconds := parse_duration(text)) is None or seconds < 0:
+        raise click.BadParameter(f"{text!r} is not a duration such as 30m or 24h, or none")
+    return {"annotations": {PROTECTION_LIMIT: text}}
+
+
+def _namespaces(_: click.Context, __: click.Parameter, text: str | None) -> list[str] | None:
+    """Return the list of allowed namespaces, which is empty for `-`."""
+    if text is None:
+        return None
+    names = [] if text == "-" else [each.strip() for each in text.split(",")]
+    if not all(map(_NAMESPACE.fullmatch, names)):
+        raise click.BadParameter(f"{text!r} is no list of namespaces, such as vision,speech; - allows all")
+    return list(dict.fromkeys(names))
+
+
+@click.group()
+def queue() -> None:
+    """Create, change, open, close and delete queues. `vcsched queues` lists them."""
+
+
+_FIELDS = together(
+    click.argument("name", callback=_name),
+    click.option("--weight", type=click.IntRange(1, 65535), help="Weight, for the proportion plugin; at first 1."),
+    click.option("--parent", default="", help="Parent queue."),
+    click.option(
+        "--capability", default="", callback=_amounts, metavar=_AMOUNTS, help="The most that the queue may use."
+    ),
+    click.option(
+        "--deserved", default="", callback=_amounts, metavar=_AMOUNTS, help="Deserved amount, for the capacity plugin."
+    ),
+    click.option(
+        "--guarantee",
+        default="",
+        callback=_amounts,
+        metavar=_AMOUNTS,
+        help="Amount that is kept free for the queue. Its deserved amount is raised to cover it.",
+    ),
+    click.option(
+        "--reclaimable/--no-reclaimable", default=None, help="Whether other queues may reclaim what it borrowed."
+    ),
+    click.option(
+        "--allowed-namespaces",
+        callback=_namespaces,
+        metavar="NAMESPACE,...|-",
+        help="The only namespaces that may use the queue. It replaces the list, and - allows all.",
+    ),
+    click.option(
+        "--protection-limit",
+        "metadata",
+        callback=_limit,
+        metavar="DURATION|none",
+        help="Longest minimum run time; other protections from reclaim then hold only within the queue's own share.",
+    ),
+    click.option("--dry-run", is_flag=True, help="Have the API server check it, and change nothing."),
+    click.option(
+        "--force", is_flag=True, help="Accept what has no effect yet, such as a resource that no node offers."
+    ),
+    asks,
+)
+
+
+@queue.command(epilog="Example: vcsched queue create research --weight 2 --capability nvidia.com/gpu=64")
+@_FIELDS
+def create(name: str, metadata: Obj, dry_run: bool, output: str, **fields: Any) -> None:
+    """Create a queue. A setting that the scheduler would ignore is refused.
+
+    A RESOURCE may have a GPU type that `vcsched nodes` shows, as in nvidia.com/gpu:Tesla-T4=8.
+    """
+    spec = {"weight": 1, "reclaimable": True} | _covering_guarantee(_spec(**fields), {})
+    body = {"apiVersion": QUEUE.api_version, "kind": QUEUE.kind, "metadata": {"name": name} | metadata, "spec": spec}
+    with connected() as cluster:
+        made = cluster.request("POST", QUEUE.path(), body, {"dryRun": "All"} if dry_run else {})
+        checks.warn(checks.above_capability(made, spec, fields["daemon"], fields["token"]))
+        checks.warn([*checks.tree_flaws(cluster, made, spec), *checks.missing_namespaces(cluster, spec)])
+    show(made, output, lambda *_: [f"queue/{name} created{' (dry run)' if dry_run else ''}"])
+
+
+@queue.command("set", epilog="Example: vcsched queue set research --capability nvidia.com/gpu=96,cpu-")
+@_FIELDS
+def set_queue(name: str, metadata: Obj, dry_run: bool, output: str, **fields: Any) -> None:
+    """Change a queue. Fields and resources that are not named stay; RESOURCE- removes one."""
+    if not (spec := _spec(**fields)) and not metadata:
+        raise click.UsageError("give what is to change, such as --weight 2")
+    with connected() as cluster:
+        deserved = at(_existing(cluster, name), "spec.deserved") or {}
+        patch = {"metadata": metadata, "spec": _covering_guarantee(spec, deserved)}
+        made = cluster.request("PATCH", QUEUE.path(name=name), patch, {"dryRun": "All"} if dry_run else {})
+        checks.warn(checks.above_capability(made, spec, fields["daemon"], fields["token"]))
+        checks.warn([*checks.tree_flaws(cluster, made, spec), *checks.missing_namespaces(cluster, spec)])
+    show(made, output, lambda *_: [f"queue/{name} changed{' (dry run)' if dry_run else ''}"])
+
+
+def _spec(force: bool, daemon: str, token: str, allowed_namespaces: list[str] | None, **fields: Any) -> Obj:
+    """Return the given fields as a Queue's spec, after checking them."""
+    spec = {field: value for field, value in fields.items() if value or value is False}
+    if not force and (flaw := checks.without_effect(spec, daemon, token)):
+        raise WrongUseError(printable(f"{flaw} (--force sets it anyway)"))
+    checks.warn(checks.fractions(spec))
+    if allowed_namespaces is not None:
+        spec["allowedNamespaces"] = allowed_namespaces
+    return spec | ({"guarantee": {"resource": spec["guarantee"]}} if "guarantee" in spec else {})
+
+
+def _covering_guarantee(spec: Obj, deserved: Obj) -> Obj:
+    """Return a spec that raises the present `deserved` to its guarantee, as admission requires, also Volcano's. Both
+    plugins give a queue that much anyway. Amounts that the spec states stay."""
+    raised = {
+        name: amount
+        for name, amount in (at(spec, "guarantee.resource") or {}).items()
+        if amount is not None and (name not in deserved or exact(deserved[name]) < exact(amount))
+    }
+    return spec | {"deserved": raised | spec.get("deserved", {})} if raised else spec
+
+
+@queue.command()
+@click.argument("name", callback=_name)
+@click.option("--force", is_flag=True, help="Do not check for jobs. Pending ones then wait for a queue of this name.")
+@asks
+def delete(name: str, force: bool, daemon: str, token: str, output: str) -> None:
+    """Delete a queue that has no jobs and no queues below it."""
+    if name in ("root", "default"):
+        raise click.UsageError(f"the {name} queue cannot be deleted")
+    with connected() as cluster:
+        found = _existing(cluster, name)
+        for each in items(cluster.request("GET", QUEUE.path()), "items"):
+            if at(each, "spec.parent") == name != (child := each["metadata"]["name"]):
+                raise click.ClickException(f"queue {name} is the parent of {child}; delete or move that first")
+        if not force and ask(daemon, token, "/jobs", {"queue": name})["count"]:
+            step = "close it and let them end, or give --force"
+            raise click.ClickException(f"queue {name} has jobs, which `vcsched jobs -A -q {name}` lists; {step}")
+        cluster.request("DELETE", QUEUE.path(name=name))
+    show(found, output, lambda *_: [f"queue/{name} deleted"])
+
+
+def _existing(cluster: Cluster, name: str) -> Any:
+    if (found := cluster.find(QUEUE.path(name=name))) is None:
+        raise click.ClickException(f"there is no queue {name}; `vcsched queues` lists those that exist")
+    return found
+
+
+@queue.command("open")
+@click.argument("name", callback=_name)
+@CLUSTER
+@OUTPUT
+def open_queue(name: str, output: str) -> None:
+    """Open a queue, so that it starts jobs again."""
+    _set_state(name, "OpenQueue", ("Open",), output)
+
+
+@queue.command("close")
+@click.argument("name", callback=_name)
+@CLUSTER
+@OUTPUT
+def close_queue(name: str, output: str) -> None:
+    """Close a queue, so that it starts no more jobs. Running jobs continue."""
+    _set_state(name, "CloseQueue", ("Closed", "Closing"), output)
+
+
+def _set_state(name: str, action: str, states: tuple[str, ...], output: str) -> None:
+    """Ask the queue controller, which also changes the queues below. Where none runs, write the state."""
+    path = QUEUE.path(name=name)
+    with connected() as cluster:
+        found = _existing(cluster, name)
+        has_controller = at(cluster.find(QUEUE.path(name="root")), "status.state") is not None
+        if name == "root" and action == "CloseQueue":
+            raise click.UsageError("the root queue cannot be closed; close the queues below it")
+        if not has_controller:
+            found = cluster.request("PATCH", f"{path}/status", {"status": {"state": states[0]}})
+        elif at(found, "status.state") not in states:
+            command = send_command(cluster, action, QUEUE, found, {})["metadata"]
+            until = time.monotonic() + WAIT_S
+            while at(found := cluster.request("GET", path), "status.state") not in states:
+                if time.monotonic() > until:
+                    if cluster.find(sent := COMMAND.path(command["namespace"], command["name"])) is None:
+                        raise click.ClickException(f"the queue controller refused; see `kubectl describe queue {name}`")
+                    cluster.request("DELETE", sent)
+                    raise click.ClickException(f"no queue controller answered in {WAIT_S:g} s; check that one runs")
+                time.sleep(0.1)
+    show(found, output, lambda *_: [f"queue/{name} is {found['status']['state']}"])

@@ -1,0 +1,146 @@
+"""Reading the manifests and configurations that users name on the command line."""
+
+from __future__ import annotations
+
+import codecs
+import json
+import re
+from collections.abc import Iterable, Iterator
+from pathlib import Path
+
+import click
+import yaml
+
+from vcsched.cli.client.asking import WrongUseError
+
+CHART_CONFIGURATION = "scheduler_config_override"
+"""The key below `custom` that holds scheduler.conf, in the values of Volcano's chart and of vcsched's."""
+
+_HOLDERS = re.compile("ConfigMap|custom|partitions")
+_MANIFEST_SUFFIXES = (".yaml", ".yml", ".json")
+
+
+def decoded(data: bytes) -> str:
+    """Decode UTF-8, or UTF-16 with a byte order mark, as kubectl does. Raises `UnicodeDecodeError`."""
+    return data.decode("utf-16" if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)) else "utf-8-sig")
+
+
+def manifests(names: Iterable[str], *, recursive: bool = False) -> str:
+    """Return files, directories and standard input as one YAML stream. Raises `WrongUseError`."""
+    texts = [_as_yaml(file, read_text(file)) for name in names for file in _files(name, recursive)]
+    return "\n---\n".join(texts) or "\n"
+
+
+def read_configuration(path: Path) -> str:
+    """Return the scheduler configuration in a plain file, a ConfigMap or chart values, which may be nested.
+    Raises `WrongUseError` or `InputError`."""
+    from vcsched.cli.migrate.nested_values import unwrapped  # that package imports this module
+
+    return configuration_in(unwrapped(read_text(str(path)), str(path)), str(path))
+
+
+def configuration_in(text: str, name: str) -> str:
+    """Return the scheduler.conf in a ConfigMap or in chart values; any other text is returned as it is.
+
+    A literal block keeps its lines and columns, so that findings point into the manifest.
+    """
+    if not _HOLDERS.search(text):
+        return text
+    try:
+        documents = [_fields(node) for node in yaml.compose_all(text, yaml.SafeLoader)]
+    except (yaml.YAMLError, RecursionError, ValueError):
+        return text  # the reader of configurations says what is wrong
+    node = _in_config_map(documents, name) or _in_values(documents, name)
+    if node is None:
+        return text
+    start, block = node.start_mark, text[node.start_mark.index : node.end_mark.index]
+    if not isinstance(node, yaml.ScalarNode):
+        return "\n" * start.line + " " * start.column + block
+    return "\n" * (start.line + 1) + re.sub(r"^.*?(\r\n?|\n)", "", block) if node.style == "|" else str(node.value)
+
+
+def _in_config_map(documents: list[dict[str, yaml.Node]], name: str) -> yaml.Node | None:
+    lists = [each["items"] for each in documents if isinstance(each.get("items"), yaml.SequenceNode)]
+    documents = documents + [_fields(item) for items in lists for item in items.value]
+    maps = [each for each in documents if "kind" in each and each["kind"].value == "ConfigMap"]
+    if not maps:
+        return None
+    data = [item for each in maps for item in _fields(each.get("data")).items() if isinstance(item[1].value, str)]
+    found = [node for key, node in data if key.endswith("scheduler.conf")]
+    found = found or [node for _, node in data if "actions:" in node.value]
+    if len(found) != 1:
+        raise WrongUseError(f"{name}: this is a ConfigMap, with {len(found)} keys like *scheduler.conf; it needs one")
+    return found[0]
+
+
+def _in_values(documents: list[dict[str, yaml.Node]], name: str) -> yaml.Node | None:
+    values = {key: node for each in documents for key, node in each.items()}
+    if "actions" in values or "tiers" in values:
+        return None
+    if "yunikornDefaults" in values or "partitions" in values:
+        raise WrongUseError(f"{name}: this configures YuniKorn; `vcsched migrate -f` translates it")
+    if "custom" not in values:
+        return None
+    node = _fields(values["custom"]).get(CHART_CONFIGURATION)
+    if node is None or not node.value or node.tag.endswith(":null"):
+        raise WrongUseError(f"{name}: these chart values set no custom.{CHART_CONFIGURATION}; give a scheduler.conf")
+    return node
+
+
+def _fields(node: yaml.Node | None) -> dict[str, yaml.Node]:
+    pairs = node.value if isinstance(node, yaml.MappingNode) else ()
+    return {key.value: value for key, value in pairs if isinstance(key.value, str)}
+
+
+def _files(name: str, recursive: bool) -> Iterator[str]:
+    if name.startswith(("http://", "https://")):
+        raise WrongUseError(f"{name}: URLs are not fetched; pipe the manifest into -f -")
+    if "," in name and not Path(name).exists():
+        for part in name.split(","):
+            yield from _files(part, recursive)
+    elif name != "-" and Path(name).is_dir():
+        paths = sorted(Path(name).glob("**/*" if recursive else "*"))
+        if not (files := [str(path) for path in paths if path.suffix in _MANIFEST_SUFFIXES and path.is_file()]):
+            raise WrongUseError(f"{name}: it has no file that ends with {', '.join(_MANIFEST_SUFFIXES)}")
+        yield from files
+    else:
+        yield name
+
+
+def read_text(name: str) -> str:
+    """Return the text of a file, or of standard input for `-`. Raises `WrongUseError`."""
+    try:
+        with click.open_file(name, "rb") as file:
+            return decoded(file.read())
+    except OSError as error:
+        raise WrongUseError(f"{name}: {error.strerror}") from None
+    except UnicodeDecodeError as error:
+        raise WrongUseError(f"{name} is not UTF-8 or UTF-16 text: {error}") from None
+
+
+def _as_yaml(name: str, text: str) -> str:
+    """Return a file as YAML. Its syntax is checked here, where an error can name the file and its line."""
+    try:
+        if documents := _json_stream(text):
+            return "\n---\n".join(json.dumps(document, ensure_ascii=False) for document in documents)
+        for _ in yaml.parse(text, yaml.SafeLoader):
+            pass
+    except yaml.MarkedYAMLError as error:
+        line = error.problem_mark.line + 1 if error.problem_mark else 1
+        raise WrongUseError(f"{name}:{line}: not YAML: {error.problem}") from None
+    except (yaml.YAMLError, RecursionError, ValueError) as error:
+        raise WrongUseError(f"{name}: not YAML: {' '.join(str(error).split())}") from None
+    return text
+
+
+def _json_stream(text: str) -> list[object]:
+    """Return the objects of a JSON stream, or none. With tabs or several objects it is not YAML."""
+    documents, rest = [], text.strip()
+    while rest.startswith("{"):
+        try:
+            document, end = json.JSONDecoder().raw_decode(rest)
+        except ValueError:
+            return []
+        documents.append(document)
+        rest = rest[end:].lstrip()
+    return [] if rest else documents

@@ -1,0 +1,1 @@
+"""How commands find and change the workloads that a user names."""

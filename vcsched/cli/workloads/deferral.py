@@ -1,0 +1,86 @@
+"""What the commands do for a Job that waits for others or for quota without pods (`kube.workloads.deferred`)."""
+
+from __future__ import annotations
+
+import time
+from contextlib import suppress
+
+import click
+
+from vcsched.cli.client.cluster import Cluster
+from vcsched.kube import keys
+from vcsched.kube.http.errors import ApiError
+from vcsched.kube.objects import KINDS, PodGroup
+from vcsched.kube.workloads import deferred
+from vcsched.kube.workloads.kinds import JOB
+from vcsched.kube.workloads.outline import Obj, at, items, mapping
+from vcsched.model.rules.quota_room import QuotaRoom, missing_pods
+
+ADOPTION_S = 10.0
+"""How long to wait for the controllers to create the PodGroup of a deferred Job."""
+_JOBS = JOB.resource("v1")
+
+
+def defer(cluster: Cluster, job: Obj) -> None:
+    """Defer a new Job if it has dependencies or is a gang without room in a quota, unless admission suspends it, as
+    Kueue may do without a label."""
+    if deferred.after_of(job) or (missing_pods(job) > 1 and _full_quota(cluster, job)):
+        with suppress(ApiError):  # its creation reports the error
+            admitted = cluster.request("POST", _JOBS.path(job["metadata"]["namespace"]), job, {"dryRun": "All"})
+            if deferred.is_unmanaged(admitted) and not at(admitted, "spec.suspend"):
+                job["metadata"]["labels"] = mapping(job, "metadata.labels") | {keys.AUTO_RESUME: "true"}
+                job["spec"]["suspend"] = True
+
+
+def confirmed(cluster: Cluster, job: Obj) -> Obj:
+    """Return a Job that was just created. If it is deferred and no controller adopts it, it is resumed first."""
+    if not deferred.resumes_itself(job):
+        return job
+    give_up = time.monotonic() + ADOPTION_S
+    with suppress(ApiError):
+        while time.monotonic() < give_up:
+            if cluster.find(group_path(job)) is not None:
+                return job
+            if not deferred.resumes_itself(current := cluster.request("GET", _path(job))):
+                return dict(current)
+            time.sleep(0.1)
+    cause = "no `podgroup` controller of this version has answered"
+    click.echo(f"Warning: {cause}, so the job waits with pods, which count in a ResourceQuota", err=True)
+    try:
+        if deferred.resumes_itself(cluster.request("GET", _path(job))):
+            return dict(cluster.request("PATCH", _path(job), deferred.RESUME))
+    except ApiError as error:
+        click.echo(f"Warning: the job may stay suspended until `vcsched resume`: {error.message}", err=True)
+    return job
+
+
+def set_suspended(cluster: Cluster, job: Obj, query: dict[str, str], *, value: bool) -> None:
+    """Suspend or resume a deferred Job. A resumed one gets no pods while it waits for other jobs or for quota."""
+    patch = deferred.RESUME
+    if value:
+        patch = {"metadata": {"labels": {keys.AUTO_RESUME: "false"}}, "spec": {"suspend": True}}
+    elif group := cluster.find(group_path(job)):
+        is_free = not deferred.after_of(job) or deferred.is_released(job, group)
+        awaited = _full_quota(cluster, job) if is_free else f"the jobs in its {keys.AFTER}"
+        if awaited:
+            click.echo(f"job/{job['metadata']['name']} still waits{':' if is_free else ' for'} {awaited}", err=True)
+        if awaited or not deferred.resumes_itself(job):  # the controller resumes it in its turn
+            patch = {"metadata": {"labels": {keys.AUTO_RESUME: "true"}}}
+    cluster.request("PATCH", _path(job), patch, query)
+
+
+def _full_quota(cluster: Cluster, job: Obj) -> str:
+    """Say which quota has no room for a Job's gang now; "" if none, or if the user may not read that."""
+    home = f"/api/v1/namespaces/{job['metadata']['namespace']}"
+    with suppress(ApiError):
+        if quotas := items(cluster.find(f"{home}/resourcequotas"), "items"):
+            return QuotaRoom(quotas, items(cluster.find(f"{home}/limitranges"), "items")).obstacle(job)
+    return ""
+
+
+def group_path(job: Obj) -> str:
+    return KINDS[PodGroup].path(job["metadata"]["namespace"], deferred.group_name(job))
+
+
+def _path(job: Obj) -> str:
+    return _JOBS.path(job["metadata"]["namespace"], job["metadata"]["name"])

@@ -1,0 +1,266 @@
+"""Finds the workloads that commands name, and changes them with the user's own rights."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from typing import Any, NamedTuple
+
+import click
+
+from vcsched.cli.client import suggestions
+from vcsched.cli.client.asking import OUTPUT, NotFoundError, show
+from vcsched.cli.client.cluster import Cluster, connected
+from vcsched.cli.client.options import (
+    ALL_NAMESPACES,
+    CLUSTER,
+    NAMESPACE,
+    SELECTOR,
+    checked_name,
+    default_namespace,
+    together,
+)
+from vcsched.cli.workloads import deferral, kueue_workloads, pod_groups
+from vcsched.cli.workloads.targets import SHORT_NAMES, kind_of, suggested_kind
+from vcsched.kube.http.errors import ApiError
+from vcsched.kube.objects import KINDS, Pod, Resource
+from vcsched.kube.printable import printable
+from vcsched.kube.workloads import deferred, kinds, status
+from vcsched.kube.workloads.discovery import served
+from vcsched.kube.workloads.outline import Obj, at, items, number_in
+
+VCJOB = kinds.VCJOB
+COMMAND = Resource("bus.volcano.sh", "v1alpha1", "commands", True, "Command")
+_SOURCES = {each.name: each for each in (*kinds.SOURCES, VCJOB) if each.family == kinds.OWNERS}
+POD = kinds.Source("pod", "Pod", "", ("v1",), "pods")
+PLAIN = (POD, kinds.Source("deployment", "Deployment", "apps", ("v1",), "deployments"), *kinds.REPLICATED)
+"""Kinds that every cluster has, and that are found only by kind and name."""
+_SERVICES = ("cronjob", "rayservice", "leaderworkerset", "revision", "podgang", "notebook", "devworkspace")
+"""Kinds that are no jobs. They are changed only if their kind is named."""
+_ENDS = {status.COMPLETED: "completed", status.FAILED: "failed", status.CANCELLED: "been cancelled"}
+
+WORKLOADS = together(
+    click.argument(
+        "words", nargs=-1, shell_complete=suggestions.jobs, metavar="[KIND/NAME... | KIND NAME... | NAME...]"
+    ),
+    NAMESPACE,
+    ALL_NAMESPACES,
+    SELECTOR,
+    click.option("--dry-run", is_flag=True, help="Print what would change, and change nothing."),
+    CLUSTER,
+    OUTPUT,
+)
+"""The arguments of the commands that change jobs."""
+
+
+class Found(NamedTuple):
+    """A workload in the cluster, or one `replica` of a LeaderWorkerSet."""
+
+    source: kinds.Source
+    resource: Resource
+    obj: Any
+    replica: int | None = None
+
+    @property
+    def path(self) -> str:
+        return self.resource.path(self.obj["metadata"]["namespace"], self.obj["metadata"]["name"])
+
+    def __str__(self) -> str:
+        return f"{self.source.name}/{self.obj['metadata']['name']}" + (
+            "" if self.replica is None else f"-{self.replica}"
+        )
+
+
+def controller_of(obj: Obj) -> tuple[str, str] | None:
+    """Return the kind and the name of an object's controller."""
+    for owner in items(obj, "metadata.ownerReferences"):
+        if owner.get("controller"):
+            return kind_of(f"{owner['kind']}.{owner['apiVersion']}") or owner["kind"].lower(), owner["name"]
+    return None
+
+
+def end_of(found: Found) -> str:
+    """Return how a workload has ended, in words that follow "it has"; "" if it has not."""
+    return _ENDS.get(found.source.status_of(found.obj).state, "")
+
+
+Change = Callable[[Cluster, Found, dict[str, str]], None]
+"""Changes one workload; the last argument is the query of its requests."""
+
+
+def change_all(change: Change, done: str, /, **given: Any) -> None:
+    """Apply a change to each workload that the arguments name. One that fails does not stop the others."""
+    kind, names = _named(given["words"], given["selector"])
+    selector, everywhere = given["selector"], given["all_namespaces"]
+    if bool(names) == bool(selector) or (names and everywhere):
+        raise click.UsageError("give either names, such as job/train, or a selector with -l; -A needs a selector")
+    namespace = "" if everywhere else checked_name(given["namespace"] or default_namespace(), "namespace")
+    changed, failures = [], []
+    with connected() as cluster:
+        versions = served_kinds(cluster)
+        found = list(listed_jobs(cluster, versions, kind, namespace, {"labelSelector": selector})) if selector else []
+        if selector and not found:
+            failures.append(f"no job matches {selector}")
+        for own_kind, name in names:
+            try:
+                found.append(find_one(cluster, versions, own_kind, namespace, name))
+            except click.UsageError:
+                raise
+            except click.ClickException as error:
+                failures.append(error.message)
+        for each in found:
+            try:
+                change(cluster, each, {"dryRun": "All"} if given["dry_run"] else {})
+                changed.append({"namespace": each.obj["metadata"]["namespace"], "name": str(each)})
+            except (ApiError, click.ClickException) as error:
+                failures.append(f"{each}: {error.message}")
+    said = f"{done} (dry run)" if given["dry_run"] else done
+    if changed:
+        where = " in namespace {namespace}" if everywhere else ""
+        show(changed, given["output"], lambda *_: [f"{each['name']} {said}{where.format(**each)}" for each in changed])
+    for failure in failures:
+        click.echo(f"Error: {printable(failure)}", err=True)
+    if failures:
+        raise SystemExit(1)
+
+
+def _named(words: Sequence[str], selector: str) -> tuple[str, list[tuple[str, str]]]:
+    """Return the kind that is given for all, and each name with its kind; "" stands for any kind."""
+    is_name = len(words) == 1 and not selector and words[0] in SHORT_NAMES
+    kind = kind_of(words[0]) if words and "/" not in words[0] and not is_name else ""
+    names = []
+    for word in words[bool(kind) :]:
+        own, slash, name = word.rpartition("/")
+        names.append(
+            ((kind_of(own) or checked_name(own.lower(), "kind")) if slash else kind, checked_name(name, "name"))
+        )
+    if kind and not names and kind not in _SOURCES:
+        raise click.UsageError(f"give the name of the {kind}; to select by labels, use kubectl")
+    if others := sorted({own for own, _ in names} & {"queue", "node"}):
+        raise click.UsageError(f"a {others[0]} is no job that this command changes; use kubectl")
+    return kind, names
+
+
+def listed_jobs(
+    cluster: Cluster, versions: dict[kinds.Source, str], kind: str, namespace: str, query: dict[str, str]
+) -> Iterator[Found]:
+    """Yield the workloads that match a query. Without a kind, those of all kinds that the user may list, but none that
+    belongs to another that is found."""
+    found = []
+    for source, version in versions.items():
+        if source.name == kind or (not kind and source.name not in _SERVICES):
+            resource = source.resource(version)
+            try:
+                listed = cluster.request("GET", resource.path(namespace), query=query)
+            except ApiError as error:
+                if kind or error.status not in (403, 404) or source is kinds.JOB:
+                    raise
+                continue
+            found += [Found(source, resource, obj) for obj in items(listed, "items")]
+    uids = {each.obj["metadata"]["uid"] for each in found}
+    for each in found:
+        if not any(owner.get("uid") in uids for owner in items(each.obj, "metadata.ownerReferences")):
+            yield each
+
+
+def served_kinds(cluster: Cluster) -> dict[kinds.Source, str]:
+    """Return the kinds of jobs that a cluster has, with their versions."""
+    return cluster.run(served(cluster.client.get, _SOURCES.values()))
+
+
+def find_one(cluster: Cluster, versions: dict[kinds.Source, str], kind: str, namespace: str, name: str) -> Found:
+    """Return the job of a name that `jobs` prints; `kind` may be "". Raises `click.ClickException` or `ApiError`."""
+    if not kind or kind in _SOURCES:
+        found = list(listed_jobs(cluster, versions, kind, namespace, {"fieldSelector": f"metadata.name={name}"}))
+    elif any(kind == each.name for each in (*PLAIN, *pod_groups.POD_GROUPS)):
+        found = _plain(cluster, kind, namespace, name)
+    else:
+        return _owner_of_pods(cluster, kind, namespace, name)
+    stem, _, index = name.rpartition("-")
+    if not found and kind == kinds.LEADER_WORKER_SET.name and (replica := number_in(index)) is not None:
+        sets = listed_jobs(cluster, versions, kind, namespace, {"fieldSelector": f"metadata.name={stem}"})
+        found = [each._replace(replica=replica) for each in sets if replica < (at(each.obj, "spec.replicas") or 0)]
+    if not found:
+        raise NotFoundError(f"there is no {kind or 'job'} {name} in namespace {namespace}; see `vcsched jobs -A`")
+    if found[1:]:
+        raise click.ClickException(f"{name} is ambiguous; write {' or '.join(map(str, found))}")
+    return found[0]
+
+
+def _plain(cluster: Cluster, kind: str, namespace: str, name: str) -> list[Found]:
+    """Return the first object of this name among `PLAIN` and the groups of pods, or none."""
+    versions = {each: "v1" for each in PLAIN if each.name == kind}
+    for source, version in (versions or cluster.run(served(cluster.client.get, pod_groups.POD_GROUPS))).items():
+        if obj := cluster.find(source.resource(version).path(namespace, name)):
+            return [Found(source, source.resource(version), obj)]
+    pods = items(cluster.request("GET", KINDS[Pod].path(namespace)), "items") if kind == POD.name else []
+    for source in pod_groups.LABELLED:
+        if any(pod_groups.group_name(source, pod) == name for pod in pods):
+            return [Found(source, KINDS[Pod], {"metadata": {"namespace": namespace, "name": name, "uid": name}})]
+    return []
+
+
+def _owner_of_pods(cluster: Cluster, kind: str, namespace: str, name: str) -> Found:
+    """Find a workload of a kind that is not built in, such as one of `--workload-kinds`, by a pod that it controls.
+    Raises `click.UsageError` for anything else, so that no other kind of object is changed."""
+    for pod in items(cluster.request("GET", KINDS[Pod].path(namespace)), "items"):
+        for owner in items(pod, "metadata.ownerReferences"):
+            group, _, version = owner["apiVersion"].rpartition("/")
+            is_custom = "." in group  # unlike a DaemonSet
+            if not (is_custom and owner.get("controller")) or (owner["kind"].lower(), owner["name"]) != (kind, name):
+                continue
+            api = f"/apis/{checked_name(group, 'group')}/{checked_name(version, 'version')}"
+            for each in items(cluster.find(api), "resources"):
+                if each.get("kind") == owner["kind"] and "/" not in each["name"]:
+                    source = kinds.Source(kind, owner["kind"], group, (version,), each["name"])
+                    resource = source.resource(version)
+                    return Found(source, resource, cluster.request("GET", resource.path(namespace, name)))
+    raise click.UsageError(f"{kind}/{name} is no job with pods in namespace {namespace}{suggested_kind(kind)}")
+
+
+def send_command(cluster: Cluster, action: str, resource: Resource, obj: Any, query: dict[str, str]) -> Any:
+    """Ask the controller of a vcjob or Queue for an action, and return the Command."""
+    meta = obj["metadata"]
+    target = {"apiVersion": resource.api_version, "kind": resource.kind, "name": meta["name"], "uid": meta["uid"]}
+    own = {"generateName": f"{meta['name'][:40]}-{action.lower()}-", "ownerReferences": [target]}
+    command = {"apiVersion": COMMAND.api_version, "kind": COMMAND.kind, "metadata": own, "action": action}
+    return cluster.request("POST", COMMAND.path(meta.get("namespace", "default")), command | {"target": target}, query)
+
+
+def set_suspended(cluster: Cluster, found: Found, query: dict[str, str], *, value: bool) -> None:
+    """Suspend or resume a workload. Its controller then deletes or creates the pods."""
+    resumes_vcjob = not value and found.source.status_of(found.obj).is_aborted
+    if not resumes_vcjob and (end := end_of(found)):
+        advice = "there is nothing to suspend" if value else "it cannot be resumed; submit a new job"
+        raise click.ClickException(f"it has already {end}, so {advice}")
+    if found.source is VCJOB:
+        if value or resumes_vcjob:
+            send_command(cluster, "AbortJob" if value else "ResumeJob", found.resource, found.obj, query)
+        return
+    if not found.source.suspend:
+        raise click.ClickException(f"a {found.source.kind} cannot be suspended; scale it down or cancel it")
+    if value and (refusal := _why_not_suspended(found)):
+        raise click.ClickException(refusal)
+    if kueue_workloads.set_active(cluster, found.obj, query, value=not value):
+        return
+    if found.source is kinds.JOB and deferred.is_deferred(found.obj):
+        deferral.set_suspended(cluster, found.obj, query, value=value)
+        return
+    patch: Any = value
+    for name in reversed(found.source.suspend.split(".")):
+        patch = {name: patch}
+    patched = cluster.request("PATCH", found.path, patch, query)
+    if bool(at(patched, found.source.suspend)) != value:
+        raise click.ClickException(f"its operator does not know {found.source.suspend}; upgrade that")
+
+
+def _why_not_suspended(found: Found) -> str:
+    """Return why an operator would reject or undo the suspension of a workload, or ""."""
+    for owner in items(found.obj, "metadata.ownerReferences"):
+        if owner.get("controller") and owner["kind"] in ("JobSet", "TrainJob", "MPIJob"):
+            return f"it is controlled by {owner['kind'].lower()}/{owner['name']}; suspend that"
+    if found.source.kind == "RayJob":
+        if at(found.obj, "spec.clusterSelector"):
+            return "KubeRay cannot suspend a RayJob with spec.clusterSelector; cancel it"
+        if not at(found.obj, "spec.shutdownAfterJobFinishes"):
+            return "KubeRay suspends a RayJob only with spec.shutdownAfterJobFinishes: true; set that, or cancel it"
+    return ""

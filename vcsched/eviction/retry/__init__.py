@@ -1,0 +1,1 @@
+"""When a job that has evicted nothing searches again."""

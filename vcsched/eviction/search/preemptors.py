@@ -1,0 +1,233 @@
+"""The pending jobs that may evict, by queue and in equivalence classes.
+
+In a full cluster thousands of jobs are pending and evictions can help few of them. An action therefore judges one job
+of each class, and neither sorts nor tries the members of a class until the victim index shows that it could be helped.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Hashable, Iterable, Iterator
+from itertools import chain
+from typing import TYPE_CHECKING, Any
+
+from vcsched.columns.change_log import Cursor
+from vcsched.eviction.search.further_pods import PODS_PER_TURN, may_grow
+from vcsched.eviction.victims.shares import limits_go_by_amounts
+from vcsched.framework import orders
+from vcsched.framework.faults import FAULTS
+from vcsched.framework.signatures import job_signature, signature_version
+from vcsched.model.status import PIPELINED, STATUSES
+from vcsched.placement.eligibility import may_be_placed
+
+if TYPE_CHECKING:
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.queue import Queue
+    from vcsched.model.task import Task
+
+EquivalenceClass = list["Job"]
+"""Jobs with the same signature. The first one stands for all."""
+
+
+def is_starving(ssn: Session, job: Job) -> bool:
+    """Return whether a job has pending pods, may be placed, and is below what the plugins let it evict for."""
+    return _may_evict(ssn, job) and ssn.job_starving(job)
+
+
+def _is_growing(ssn: Session, job: Job) -> bool:
+    """Return whether a job has its minimum, and may evict for further pods."""
+    return job.has_started() and may_grow(ssn, job) and _may_evict(ssn, job)
+
+
+def _may_evict(ssn: Session, job: Job) -> bool:
+    """Nothing is evicted for a gang whose replacement pods have not been created yet, for a job that has just lost
+    its freed resources to another scheduler, or for one that waits for new nodes."""
+    state = ssn.cluster_state
+    if (job.key not in state.placeable and job.key not in state.best_effort) or job in ssn.cache.successors.expected:
+        return False
+    pause = ssn.cache.evictor.overtaken.pause_of(job, ssn.steady)
+    if pause is not None and not ssn.compat.ignores_foreign_nominations:
+        ssn.wake_in(pause.until - ssn.steady)
+        return False
+    return may_be_placed(ssn, job) and not ssn.awaits_nodes(job)
+
+
+def pending_jobs(ssn: Session) -> list[Job]:
+    """Return all admitted jobs with pods that wait for a node."""
+    state = ssn.cluster_state
+    return [job for job in dict.fromkeys(chain(state.placeable.values(), state.best_effort.values())) if _waits(job)]
+
+
+def _waits(job: Job) -> bool:
+    return job.queue is not None and not job.pending_phase and bool(job.placeable or job.counts[STATUSES])
+
+
+class Preemptors:
+    """The pending jobs of each queue that an action has found eligible, kept over sessions.
+
+    Key: a queue. Value: the equivalence classes that the action's `judge` accepted. A queue is judged again when the
+    queue log names it; all are when `version` changes. A job's signature is computed when it is first needed, and again
+    when the job log names the job.
+    """
+
+    def __init__(self) -> None:
+        self._jobs: Cursor[Job] = Cursor()
+        self._queues: Cursor[Queue] = Cursor()
+        self._pending: dict[Queue, dict[Job, Hashable]] = {}  # with the signature, or None
+        self._queue_of: dict[Job, Queue] = {}
+        self._eligible: dict[Queue, list[EquivalenceClass]] = {}
+        self._version: Hashable = None
+        self._signature_version: Hashable = None
+
+    def find(
+        self,
+        ssn: Session,
+        may_evict: Callable[[Queue], bool],
+        judge: Callable[[Queue, Iterable[Job]], Iterable[Job]],
+        version: Hashable = None,
+    ) -> list[EquivalenceClass]:
+        """Return the eligible classes. `may_evict` rules out a whole queue. `judge` is given one job of each class of
+        a queue, and returns the eligible ones."""
+        jobs, queues = self._jobs.take(ssn.cluster_state.job_log), self._queues.take(ssn.cluster_state.queue_log)
+        if jobs is None or self._signature_version != signature_version(ssn):
+            self._signature_version = signature_version(ssn)
+            self._pending, self._queue_of, self._eligible = {}, {}, {}
+            jobs, queues = pending_jobs(ssn), None
+        self._note(jobs)
+        if queues is None or self._version != version:
+            self._version, self._eligible = version, {}
+            queues = self._pending
+        for queue in queues:
+            self._eligible.pop(queue, None)
+            if queue in self._pending and may_evict(queue):
+                classes = self._classes(ssn, self._pending[queue])
+                if eligible := [classes[job] for job in judge(queue, classes)]:
+                    self._eligible[queue] = eligible
+        return [members for eligible in self._eligible.values() for members in eligible]
+
+    def _note(self, jobs: Iterable[Job]) -> None:
+        for job in jobs:
+            before = self._queue_of.pop(job, None)
+            if before is not None:
+                del self._pending[before][job]
+                if not self._pending[before]:
+                    del self._pending[before]
+            if job.queue is not None and _waits(job):
+                self._queue_of[job] = job.queue
+                self._pending.setdefault(job.queue, {})[job] = None
+
+    def _classes(self, ssn: Session, jobs: dict[Job, Hashable]) -> dict[Job, EquivalenceClass]:
+        classes: dict[Hashable, EquivalenceClass] = {}
+        for job, signature in jobs.items():
+            if signature is None:
+                signature = jobs[job] = job_signature(ssn, job) if ssn.cluster_state.uses_caches else job
+            classes.setdefault(signature, []).append(job)
+        return {members[0]: members for members in classes.values()}
+
+
+class PreemptorQueue:
+    """The starving jobs of one queue in job order, without the classes that no eviction can help at present.
+
+    `members` lists those that have been queued so far. With `grows`, the jobs that have their minimum follow the
+    starving ones of their priority, and take turns for as long as they gain pods.
+    """
+
+    def __init__(self, ssn: Session, could_help: Callable[[Task], bool] | None, *, grows: bool = False) -> None:
+        self._ssn, self._could_help, self._grows = ssn, could_help, grows
+        self._waiting, self._growing = orders.job_queue(ssn), orders.job_queue(ssn)
+        self._key = ssn.job_order.sort_key()
+        self._last: tuple[Any, ...] = ()  # the position in job order of the job that was popped last
+        self._deferred: list[EquivalenceClass] = []
+        self.members: list[Job] = []
+
+    def add(self, jobs: EquivalenceClass) -> None:
+        """Add a class. One that holds nothing cannot change before its queue's turn, so it is examined only then."""
+        if self._key is not None and jobs[0].is_all_pending():
+            self._deferred.append(jobs)
+            return
+        for job in jobs:
+            self._push(job)
+
+    def _push(self, job: Job) -> None:
+        if is_starving(self._ssn, job):
+            self._waiting.push(job)
+            self.members.append(job)
+        elif self._grows and _is_growing(self._ssn, job):
+            self._growing.push(job)
+
+    def further_pods(self, job: Job) -> int:
+        """Return for how many pods above its minimum the job that has the turn may evict."""
+        if not self._grows or job.placeable <= job.missing_pods() or not may_grow(self._ssn, job):
+            return 0
+        return int(not self._ssn.job_starving(job)) if self._waiting or self._growing else PODS_PER_TURN
+
+    def __iter__(self) -> Iterator[Job]:
+        """Yield the jobs in order. When one has been pipelined, the deferred classes are examined again, because its
+        victims may have freed more than it needs."""
+        self._review()
+        while self._waiting or self._growing:
+            job = self._pop()
+            before = job.counts[PIPELINED]
+            yield job
+            if job.counts[PIPELINED] > before:
+                self._review()
+                if self._grows and may_grow(self._ssn, job):
+                    self._growing.push(job)
+
+    def _pop(self) -> Job:
+        if not self._waiting:
+            return self._growing.pop()
+        job = self._waiting.pop()
+        if self._growing:
+            rival = self._growing.pop()
+            if rival.priority > job.priority and self._ssn.job_less(rival, job):
+                self._waiting.push(job)
+                return rival
+            self._growing.push(rival)
+        if self._deferred:
+            self._last = self._position(job)
+        return job
+
+    def _review(self) -> None:
+        deferred, self._deferred = self._deferred, []
+        for jobs in deferred:
+            if self._is_beyond_help(jobs[0]):
+                self._deferred.append(jobs)
+                continue
+            for job in jobs:
+                if not self._last or self._position(job) > self._last:
+                    self._push(job)
+
+    def _is_beyond_help(self, job: Job) -> bool:
+        try:
+            return self._could_help is not None and not any(map(self._could_help, distinct_tasks(job)))
+        except FAULTS:
+            return False  # the fault recurs in the job's own turn, where it is reported
+
+    def _position(self, job: Job) -> tuple[Any, ...]:
+        assert self._key is not None, "nothing is deferred if jobs can only be compared"
+        return self._key(job), job.created, job.key
+
+
+def distinct_tasks(job: Job) -> Iterable[Task]:
+    """Return one pending task of the job for each form."""
+    tasks = job.pending.values()
+    return tasks if len(tasks) < 2 else {task.form: task for task in tasks}.values()
+
+
+def by_queue(
+    ssn: Session, classes: Iterable[EquivalenceClass], could_help: Callable[[Task], bool] | None, *, grows: bool = False
+) -> dict[Queue, PreemptorQueue]:
+    """Distribute the classes among the queues that have a preemptor. With no `could_help`, every job gets a turn."""
+    if not limits_go_by_amounts(ssn) or not ssn.cluster_state.uses_caches:
+        could_help = None
+    found: dict[Queue, PreemptorQueue] = {}
+    for jobs in classes:
+        queue = jobs[0].queue
+        assert queue is not None
+        if queue not in found:
+            if not any(is_starving(ssn, job) or (grows and _is_growing(ssn, job)) for job in jobs):
+                continue
+            found[queue] = PreemptorQueue(ssn, could_help, grows=grows)
+        found[queue].add(jobs)
+    return found

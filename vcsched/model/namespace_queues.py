@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from vcsched.model.amounts import resources
 from vcsched.model.amounts.quantity import QuantityError
-from vcsched.model.queue import ROOT
+from vcsched.model.queue import ROOT, lineage
 
 if TYPE_CHECKING:
     from vcsched.kube.objects import NamespaceQueue, QueueSpec
@@ -57,7 +57,8 @@ def judge(objects: Mapping[str, NamespaceQueue], queues: Mapping[str, Queue], ha
         obj, chain = objects[key], chains[key]
         verdict = _authorized(obj, chain[-1], objects, queues)
         if not verdict.reason:
-            above = [objects[name].spec for name in chain[:-1]] + _with_ancestors(verdict.top, queues)
+            above = [objects[name].spec for name in chain[:-1]]
+            above += [each.obj.spec for each in lineage(queues.get(verdict.top), queues)]
             reason, message = "", ""
             if not has_tree:
                 reason, message = (
@@ -98,14 +99,6 @@ def _authorized(
         message = f"Queue {top} does not allow namespace {namespace}; add it to that Queue's spec.allowedNamespaces"
         return Verdict(top, False, "NamespaceNotAllowed", message)
     return Verdict(top, True)
-
-
-def _with_ancestors(name: str, queues: Mapping[str, Queue]) -> list[QueueSpec]:
-    found: dict[str, QueueSpec] = {}
-    while name in queues and name not in found:
-        found[name] = queues[name].obj.spec
-        name = found[name].parent or ROOT
-    return list(found.values())
 
 
 def _excess(spec: QueueSpec, parent: str, above: list[QueueSpec], promised: dict[tuple[str, str, str], float]) -> str:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from itertools import chain
 from typing import TYPE_CHECKING
 
@@ -69,6 +69,20 @@ class Queue:
 
     def __repr__(self) -> str:
         return f"Queue({self.name})"
+
+
+def lineage(queue: Queue | None, queues: Mapping[str, Queue], default_parent: str = ROOT) -> list[Queue]:
+    """Return a queue and its ancestors, nearest first. The list ends at the root, a missing parent or a loop."""
+    found: dict[Queue, None] = {}
+    while queue is not None and queue not in found:
+        found[queue] = None
+        queue = None if queue.name == ROOT else queues.get(queue.obj.spec.parent or default_parent)
+    return list(found)
+
+
+def with_named_parents(queue: Queue | None, queues: Mapping[str, Queue]) -> list[Queue]:
+    """Return a queue and those from which it inherits annotations. The root is one only where a spec names it."""
+    return lineage(queue, queues, "")
 
 
 class Queues:

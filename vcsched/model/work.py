@@ -24,6 +24,7 @@ from vcsched.kube.keys import (
 )
 from vcsched.model.amounts.resources import CPU
 from vcsched.model.gotext import parse_bool
+from vcsched.model.queue import with_named_parents
 
 if TYPE_CHECKING:
     from vcsched.model.queue import Queue
@@ -90,19 +91,10 @@ def hours_text(gpu_hours: float, cpu_hours: float) -> str:
     return f"{hours:,.{1 if hours >= 1 else 2}f} {unit}-hours" if hours >= 0.005 else ""
 
 
-def with_ancestors(queue: Queue | None, queues: Mapping[str, Queue]) -> list[Queue]:
-    """Return a queue and those from which it inherits annotations, nearest first."""
-    found: list[Queue] = []
-    while queue is not None and queue not in found:  # parents may form a cycle
-        found.append(queue)
-        queue = queues.get(queue.obj.spec.parent)
-    return found
-
-
 def protection_limit_s(queue: Queue | None, queues: Mapping[str, Queue]) -> float:
     """Return the shortest protection limit of a queue and its ancestors; infinity if they have none."""
     limit = inf
-    for each in with_ancestors(queue, queues):
+    for each in with_named_parents(queue, queues):
         if (stated := _stated_s(each.obj.metadata.annotations, PROTECTION_LIMIT)) is not None:
             limit = min(limit, stated)
     return limit
@@ -140,13 +132,9 @@ def _asked_runtime_s(task: Task, queues: Mapping[str, Queue]) -> float:
         return longest
     if job.obj is not None:
         longest = max(longest, _stated_s(job.obj.metadata.annotations) or 0.0)
-    queue = job.queue
-    for _ in range(len(queues)):  # parents may form a cycle
-        if queue is None:
-            break
+    for queue in with_named_parents(job.queue, queues):
         if (stated := _stated_s(queue.obj.metadata.annotations)) is not None:
             return max(longest, stated)
-        queue = queues.get(queue.obj.spec.parent)
     return longest
 
 

@@ -8,7 +8,7 @@ import numpy as np
 
 from vcsched.columns.space import PODS
 from vcsched.kube import keys
-from vcsched.model.queue import ROOT
+from vcsched.model.queue import ROOT, lineage
 
 if TYPE_CHECKING:
     from vcsched.columns.space import Space
@@ -105,9 +105,4 @@ class Capabilities:
 
     def _way_up(self, queue: Queue) -> list[str]:
         """Return the names of a queue and its ancestors. A loop or a missing parent ends the list."""
-        names: list[str] = []
-        at: Queue | None = queue
-        while at is not None and at.name not in names:
-            names.append(at.name)
-            at = self._state.queues.get(at.obj.spec.parent or ROOT)
-        return names
+        return [each.name for each in lineage(queue, self._state.queues)]

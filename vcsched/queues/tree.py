@@ -14,7 +14,7 @@ import numpy as np
 
 from vcsched.columns.table import FloatArray, IntArray
 from vcsched.columns.tree_sums import TreeSums
-from vcsched.model.queue import ROOT, Queue, rows_of
+from vcsched.model.queue import ROOT, Queue, lineage, rows_of
 
 Path = tuple[int, ...]
 
@@ -119,37 +119,24 @@ def grow(queues: Mapping[str, Queue]) -> Tree:
 
 
 def _place(tree: Tree, queues: Mapping[str, Queue], queue: Queue) -> None:
-    """Go from a queue up to an ancestor with a known path, and set the paths of all queues in between."""
-    way: dict[str, Queue] = {}
-    at, fault = queue, ""
-    while at.name not in tree.paths and at.name not in tree.faults:
-        if at.name in way:
-            names = list(way)
-            fault = _loop(names[names.index(at.name) :])
-            break
-        way[at.name] = at
-        parent = parent_of(at)
-        if parent not in queues:
-            fault = f"parent {parent} of queue {at.name} does not exist; create it or change spec.parent"
-            break
-        at = queues[parent]
-    fault = fault or tree.faults.get(at.name, "")
-    path = () if fault else tree.paths[at.name]
-    for below in reversed(way.values()):
-        if fault:
-            tree.faults[below.name] = fault
-        else:
-            path = (*path, below.row)
-            tree.paths[below.name] = path
+    """Record the paths of a queue and its ancestors, or the fault that they share."""
+    line = lineage(queue, queues)
+    if line[-1].name != ROOT:
+        fault = next((tree.faults[each.name] for each in line if each.name in tree.faults), "") or _fault(line, queues)
+        tree.faults.update({each.name: fault for each in reversed(line)})
+        return
+    rows = [each.row for each in reversed(line)]
+    for depth, each in enumerate(reversed(line), 1):
+        if each.name not in tree.paths:
+            tree.paths[each.name] = tuple(rows[:depth])
 
 
-def _loop(names: list[str]) -> str:
-    if len(names) == 1:
-        return f"queue {names[0]} is its own parent; change its spec.parent"
-    ring = " → ".join([*names, names[0]])
+def _fault(line: list[Queue], queues: Mapping[str, Queue]) -> str:
+    """Return why a lineage does not reach the root."""
+    names, parent = [each.name for each in line], line[-1].obj.spec.parent or ROOT
+    if parent not in queues:
+        return f"parent {parent} of queue {names[-1]} does not exist; create it or change spec.parent"
+    if parent == names[-1]:
+        return f"queue {parent} is its own parent; change its spec.parent"
+    ring = " → ".join([*names[names.index(parent) :], parent])
     return f"queues are each other's parents: {ring}; change spec.parent of one of them"
-
-
-def parent_of(queue: Queue) -> str:
-    """The name of the parent; the root where none is named."""
-    return queue.obj.spec.parent or ROOT

@@ -21,7 +21,7 @@ from vcsched.columns.tree_sums import TreeSums
 from vcsched.model.amounts import resources
 from vcsched.model.amounts.gpu_types import is_typed
 from vcsched.model.amounts.quantity_text import Unit, render
-from vcsched.model.queue import ROOT
+from vcsched.model.queue import ROOT, lineage
 from vcsched.model.rules.devices import amounts as device_amounts
 
 if TYPE_CHECKING:
@@ -139,13 +139,7 @@ def charged_devices(cluster_state: ClusterState, queue: Queue) -> dict[str, int]
 
 def _way(queues: Mapping[str, Queue], queue: Queue) -> list[int]:
     """Return the rows of a queue and its ancestors. Without a root queue there are no ancestors."""
-    way = {queue.name: queue}
-    while ROOT in queues and queue.name != ROOT:
-        above = queues.get(queue.obj.spec.parent or ROOT)
-        if above is None or above.name in way:
-            break
-        way[above.name] = queue = above
-    return [queue.row for queue in way.values()]
+    return [each.row for each in lineage(queue, queues)] if ROOT in queues else [queue.row]
 
 
 def _same(shown: Any, names: list[str], held: list[float]) -> bool:

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.columns.space import PODS
 from vcsched.model.amounts.algebra import tolerance
+from vcsched.model.queue import with_named_parents
 from vcsched.model.status import PIPELINED
 
 if TYPE_CHECKING:
@@ -71,10 +72,8 @@ def heeds_groups(ssn: Session) -> bool:
 
 def end_turn(ssn: Session, borrower: Queue) -> None:
     """Put a queue that has just borrowed, and its ancestors, behind the queues that are otherwise equal to them."""
-    queue: Queue | None = borrower
-    while queue is not None and queue.borrowed_at != ssn.cluster_state.changes:  # parents may form a cycle
+    for queue in with_named_parents(borrower, ssn.queues):
         queue.borrowed_at = ssn.cluster_state.changes
-        queue = ssn.queues.get(queue.obj.spec.parent)
 
 
 def main_resource(wanted: dict[int, float], share: Sequence[float], types: TypeColumns | None = None) -> int | None:

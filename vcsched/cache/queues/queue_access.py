@@ -20,7 +20,7 @@ from vcsched.kube.link import Event
 from vcsched.kube.printable import printable
 from vcsched.model import podflags
 from vcsched.model.namespace_queues import queue_name
-from vcsched.model.queue import ROOT, is_restricted
+from vcsched.model.queue import ROOT, is_restricted, with_named_parents
 from vcsched.model.status import TERMINATED
 
 if TYPE_CHECKING:
@@ -182,12 +182,8 @@ def _restrictions(queues: Mapping[str, Queue]) -> Restrictions:
     found: Restrictions = {}
     if not lists:
         return found
-    for name in queues:
-        above = name
-        seen: set[str] = set() if name == ROOT else {ROOT}
-        while above in queues and above not in seen:
-            seen.add(above)
-            if above in lists:
-                found.setdefault(name, {})[above] = lists[above]
-            above = queues[above].obj.spec.parent
+    for name, queue in queues.items():
+        for each in with_named_parents(queue, queues):
+            if each.name in lists and (each is queue or each.name != ROOT):
+                found.setdefault(name, {})[each.name] = lists[each.name]
     return found

@@ -15,7 +15,8 @@ from vcsched.daemon.questions.states import PENDING, count_live
 from vcsched.daemon.questions.waiting import listed, waiting_of
 from vcsched.model.amounts import resources
 from vcsched.model.amounts.gpu_types import is_set_of_types
-from vcsched.model.work import ignored_durations, protection_limit_s, with_ancestors
+from vcsched.model.queue import with_named_parents
+from vcsched.model.work import ignored_durations, protection_limit_s
 from vcsched.reporting.queue_statuses import charged_devices
 
 if TYPE_CHECKING:
@@ -46,7 +47,7 @@ def queue(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) 
         waiting=listed(cache, scheduler, waiting_of(cache, jobs.values()), SHOWN, args.get("hidden", ())),
         queue_usage=usage(cache, scheduler, found, args.get("hidden", ())) if found is not None else None,
         protection_limit_seconds=protection_limit(cache, found),
-        warnings=ignored_annotations(with_ancestors(found, cache.cluster_state.queues)),
+        warnings=ignored_annotations(with_named_parents(found, cache.cluster_state.queues)),
     )
 
 

@@ -11,7 +11,7 @@ import msgspec
 from vcsched.kube.keys import NODE_GROUP_LIMITS
 from vcsched.kube.objects import NodeGroupAffinity, Quantities, QueueAffinity
 from vcsched.model.amounts import resources
-from vcsched.model.queue import ROOT
+from vcsched.model.queue import lineage
 
 if TYPE_CHECKING:
     from vcsched.model.queue import Queue
@@ -58,14 +58,8 @@ class Rule:
 
 def affinity_of(queue: Queue, ancestors: Mapping[str, Queue]) -> tuple[NodeGroupAffinity, NodeGroupAffinity]:
     """Return the affinity and anti-affinity of a queue, or else of its nearest ancestor in `ancestors` that has one."""
-    seen = {queue.name}
-    while queue.obj.spec.affinity is None and queue.name != ROOT:
-        parent = ancestors.get(queue.obj.spec.parent or ROOT)
-        if parent is None or parent.name in seen:
-            break
-        seen.add(parent.name)
-        queue = parent
-    affinity = queue.obj.spec.affinity or QueueAffinity()
+    stated = [each.obj.spec.affinity for each in lineage(queue, ancestors) if each.obj.spec.affinity is not None]
+    affinity = stated[0] if stated else QueueAffinity()
     return affinity.node_group_affinity or _NO_GROUPS, affinity.node_group_anti_affinity or _NO_GROUPS
 
 

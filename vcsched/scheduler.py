@@ -130,7 +130,9 @@ class Scheduler:
                 plugin.prefetch_state(self.cache.config_maps, self.cache.plugin_state, self.cache.steady())
             except FAULTS:
                 log.exception("plugin %s could not ask for its state", opening.plugin)
-        self.cache.namespace_queues.has_tree = configuration.is_hierarchical("capacity") and "proportion" not in names
+        limits = self.cache.cluster_state.limits
+        limits.configure(configuration)
+        self.cache.namespace_queues.has_tree = limits.is_hierarchical and "proportion" not in names
         self.configuration = configuration
         self._eviction_policy = EvictionPolicy.of(configuration.compatibility)
         self._usable = Usable(self.cache.cluster_state, configuration)
@@ -202,7 +204,7 @@ class Scheduler:
             plugins.append(
                 (Opening(ProtectedShare.name, len(self.configuration.tiers), _always), self._protected_share)
             )
-        if self._pod_limit.is_needed(self.diagnoser.capabilities):
+        if self._pod_limit.is_needed(self.cache.cluster_state.limits):
             plugins.append((Opening(PodLimit.name, len(self.configuration.tiers), _always), self._pod_limit))
         if self.cache.autoscaler.detect() or self._autoscaling.was_on:
             plugins.append((Opening(Autoscaling.name, len(self.configuration.tiers), _always), self._autoscaling))

@@ -28,7 +28,6 @@ if TYPE_CHECKING:
     from vcsched.model.scale_up import ScaleUp
     from vcsched.model.task import Task
     from vcsched.model.waiting.notes import Why
-    from vcsched.queues.limits import Capability
 
 
 class _Kind(NamedTuple):
@@ -105,17 +104,14 @@ class CapabilityLine:
                 if max(self._rooms.of(ssn, job, state.task, state.label).free.values(), default=0.0) < state.pods:
                     self._hold(job, state)
 
-    def _capabilities(self, queue: str) -> list[Capability]:
-        return self._ssn.diagnoser.capabilities.by_queue().get(queue, [])
-
     def _hold(self, job: Job, state: ScaleUp) -> None:
-        if self._capabilities(job.queue_name) and (state.is_confirmed or self._could_grow_for(job)):
+        if self._ssn.limits.over(job.queue_name) and (state.is_confirmed or self._could_grow_for(job)):
             self._holders[job] = state
             self._count(job, state, 1.0)
 
     def _count(self, job: Job, state: ScaleUp, sign: float) -> None:
         priority = job.priority - state.has_started  # further pods go only before jobs of a lower priority
-        for capability in self._capabilities(job.queue_name):
+        for capability in self._ssn.limits.over(job.queue_name):
             for column, amount in state.amounts:
                 if capability.most[column] < inf:
                     held = self._held.setdefault((capability.queue, column), {})
@@ -139,11 +135,11 @@ class CapabilityLine:
             if job in self._holders and job.is_pipelined():  # it is charged now
                 self._count(job, self._holders.pop(job), -1.0)
         self._placed = len(placed)
-        for capability in self._capabilities(queue):
+        for capability in self._ssn.limits.over(queue):
             lost = lost_in(self._ssn, capability.members).get(column, 0.0)
             by_priority = self._held.get((capability.queue, column), {})
             if held := lost + sum([amount for of, amount in by_priority.items() if of >= priority]):
-                left = min(left, capability.left(self._ssn.queue_table.cells.charged, column) - held)
+                left = min(left, capability.unused(column) - held)
         return left
 
     def _hint(self, queue: Queue, task: Task) -> RetryHint | None:

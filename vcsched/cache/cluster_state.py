@@ -27,6 +27,7 @@ from vcsched.columns.sparse import shrink
 from vcsched.columns.table import FloatArray
 from vcsched.model.lengths import Lengths
 from vcsched.model.waiting.passed_over import PassedOver
+from vcsched.queues.limits import Limits
 from vcsched.queues.table import QueueTable
 
 if TYPE_CHECKING:
@@ -84,6 +85,7 @@ class ClusterState:
         self.nodes = NodeTable(self.space)
         self.job_table = JobTable(self.space)
         self.queue_table = QueueTable(self.space)
+        self.limits = Limits(self)
 
         self.node_at: list[Node | None] = []
         self.nodes_by_name: dict[str, Node] = {}

@@ -109,6 +109,7 @@ class Session(SessionAliases):
         self.node_table: NodeSums = cluster_state.nodes
         self.job_table: JobSums = cluster_state.job_table
         self.queue_table: QueueSums = cluster_state.queue_table
+        self.limits = cluster_state.limits
         self.touched = cluster_state.news()
         self.total: FloatArray = np.zeros(0)
 

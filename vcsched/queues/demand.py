@@ -13,6 +13,9 @@ from vcsched.model.amounts.gpu_types import split_name
 from vcsched.model.status import SUCCEEDED
 
 if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+    from vcsched.columns.space import Space
     from vcsched.model.job import Job
     from vcsched.model.task import Request, Task
 
@@ -35,6 +38,12 @@ class Needs:
         """Return the name under which the job's share of a resource is judged: that with the fewest GPU types."""
         whole = [name for name, amount in self.types.items() if amount == self.amounts.get(resource)]
         return min([name for name in whole if split_name(name)[0] == resource], key=len, default=resource)
+
+
+def by_column(space: Space, amounts: Mapping[str, float]) -> dict[int, float]:
+    """Return the positive amounts by resource column. A resource without a column is left out."""
+    index = space.index
+    return {index[name]: amount for name, amount in amounts.items() if amount > 0 and name in index}
 
 
 def needed_tasks(job: Job) -> list[Task]:

@@ -1,21 +1,32 @@
-"""The capabilities of queues, for reasons. The plugins `proportion` and `capacity` enforce them."""
+"""The answer to "what may this queue use?". No other module reads the capability column of the queue table.
+
+A capability applies to the jobs of its queue and, in a hierarchy, of the queues below it. It has no effect unless
+`proportion` or `capacity` is configured. Those plugins enforce it together with the guarantees of other queues, and
+`pod-limit` enforces its entry `pods`.
+"""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, NamedTuple, Protocol
-
-import numpy as np
+from math import inf
+from typing import TYPE_CHECKING, Final, Protocol
 
 from vcsched.columns.space import PODS
 from vcsched.kube import keys
 from vcsched.model.queue import ROOT, lineage
+from vcsched.queues.tree import flat, grow
 
 if TYPE_CHECKING:
+    from collections.abc import Mapping
+
     from vcsched.columns.space import Space
-    from vcsched.columns.table import Cells
+    from vcsched.columns.table import Cells, FloatArray
     from vcsched.conf.configuration import Configuration
     from vcsched.model.queue import Queue
     from vcsched.queues.table import QueueTable
+    from vcsched.queues.tree import Tree
+
+ENFORCING_PLUGINS: Final = ("capacity", "proportion")
+_STALE: Final = (-1, -1)
 
 
 class QueueState(Protocol):
@@ -27,82 +38,145 @@ class QueueState(Protocol):
     global_version: int
 
 
-class Capability(NamedTuple):
-    """The most that a queue may use, by resource column. The queue and its descendants count against it: `members` has
-    their table rows by name. The limit on pods of a cohort is a capability of its own, with fewer members."""
+class Capability:
+    """One limit of the queue named `queue`. `most` has its amounts by resource column, and `members` the table rows of
+    the queues that count against it, by name."""
 
-    queue: str
-    most: list[float]
-    members: dict[str, int]
+    def __init__(self, table: QueueTable, queue: str, most: list[float]) -> None:
+        self._table, self.queue, self.most = table, queue, most
+        self.members: dict[str, int] = {}
+
+    def used(self, column: int) -> float:
+        """Return what the members are charged of a resource."""
+        charged = self._table.cells.charged[column]
+        return sum([charged[row] for row in self.members.values()], 0.0)
+
+    def unused(self, column: int) -> float:
+        """Return what the members leave of a resource. It is negative if they exceed the limit."""
+        return self.most[column] - self.used(column)
 
     def left(self, charged: Cells, column: int) -> float:
-        """Return what the members' charges leave of a resource."""
-        return self.most[column] - sum([charged[column][row] for row in self.members.values()], 0.0)
+        """Alias of `unused`."""
+        return self.unused(column)
+
+    def title(self, queue: str) -> str:
+        """Return how a message to a job of this queue names the limiting one, such as `team (above alice)`."""
+        return queue if queue == self.queue else f"{self.queue} (above {queue})"
 
 
-class Capabilities:
-    """Cache of the capabilities that apply to each queue, by its name, until a queue or the set of resources
-    changes."""
+class Limits:
+    """The capabilities that apply to each queue. They are cached until a queue, the set of resources or the
+    configuration changes. Queues are given by name, and amounts by resource column."""
 
-    def __init__(self, cluster_state: QueueState, configuration: Configuration) -> None:
-        self._state = cluster_state
-        self.are_enforced = any(entry.name in ("proportion", "capacity") for entry in configuration.entries())
-        self._is_tree = configuration.is_hierarchical("capacity")
-        self._limits_pods = not configuration.compatibility.ignores_pod_limits
-        self._version: tuple[int, int] = (-1, 0)
+    def __init__(self, state: QueueState) -> None:
+        self._state, self._table = state, state.queue_table
+        self.are_enforced, self.is_hierarchical, self._limits_pods = True, False, True
+        self._version, self._tree_version = _STALE, _STALE
         self._by_queue: dict[str, list[Capability]] = {}
+        self._tree = flat({})
+
+    def configure(self, configuration: Configuration) -> None:
+        """Apply a configuration."""
+        self.are_enforced = any(entry.name in ENFORCING_PLUGINS for entry in configuration.entries())
+        self.is_hierarchical = configuration.is_hierarchical("capacity")
+        self._limits_pods = not configuration.compatibility.ignores_pod_limits
+        self._version = self._tree_version = _STALE
+
+    # ------------------------------------------------------------------ which limits apply
+
+    def tree(self) -> Tree:
+        """Return the tree along which limits and shares apply. Without a hierarchy, each queue stands alone."""
+        if self._tree_version != (version := self._current_version()):
+            queues = self._state.queues
+            self._tree_version, self._tree = version, grow(queues) if self.is_hierarchical else flat(queues)
+        return self._tree
+
+    def lineage(self, queue: Queue) -> list[Queue]:
+        """Return the queues whose limits and shares apply to a queue, beginning with itself."""
+        return lineage(queue, self._state.queues) if self.is_hierarchical else [queue]
+
+    def over(self, queue: str) -> list[Capability]:
+        """Return the capabilities that apply to a queue, nearest first."""
+        return self.by_queue().get(queue) or []
 
     def by_queue(self) -> dict[str, list[Capability]]:
-        """Return for each queue its own capability and those of its ancestors. The result is the same object while they
-        are unchanged."""
-        version = self._state.global_version, self._state.space.width
-        if self.are_enforced and self._version != version:
-            self._version = version
-            if (found := self._read()) != self._by_queue:
+        """Return `over` for all queues that have a capability. The result is the same object while none changes."""
+        if self._version != (version := self._current_version()):
+            self._version, found = version, self._read() if self.are_enforced else {}
+            if _contents(found) != _contents(self._by_queue):
                 self._by_queue = found
         return self._by_queue
+
+    # ------------------------------------------------------------------ what they allow
+
+    def exceeded(self, queue: str, amounts: Mapping[int, float]) -> list[tuple[Capability, int]]:
+        """Return each capability and column that further amounts would exceed, beside what is in use."""
+        return [
+            (each, column)
+            for each in self.over(queue)
+            for column, amount in amounts.items()
+            if amount > 0 and each.most[column] < inf and amount > each.unused(column)
+        ]
+
+    def could_ever_hold(self, queue: str, amounts: Mapping[int, float]) -> bool:
+        """Return whether some amounts would be within the limits if nothing else ran."""
+        return all(amount <= each.most[column] for each in self.over(queue) for column, amount in amounts.items())
 
     def pod_limits(self) -> dict[int, float]:
         """Return, by the row of each queue that has one, its own limit on pods."""
         own = [each for name, found in self.by_queue().items() for each in found if each.queue == name]
-        return {each.members[each.queue]: each.most[PODS] for each in own if each.most[PODS] < np.inf}
+        return {each.members[each.queue]: each.most[PODS] for each in own if each.most[PODS] < inf}
+
+    @property
+    def stated(self) -> FloatArray:
+        """What each queue's own spec states, by resource and row. It is the input for dividing the cluster and for
+        showing a queue, and does not say what a job may use."""
+        stated: FloatArray = self._table.capability[:, : self._table.n]
+        return stated
+
+    # ------------------------------------------------------------------ reading the queues
+
+    def _current_version(self) -> tuple[int, int]:
+        return self._state.global_version, self._state.space.version
 
     def _read(self) -> dict[str, list[Capability]]:
-        queues = self._state.queues.values()
-        own = {
-            queue.name: Capability(queue.name, self._most(queue), {}) for queue in queues if queue.obj.spec.capability
-        }
-        of_pods: dict[str, Capability] = {}
-        for name in self._cohorts(own) if self._is_tree else []:
+        queues, table = self._state.queues.values(), self._table
+        own = {each.name: Capability(table, each.name, self._most(each)) for each in queues if each.obj.spec.capability}
+        of_cohorts: dict[str, Capability] = {}
+        for name in self._cohorts(own) if self.is_hierarchical else []:
             most = own[name].most
-            of_pods[name] = Capability(name, [each if c == PODS else np.inf for c, each in enumerate(most)], {})
-            most[PODS] = np.inf
+            of_cohorts[name] = Capability(table, name, [each if c == PODS else inf for c, each in enumerate(most)])
+            most[PODS] = inf
         found: dict[str, list[Capability]] = {}
         for queue in list(queues) if own else []:
-            for name in self._way_up(queue) if self._is_tree else [queue.name]:
-                for each in of_pods.get(name) if keys.PODS in queue.obj.spec.deserved else None, own.get(name):
-                    if each is not None:
-                        each.members[queue.name] = queue.row
-                        found.setdefault(queue.name, []).append(each)
+            is_in_cohort = keys.PODS in queue.obj.spec.deserved
+            for above in self.lineage(queue):
+                for capability in of_cohorts.get(above.name) if is_in_cohort else None, own.get(above.name):
+                    if capability is not None:
+                        capability.members[queue.name] = queue.row
+                        found.setdefault(queue.name, []).append(capability)
         return found
 
     def _cohorts(self, own: dict[str, Capability]) -> list[str]:
         """Return the parents whose limit on pods covers only the queues that deserve pods, as in Kueue. `migrate` of
         0.3.0 wrote them without a mark, but their top always deserves exactly its limit."""
-        deserved = self._state.queue_table.cells.deserved[PODS]
+        deserved = self._table.cells.deserved[PODS]
         members = {name: queue for name, queue in self._state.queues.items() if keys.PODS in queue.obj.spec.deserved}
-        limited = [name for name in members if name in own and own[name].most[PODS] < np.inf]
+        limited = [name for name in members if name in own and own[name].most[PODS] < inf]
         tops = {name for name in limited if own[name].most[PODS] == deserved[members[name].row]}
         tops &= {queue.obj.spec.parent for queue in members.values()}
-        return [name for name in limited if not tops.isdisjoint(self._way_up(members[name]))]
+        return [name for name in limited if any(each.name in tops for each in self.lineage(members[name]))]
 
     def _most(self, queue: Queue) -> list[float]:
-        most = self._state.queue_table.capability[:, queue.row].copy()
+        most: list[float] = self.stated[:, queue.row].tolist()
         if not self._limits_pods or queue.name == ROOT:  # Volcano writes the size of the cluster into the root
-            most[PODS] = np.inf
-        amounts: list[float] = most.tolist()
-        return amounts
+            most[PODS] = inf
+        return most
 
-    def _way_up(self, queue: Queue) -> list[str]:
-        """Return the names of a queue and its ancestors. A loop or a missing parent ends the list."""
-        return [each.name for each in lineage(queue, self._state.queues)]
+
+def _contents(by_queue: dict[str, list[Capability]]) -> dict[str, list[object]]:
+    """Return a value that is equal for equal capabilities. Members are listed once, under the limiting queue."""
+    return {
+        name: [(each.most, each.members) if each.queue == name else each.queue for each in found]
+        for name, found in by_queue.items()
+    }

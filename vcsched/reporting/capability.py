@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from vcsched.model.amounts.limits import Excess
+from vcsched.queues.demand import by_column
 from vcsched.queues.reasons import over_limit
 from vcsched.topology.topology import asks_for_topology
 
@@ -20,17 +21,18 @@ if TYPE_CHECKING:
     from vcsched.reporting.supply import JobDemand
 
 
-def over_capability(cache: SchedulerCache, job: Job, needs: Needs, capability: Capability) -> Why | None:
-    """Return why a job exceeds a capability beside the bound pods, or None. Holds of other jobs do not count."""
-    state, found = cache.cluster_state, []
-    for name, asked in needs.limited().items():
-        if asked > 0 and (column := state.space.index.get(name)) is not None:
-            charged, most = state.queue_table.cells.charged[column], capability.most[column]
-            taken = sum([charged[row] for row in capability.members.values()], 0.0)
-            if taken + asked > most and (bound := taken - _withheld(cache, job, capability, name)) + asked > most:
-                found.append(Excess(name, bound, most, asked))
-    above = "" if capability.queue == job.queue_name else f" (above {job.queue_name})"
-    return over_limit(capability.queue + above, found, needs) if found else None
+def over_capabilities(cache: SchedulerCache, job: Job, needs: Needs) -> list[Why]:
+    """Return a reason for each capability that a job exceeds beside the bound pods, without the holds of others."""
+    state = cache.cluster_state
+    if not state.limits.over(job.queue_name):
+        return []
+    wanted = by_column(state.space, needs.limited())
+    found: dict[Capability, list[Excess]] = {}
+    for capability, column in state.limits.exceeded(job.queue_name, wanted):
+        name, most = state.space.names[column], capability.most[column]
+        if (bound := capability.used(column) - _withheld(cache, job, capability, name)) + wanted[column] > most:
+            found.setdefault(capability, []).append(Excess(name, bound, most, wanted[column]))
+    return [over_limit(capability.title(job.queue_name), excesses, needs) for capability, excesses in found.items()]
 
 
 def _withheld(cache: SchedulerCache, job: Job, capability: Capability, name: str) -> float:

@@ -86,7 +86,7 @@ class NodeRequests:
         """Drop the requests of jobs that changed or left; those that still wait ask again. The pods of an attempt in
         progress keep their turn, or nodes would be bought for them and for others. Call it before `ask`."""
         state = ssn.cluster_state
-        if (capabilities := ssn.diagnoser.capabilities.by_queue()) is not self._capabilities:
+        if (capabilities := ssn.limits.by_queue()) is not self._capabilities:
             self._start_again(ssn, capabilities)
         if self._of_job:
             for key in (*state.departed, *ssn.touched):
@@ -140,7 +140,7 @@ class NodeRequests:
 
     def unasked(self, ssn: Session, queue: str) -> list[float]:
         """Return by column what a queue's jobs could still ask for; nothing while `begin` has a change to take in."""
-        caps = self._caps.get(queue) if ssn.diagnoser.capabilities.by_queue() is self._capabilities else None
+        caps = self._caps.get(queue) if ssn.limits.by_queue() is self._capabilities else None
         left: list[float] = np.min([cap.left(ssn) for cap in caps], axis=0).tolist() if caps else []
         return left or [0.0] * ssn.space.width
 

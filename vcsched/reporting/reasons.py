@@ -22,9 +22,8 @@ from vcsched.model.waiting.diagnosis import Diagnosis
 from vcsched.model.waiting.notes import Why
 from vcsched.model.waiting.texts import first_unfit
 from vcsched.model.waiting.words import counted, wait_text
-from vcsched.queues.limits import Capabilities
 from vcsched.reporting import preconditions, progress
-from vcsched.reporting.capability import over_capability, would_get_a_raise
+from vcsched.reporting.capability import over_capabilities, would_get_a_raise
 from vcsched.reporting.closed_nodes import closed_nodes, would_suffice
 from vcsched.reporting.domains import is_confined, recounted
 from vcsched.reporting.filters import refused_by_filters
@@ -55,7 +54,7 @@ class Diagnoser:
         self._cache, self._state, self._compat = cache, cache.cluster_state, configuration.compatibility
         self.supply = Supply(cache, usable)
         self._findings = Findings(self.supply)
-        self.capabilities = Capabilities(cache.cluster_state, configuration)
+        self.capabilities = cache.cluster_state.limits  # the name under which releases offered it
         self.borrowers: Borrowers | None = None
 
     def diagnose(self, job: Job, *, is_brief: bool = False) -> Diagnosis:
@@ -82,8 +81,7 @@ class Diagnoser:
 
     def over_capabilities(self, job: Job, needs: Needs) -> list[Why]:
         """Return a reason for each capability that a job with these needs would exceed."""
-        capabilities = self.capabilities.by_queue().get(job.queue_name, [])
-        return [why for each in capabilities if (why := over_capability(self._cache, job, needs, each)) is not None]
+        return over_capabilities(self._cache, job, needs)
 
     def _apart_from_resources(self, job: Job) -> Why | None:
         cache, queue, refusal = self._cache, job.queue, job.refusal
@@ -178,7 +176,7 @@ class Diagnoser:
         refusal = None if job.refusal is None else held_in_sums(self._cache, job, job.refusal)
         if held is None or refusal is None:
             return [why for why in (held, refusal) if why is not None]
-        if refusal.message is messages.QUEUE_HELD and job.queue_name in self.capabilities.by_queue():
+        if refusal.message is messages.QUEUE_HELD and self._state.limits.over(job.queue_name):
             return [refusal]  # a new node would not help
         is_separate = refusal.stage == codes.SHARE and refusal.message is not messages.SHARE_USED
         return [held, refusal] if is_separate else [held]
@@ -187,7 +185,7 @@ class Diagnoser:
         """Return the limits of a job that fits the nodes, with the advice to raise a capability if that starts it."""
         if len(limits) > 1 or limits[0].message is not messages.OVER_CAPABILITY:
             return limits
-        widest = self.capabilities.by_queue()[demand.job.queue_name][-1]
+        widest = self._state.limits.over(demand.job.queue_name)[-1]
         if not would_get_a_raise(self._cache, demand, widest):
             return limits
         advice = messages.RAISE_CAPABILITY(**limits[0].facts)

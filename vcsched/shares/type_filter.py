@@ -11,7 +11,8 @@ from vcsched.cache.gpu_types.scopes import TypeRules
 from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.framework.plugin import UNSCHEDULABLE
 from vcsched.model.task import Request
-from vcsched.queues.demand import needs_of
+from vcsched.queues.demand import by_column, needs_of
+from vcsched.queues.limits import ENFORCING_PLUGINS
 from vcsched.shares.reach import filters_of
 
 if TYPE_CHECKING:
@@ -33,7 +34,7 @@ OVER_TYPE_LIMIT: Final = (
 def type_rules(configuration: Configuration) -> TypeRules:
     """Return what decides under a configuration which types a pod can use."""
     filters = filters_of(configuration)
-    has_limits = any(entry.name in ("proportion", "capacity") for entry in configuration.entries())
+    has_limits = any(entry.name in ENFORCING_PLUGINS for entry in configuration.entries())
     return TypeRules(not configuration.compatibility.shares_count_all, filters.taints, filters.affinity, has_limits)
 
 
@@ -42,7 +43,7 @@ def unlimited_types(ssn: Session) -> list[int]:
     typed, table = ssn.type_columns.typed, ssn.queue_table
     if not typed:
         return []
-    is_named = (np.isfinite(table.capability) | (table.guarantee > 0))[:, table.alive]
+    is_named = (np.isfinite(ssn.limits.stated) | (table.guarantee[:, : table.n] > 0))[:, table.alive[: table.n]]
     return [column for column in typed if not is_named[column].any()]
 
 
@@ -98,12 +99,11 @@ class TypeFilter:
         ssn = self._ssn
         if not self._limited or not job.min_types:
             return True
-        for capability in ssn.diagnoser.capabilities.by_queue().get(job.queue_name, []):
-            if any(amount > capability.most[ssn.space.index[name]] for name, amount in job.min_types.items()):
-                ssn.refusals.record(job, ssn.diagnoser.over_capabilities(job, needs_of(job))[0])
-                ssn.retry_on_hint(job, ssn.blocked_jobs.later_if_changed())  # a new node may give it another type
-                return False
-        return True
+        if ssn.limits.could_ever_hold(job.queue_name, by_column(ssn.space, job.min_types)):
+            return True
+        ssn.refusals.record(job, ssn.diagnoser.over_capabilities(job, needs_of(job))[0])
+        ssn.retry_on_hint(job, ssn.blocked_jobs.later_if_changed())  # a new node may give it another type
+        return False
 
     def refused(self, ask: Ask) -> tuple[str, ...]:
         """Return the types that a pod may not take now. A trial assumes the end of pods, so there the gang only has to

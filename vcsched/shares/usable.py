@@ -22,7 +22,6 @@ from vcsched.model.form import Form
 from vcsched.model.queue import ROOT
 from vcsched.model.status import SUCCEEDED
 from vcsched.model.task import Request
-from vcsched.queues.limits import Capabilities
 from vcsched.shares.node_groups import Groups, allowed_groups, capacity_of_groups, shared_groups
 from vcsched.shares.reach import NodePools, filters_of
 
@@ -36,7 +35,6 @@ if TYPE_CHECKING:
 
 _DAEMONS_S: Final = 60.0  # how long the requests of DaemonSet pods are cached
 _NO_GROUPS: Final = (np.zeros(0), np.zeros(0, dtype=np.bool_))
-_TOP: Final = ("", ROOT)  # the parents of queues whose guarantees are not part of another one
 
 _Counts = dict[tuple[Form, Request], int]
 
@@ -70,7 +68,7 @@ class Usable:
         self._groups: dict[int, Groups] = {}  # by queue row; empty without the nodegroup plugin
         self._group_capacity: FloatArray | None = None  # by resource and queue row
         self.shared_groups: tuple[FloatArray, BoolArray] = _NO_GROUPS
-        self._capabilities = Capabilities(cluster_state, configuration)
+        self._limits = cluster_state.limits
         self.pod_limits: dict[int, float] = {}  # by the row of each queue that has one
         self._pods_left: dict[int, int] = {}  # how many more pods those queues may start
         self._pools: NodePools | None = None
@@ -113,7 +111,7 @@ class Usable:
             self._group_capacity = capacity_of_groups(state, self._groups) if self._groups else None
             self.shared_groups = shared_groups(state, self._groups) if self._groups else _NO_GROUPS
             if not self._configuration.compatibility.shares_are_limits:  # such a share must also cover a preemptor
-                self.pod_limits = self._capabilities.pod_limits()
+                self.pod_limits = self._limits.pod_limits()
             changed = dict(state.pending_jobs())
         for key, job in changed.items():
             if job.pending or key in self._of_job:
@@ -142,8 +140,8 @@ class Usable:
         allow of its GPU types, or it holds already."""
         state = self._cluster_state
         table, types = state.queue_table, state.gpu_types.columns
-        if types.typed and self._capabilities.by_queue():
-            most = np.maximum(table.capability[:, : table.n], table.alloc[:, : table.n])
+        if types.typed and self._limits.by_queue():
+            most = np.maximum(self._limits.stated, table.alloc[:, : table.n])
             requested = types.within_limits(requested, most, state.total("alloc"))
         if self._group_capacity is None:
             return requested
@@ -324,10 +322,13 @@ class Usable:
         left = total - self.out_of_service
         if not (table.guarantee[:, : table.n].sum(axis=1) > left).any():
             return
-        is_tree, queues = self._configuration.is_hierarchical("capacity"), state.queues.values()
-        top = [each.row for each in queues if each.name != ROOT and (not is_tree or each.obj.spec.parent in _TOP)]
+        top = [each.row for each in state.queues.values() if self._is_top(each)]
         claimed = np.minimum(table.guarantee[:, top].sum(axis=1), total)
         np.divide(left, claimed, out=self.guarantee_scale, where=claimed > left)
+
+    def _is_top(self, queue: Queue) -> bool:
+        """Return whether a queue's guarantee is no part of another one."""
+        return queue.name != ROOT and (not self._limits.is_hierarchical or queue.obj.spec.parent in ("", ROOT))
 
 
 def _beyond_largest(requests: list[tuple[float, int]], count: int) -> float:

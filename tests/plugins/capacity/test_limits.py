@@ -10,14 +10,14 @@ import pytest
 from tests.harness import SessionWorld
 from tests.plugins.capacity.worlds import GPU, world_of
 from vcsched.model.amounts.algebra import tolerance
-from vcsched.plugins.capacity.limits import Limits, flat_limits, tree_limits
+from vcsched.plugins.capacity.limits import QueueBounds, flat_limits, tree_limits
 from vcsched.queues.tree import grow
 
 INF = float("inf")
 Queues = Mapping[str, Mapping[str, object]]
 
 
-def limits_of(queues: Queues, *, tree: bool, cpu: int = 16, **resources: int) -> tuple[SessionWorld, Limits]:
+def limits_of(queues: Queues, *, tree: bool, cpu: int = 16, **resources: int) -> tuple[SessionWorld, QueueBounds]:
     world = world_of(tree=tree)
     world.nodes(1, cpu=cpu, memory="32Gi", resources=resources)
     for name, said in queues.items():

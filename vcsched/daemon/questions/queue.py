@@ -121,9 +121,9 @@ def bounds(state: ClusterState, column: int) -> tuple[list[float], list[float]]:
     capabilities limit the total only if every type has one."""
     table, types, total = state.queue_table, offered_types(state, column), state.total("alloc")
     guarantee = np.maximum(table.guarantee[column], table.guarantee[types].sum(axis=0))
-    capability = table.capability[column]
+    capability = state.limits.stated[column]
     if types and total[types].sum() >= total[column]:
-        capability = np.minimum(capability, table.capability[types].sum(axis=0))
+        capability = np.minimum(capability, state.limits.stated[types].sum(axis=0))
     return guarantee.tolist(), capability.tolist()
 
 

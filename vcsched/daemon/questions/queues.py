@@ -54,7 +54,7 @@ def _shares(scheduler: Scheduler, name: str, waits: Mapping[str, int], live: Map
     state = scheduler.cache.cluster_state
     column, idle = state.space.index[name], unavailable(state, name)
     written = lru_cache(None)(partial(resources.human, name))  # many queues have the same amounts
-    pod_limits = scheduler.diagnoser.capabilities.pod_limits()
+    pod_limits = state.limits.pod_limits()
     guarantees, limits = bounds(state, column)
     rows = [
         Share(

@@ -38,9 +38,8 @@ def never(scheduler: Scheduler, job: Job) -> str:
     if any((each.request, each.pod.spec.node_selector) != kind for each in job.pending.values()):
         return ""
     state, pods = scheduler.cache.cluster_state, max(job.min_available, 1)
-    capabilities = scheduler.diagnoser.capabilities.by_queue().get(job.queue_name, [])
-    for capability in capabilities:
-        owner = capability.queue + ("" if capability.queue == job.queue_name else f" (above {job.queue_name})")
+    for capability in state.limits.over(job.queue_name):
+        owner = capability.title(job.queue_name)
         for name, amount in task.request.with_type_names().items():
             limit = capability.most[state.space.index[name]]
             if limit < (needed := amount * pods) and (limit > 0 or is_typed(name)):

@@ -33,6 +33,7 @@ from vcsched.model.waiting import dependencies, messages
 from vcsched.model.waiting.codes import QUOTA
 from vcsched.model.waiting.words import counted
 from vcsched.queues.demand import needed_tasks
+from vcsched.queues.limits import ENFORCING_PLUGINS
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -48,8 +49,8 @@ TRIAL_S = 5.0
 """CPU time for the jobs of a manifest, after which the answer says how far they got."""
 READERS = {
     "deserved": ("capacity",),
-    "capability": ("capacity", "proportion"),
-    "guarantee": ("capacity", "proportion"),
+    "capability": ENFORCING_PLUGINS,
+    "guarantee": ENFORCING_PLUGINS,
     "weight": ("proportion",),
 }
 """The fields of a queue that can be tried, and the plugins that read them."""

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from vcsched.model.queue import Queue
     from vcsched.model.task import Task
     from vcsched.model.waiting.notes import Why
-    from vcsched.queues.limits import Capabilities, Capability
+    from vcsched.queues.limits import Capability, Limits
 
 
 class PodLimit(Plugin):
@@ -37,7 +37,7 @@ class PodLimit(Plugin):
         self._source: object = None
         self._limits: dict[str, list[Capability]] = {}  # by queue: its own and its ancestors', if they name pods
 
-    def is_needed(self, capabilities: Capabilities) -> bool:
+    def is_needed(self, capabilities: Limits) -> bool:
         """Return whether some queue limits its pods."""
         if (by_queue := capabilities.by_queue()) is not self._source:
             limits = {name: [each for each in own if each.most[PODS] < inf] for name, own in by_queue.items()}
@@ -56,7 +56,7 @@ class PodLimit(Plugin):
         if task.job is None or not (exceeded := self._exceeded(queue, task)):
             return ""
         most = exceeded[0].most[PODS]
-        excess = Excess(keys.PODS, most - self._left(exceeded[0]), most, self._wanted(task))
+        excess = Excess(keys.PODS, exceeded[0].used(PODS), most, self._wanted(task))
         return over_limit(exceeded[0].queue, [excess], needs_of(task.job))
 
     def hint(self, queue: Queue, task: Task) -> RetryHint | None:
@@ -69,7 +69,7 @@ class PodLimit(Plugin):
         return [Limit([queues[name] for name in each.members], {PODS}) for each in self._exceeded(queue, task)]
 
     def _exceeded(self, queue: Queue, task: Task) -> list[Capability]:
-        return [each for each in self._limits.get(queue.name, []) if self._wanted(task) > self._left(each)]
+        return [each for each in self._limits.get(queue.name, []) if self._wanted(task) > each.unused(PODS)]
 
     def _wanted(self, task: Task) -> float:
         """Pods without requests are placed after their gang has started, so the whole minimum counts at once."""
@@ -78,12 +78,8 @@ class PodLimit(Plugin):
             return pods
         return max(pods, job.min_available - job.counts[SUCCEEDED] - self._ssn.job_table.cells.charged[PODS][job.row])
 
-    def _left(self, limit: Capability) -> float:
-        charged = self._ssn.queue_table.cells.charged[PODS]
-        return limit.most[PODS] - sum([charged[row] for row in limit.members.values()], 0.0)
-
     def _left_of(self, queue_name: str) -> float:
-        return min([self._left(each) for each in self._limits.get(queue_name, [])], default=inf)
+        return min([each.unused(PODS) for each in self._limits.get(queue_name, [])], default=inf)
 
 
 def _no_difference(task: Task) -> None:

@@ -24,6 +24,7 @@ from vcsched.model.waiting import codes, messages
 from vcsched.model.waiting.notes import Why
 from vcsched.plugins._automatic.gate_relief import could_evict_for
 from vcsched.queues.gates import has_opted_in, waits_at_gate
+from vcsched.queues.limits import ENFORCING_PLUGINS
 
 if TYPE_CHECKING:
     from vcsched.conf.arguments import Arguments
@@ -31,9 +32,6 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
     from vcsched.model.task import Task
-
-
-_SHARE_PLUGINS = ("proportion", "capacity")  # they set `Session.within_capability`
 
 
 class _Reservations(Ledger):
@@ -221,7 +219,7 @@ class QueueGates(Plugin):
         """Return whether the queue's limits hold these tasks. The size of the cluster is none of them: an autoscaler
         adds nodes only for pods without gates."""
         ssn, stand_in = self._ssn, self._as_one(tasks, starting)
-        skipped = {self.name, *(_SHARE_PLUGINS if ssn.within_capability is not None else ())}
+        skipped = {self.name, *(ENFORCING_PLUGINS if ssn.within_capability is not None else ())}
         others = [entry.function for entry in ssn.allocatable.registered if entry.plugin not in skipped]
         return all(function(queue, stand_in) for function in others) and self._is_within_limit(queue, tasks)
 

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.model.queue import Queue
     from vcsched.model.task import Request, Task
-    from vcsched.plugins.capacity.limits import Limits
+    from vcsched.plugins.capacity.limits import QueueBounds
     from vcsched.queues.tree import Children
 
 
@@ -38,7 +38,7 @@ class LimitCells(NamedTuple):
     nothing: list[bool]
 
     @classmethod
-    def of(cls, limits: Limits) -> LimitCells:
+    def of(cls, limits: QueueBounds) -> LimitCells:
         blocks = map(np.asfortranarray, (limits.most, limits.deserved, limits.guarantee))
         most, deserved, guarantee = [[cells(column) for column in block] for block in blocks]
         return cls(most, deserved, guarantee, limits.named.tolist(), limits.nothing.tolist())
@@ -57,7 +57,7 @@ class Books:
         ssn: Session,
         tree: Tree,
         held: TreeUsage | None,
-        limits: Limits,
+        limits: QueueBounds,
         limit_cells: LimitCells,
         tolerance: FloatArray,
     ) -> None:
@@ -181,7 +181,7 @@ class Books:
         return [held[row] for held in self.held]
 
 
-def shares(held: FloatArray, limits: Limits, tolerance: FloatArray) -> FloatArray:
+def shares(held: FloatArray, limits: QueueBounds, tolerance: FloatArray) -> FloatArray:
     """float64[rows]: the share of every queue; see `Books.share`."""
     parts = np.zeros_like(held)
     np.divide(held, limits.deserved, out=parts, where=limits.deserved >= tolerance[:, None])

@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from vcsched.model.queue import Queue
     from vcsched.model.task import Task
     from vcsched.plugins.capacity.books import Books
-    from vcsched.plugins.capacity.limits import Limits
+    from vcsched.plugins.capacity.limits import QueueBounds
     from vcsched.queues.tree import Tree
 
 
@@ -43,7 +43,7 @@ class DeviceQuota:
         )
         self._quotas: dict[int, dict[str, int]] = {}  # by row of the queue, then by resource
 
-    def device_limits(self, ssn: Session, tree: Tree, limits: Limits) -> Limits:
+    def device_limits(self, ssn: Session, tree: Tree, limits: QueueBounds) -> QueueBounds:
         """Return the limits in which only a capability above 0 limits devices, in its queue and those below it."""
         self._quotas = {}
         columns = [(column, name) for column, name in enumerate(ssn.space.names) if amounts.class_of(name)]
@@ -62,7 +62,7 @@ class DeviceQuota:
         root = tree.paths.get(ROOT) if tree.levels else None
         for name in ssn.cluster.devices.inventory.backing if root is not None else ():
             assert root is not None
-            if name in ssn.space.index and ssn.queue_table.capability[ssn.space.index[name], root[0]] == np.inf:
+            if name in ssn.space.index and ssn.limits.stated[ssn.space.index[name], root[0]] == np.inf:
                 column = ssn.space.index[name]  # a root that names neither of its names does not exclude a class
                 most[column] = np.where(most[column, root[0]] == 0, capability[column], most[column])
         return limits._replace(most=most, capability=capability)

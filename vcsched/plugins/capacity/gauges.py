@@ -12,11 +12,11 @@ if TYPE_CHECKING:
     from vcsched.columns.table import FloatArray
     from vcsched.framework.session import Session
     from vcsched.metrics.queues import QueueFamily
-    from vcsched.plugins.capacity.limits import Limits
+    from vcsched.plugins.capacity.limits import QueueBounds
     from vcsched.queues.tree import Tree
 
 
-def numbers_of(ssn: Session, tree: Tree, limits: Limits, tolerance: FloatArray) -> Callable[[], QueueNumbers]:
+def numbers_of(ssn: Session, tree: Tree, limits: QueueBounds, tolerance: FloatArray) -> Callable[[], QueueNumbers]:
     """Copies what sessions change, and reckons when it is called."""
     table, n = ssn.queue_table, ssn.queue_table.n
     charged, requested, inqueue = (own[:, :n].copy() for own in (table.charged, table.requested, table.inqueue))

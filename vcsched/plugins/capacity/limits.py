@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from vcsched.model.queue import Queue
 
 
-class Limits(NamedTuple):
+class QueueBounds(NamedTuple):
     """`named` tells for which resources `deserved` is set, even to 0; `nothing`: whether all but pods are 0."""
 
     most: FloatArray
@@ -37,7 +37,7 @@ class Limits(NamedTuple):
     named: BoolArray  # bool[C, rows]
     nothing: BoolArray  # bool[rows]
 
-    def within(self, left: FloatArray, total: FloatArray, top: IntArray) -> Limits:
+    def within(self, left: FloatArray, total: FloatArray, top: IntArray) -> QueueBounds:
         """The same where others hold a part of the cluster and leave less than the queues in the rows `top` deserve
         together: all get by with less, in proportion, but for guarantees. What queues deserve beyond the cluster was
         never meant to be there at once, so it does not count."""
@@ -58,11 +58,11 @@ def requested_below(ssn: Session, tree: Tree) -> FloatArray:
     return requested
 
 
-def flat_limits(ssn: Session, queues: Iterable[Queue], tolerance: FloatArray) -> Limits:
+def flat_limits(ssn: Session, queues: Iterable[Queue], tolerance: FloatArray) -> QueueBounds:
     """Limits without a hierarchy, where only guarantees affect other queues."""
     table, n = ssn.queue_table, ssn.queue_table.n
     guarantee = ssn.usable.guarantees()
-    capability = table.capability[:, :n].copy()
+    capability = ssn.limits.stated.copy()
     guaranteed = guarantee[:, table.alive[:n]].sum(axis=1)
     # guarantees must be left on nodes that are in service
     left = np.maximum(ssn.total - guaranteed - np.where(guaranteed > 0, ssn.usable.out_of_service, 0.0), 0.0)
@@ -78,12 +78,11 @@ def flat_limits(ssn: Session, queues: Iterable[Queue], tolerance: FloatArray) ->
     return _limits(most, deserved, guarantee, capability, named, tolerance)
 
 
-def tree_limits(ssn: Session, tree: Tree, queues: Iterable[Queue], tolerance: FloatArray) -> Limits:
+def tree_limits(ssn: Session, tree: Tree, queues: Iterable[Queue], tolerance: FloatArray) -> QueueBounds:
     """Limits of a tree, from the root down. Faulty queues keep the values of their spec, which are not used."""
-    table, n = ssn.queue_table, ssn.queue_table.n
-    guarantee = ssn.usable.guarantees()
+    n, guarantee = ssn.queue_table.n, ssn.usable.guarantees()
     deserved, named = _stated(ssn, queues, guarantee)
-    capability = table.capability[:, :n].copy()
+    capability = ssn.limits.stated.copy()
     most = capability.copy()
     if ROOT in tree.paths:
         root = tree.paths[ROOT][0]
@@ -135,7 +134,7 @@ def _stated(ssn: Session, queues: Iterable[Queue], guarantee: FloatArray) -> tup
     return types.with_sums(deserved), named
 
 
-def with_parts(ssn: Session, tree: Tree, limits: Limits) -> FloatArray:
+def with_parts(ssn: Session, tree: Tree, limits: QueueBounds) -> FloatArray:
     """Return `limits.deserved`, or on a cluster of several GPU types a copy in which every queue has a part of each.
     Siblings that name no type divide what the others leave of it, in proportion to their plain amounts."""
     types, n = ssn.type_columns, ssn.queue_table.n
@@ -174,9 +173,9 @@ def _limits(
     capability: FloatArray,
     named: BoolArray,
     tolerance: FloatArray,
-) -> Limits:
+) -> QueueBounds:
     some = deserved >= tolerance[:, None]
     named[: MEMORY + 1] = some[: MEMORY + 1]  # 0 cpu counts as not named
     some[PODS] = False
     nothing: BoolArray = np.logical_not(some.any(axis=0))
-    return Limits(most, deserved, guarantee, capability, named, nothing)
+    return QueueBounds(most, deserved, guarantee, capability, named, nothing)

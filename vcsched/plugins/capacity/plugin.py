@@ -27,7 +27,7 @@ from vcsched.model.waiting.notes import Why
 from vcsched.plugins.capacity.books import Books, LimitCells
 from vcsched.plugins.capacity.devices import DeviceQuota
 from vcsched.plugins.capacity.gauges import numbers_of
-from vcsched.plugins.capacity.limits import Limits, flat_limits, requested_below, tree_limits, with_parts
+from vcsched.plugins.capacity.limits import QueueBounds, flat_limits, requested_below, tree_limits, with_parts
 from vcsched.plugins.capacity.order import QueueOrder
 from vcsched.plugins.capacity.retry_hints import RetryHints
 from vcsched.plugins.capacity.sums import TreeUsage
@@ -40,7 +40,7 @@ from vcsched.queues.reasons import (
     dearest,
     held_for_admitted,
 )
-from vcsched.queues.tree import Tree, flat, grow
+from vcsched.queues.tree import Tree
 from vcsched.shares.borrowing import total_of
 from vcsched.shares.charge_filter import ChargeFilter
 from vcsched.shares.crowding import Crowding
@@ -69,8 +69,8 @@ class Capacity(Plugin):
 
     _ssn: Session
     _tree: Tree
-    _written: Limits
-    _limits: Limits
+    _written: QueueBounds
+    _limits: QueueBounds
     _parts: FloatArray  # see `with_parts`
     _tolerance: FloatArray
     _limit_cells: LimitCells
@@ -120,7 +120,7 @@ class Capacity(Plugin):
     def _register(self, ssn: Session, books: Books) -> None:
         order = QueueOrder(books)
         reclaim = Reclaim(ssn, books, self._level, self._parts, self._crowding)
-        if not ssn.configuration.is_hierarchical(self.name):
+        if not ssn.limits.is_hierarchical:
             ssn.queue_order.add(self, order.first, key=order.key)
         elif not self._stopped:
             tree_queue = partial(TreeQueue, books, ssn.queues.get(ROOT))
@@ -154,7 +154,7 @@ class Capacity(Plugin):
 
     def _renew(self, ssn: Session) -> None:
         """Compute tree and limits again, if something they depend on has changed."""
-        table, queues, is_tree = ssn.queue_table, ssn.queues, ssn.configuration.is_hierarchical(self.name)
+        table, queues, is_tree = ssn.queue_table, ssn.queues, ssn.limits.is_hierarchical
         grown_for = (table.n, ssn.space.version, ssn.cluster.global_version)
         ssn.usable.refresh()
         lost = np.where(table.guarantee[:, : table.n].any(axis=1), ssn.usable.out_of_service, 0.0)
@@ -165,7 +165,7 @@ class Capacity(Plugin):
         self._tolerance = np.array([tolerance(name) for name in ssn.space.names])
         if grown_for != self._grown_for:
             self._grown_for = grown_for
-            self._tree = grow(queues) if is_tree else flat(queues)
+            self._tree = ssn.limits.tree()
             self._held = TreeUsage(ssn, self._tree) if self._tree.levels else None
         if is_tree:
             self._written = tree_limits(ssn, self._tree, queues.values(), self._tolerance)
@@ -208,7 +208,7 @@ class Capacity(Plugin):
 
     def _fault_of_all(self, ssn: Session) -> str:
         """An error that stops the jobs of all queues, as in Volcano; "" if there is none."""
-        if not ssn.configuration.is_hierarchical(self.name):
+        if not ssn.limits.is_hierarchical:
             return ""
         if ROOT not in ssn.queues:
             return f"queue {ROOT} does not exist; create it"

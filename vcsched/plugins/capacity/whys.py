@@ -27,7 +27,7 @@ class Whys:
     def __init__(self, ssn: Session, books: Books) -> None:
         self._books = books
         self._column = ssn.space.index
-        self._capability = ssn.queue_table.capability
+        self._capability = ssn.limits.stated
 
     def first_excess(
         self, queue: Queue, asked: Mapping[str, float], *, claimed: bool = False

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from vcsched.columns.space import MEMORY, PODS
+from vcsched.columns.space import PODS
 from vcsched.framework.plugin import Plugin, compare
 from vcsched.framework.points import EvictionContext
 from vcsched.plugins.fairshare.ledger import WHOLE_QUEUE, UsageLedger
@@ -112,8 +112,7 @@ class QueueHistory:
         """Return how much of a resource a queue holds beyond what its weight alone would give it."""
         ssn, table = self._ssn, self._ssn.queue_table
         if column not in self._plain:
-            rows, limits = self._given.nonzero()[0].tolist(), table.capability[column]
-            limits = np.where((limits <= 0) & (column <= MEMORY), np.inf, limits)
+            rows, limits = self._given.nonzero()[0].tolist(), ssn.limits.stated[column]
             needs = {row: min(table.requested[column, row], limits[row]) for row in rows}
             self._plain[column] = max_min(ssn.total[column], needs, {row: self._given[row] for row in rows})
         return float(table.charged[column, queue.row] - self._plain[column].get(queue.row, 0.0)) - 0.1

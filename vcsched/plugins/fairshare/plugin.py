@@ -183,7 +183,7 @@ class FairShare(Plugin):
         if queue.name not in self._shares:
             name, ssn = self._settings.key_of(queue.name), self._ssn
             column = ssn.space.index.get(name)
-            limit = 0.0 if column is None else float(ssn.queue_table.capability[column, queue.row])
+            limit = 0.0 if column is None else float(ssn.limits.stated[column, queue.row])
             needs = {key: each.need for key, each in self._tenants.of.get(queue.name, {}).items() if not is_user(key)}
             weights = {namespace: self._weight(namespace) for namespace in needs}
             self._shares[queue.name] = max_min(limit if 0 < limit < math.inf else self._total(name), needs, weights)

@@ -36,6 +36,7 @@ from vcsched.queues.reasons import (
     over_limit,
     over_share,
 )
+from vcsched.shares.borrowing import total_of
 from vcsched.shares.charge_filter import ChargeFilter
 from vcsched.shares.contested_types import Rivals
 from vcsched.shares.crowding import Crowding
@@ -186,7 +187,7 @@ class Proportion(Plugin):
         weights = _weights(ssn)
         inputs = (
             np.array(left_by_others(ssn)), usable_total(ssn), alive, alive & (table.jobs[:n] > 0), weights,
-            ssn.usable.requested(), table.capability[:, :n], ssn.usable.guarantees(), *ssn.usable.shared_groups,
+            ssn.usable.requested(), ssn.limits.stated, ssn.usable.guarantees(), *ssn.usable.shared_groups,
         )  # fmt: skip
         is_same = bool(self._inputs) and all(map(np.array_equal, self._inputs, inputs))
         if (
@@ -377,11 +378,7 @@ class Proportion(Plugin):
 
     def is_within_capability(self, queue: Queue, task: Task) -> bool:
         """Whether the queue is open and could hold the task on a cluster of any size."""
-        capability, row = self._ssn.queue_table.cells.capability, queue.row
-        for column, amount in task.request.items:
-            if amount > 0 and column != PODS and self._charged[column][row] + amount > capability[column][row]:
-                return False
-        return self._is_open(queue)
+        return self._is_open(queue) and not self._ssn.limits.exceeded(queue.name, total_of([task.request]))
 
     def _covers(self, allowance: Cells, queue: Queue, task: Task) -> bool:
         row, charged = queue.row, self._charged
@@ -450,7 +447,7 @@ class Proportion(Plugin):
         return guaranteed_away(queue.name, excess, needs, others)
 
     def _capped(self, queue: Queue, found: list[Excess]) -> list[Excess]:
-        capability, column = self._ssn.queue_table.capability, self._column
+        capability, column = self._ssn.limits.stated, self._column
         return [e for e in found if e.name in column and e.limit == capability[column[e.name], queue.row]]
 
     # ------------------------------------------------------------------ admission

@@ -96,7 +96,7 @@ def closed_to(ssn: Session, table: ReservationTable, job: Job, rank: Rank) -> se
 
 def _fit_capabilities(ssn: Session, table: ReservationTable, job: Job, rank: Rank) -> bool:
     """Return whether the capabilities of a job's queue let it run at the same time as the jobs ahead of it."""
-    for capability in ssn.diagnoser.capabilities.by_queue().get(job.queue_name, ()):
+    for capability in ssn.limits.over(job.queue_name):
         members = capability.members
         under = [kept for kept in table.all.values() if kept.rank.queue in members]
         others = [kept.wanted for kept in _ahead_of(job, rank, under)]

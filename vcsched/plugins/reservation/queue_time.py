@@ -41,7 +41,7 @@ def queue_would_allow(ssn: Session, queue: Queue, tasks: Sequence[Task]) -> bool
     total, capability = total_request(tasks), ssn.queue_table.cells.capability
     probe, request = tasks[0], Request(tuple(total.items()), {}, False, 0.0, 0.0)
     is_over = any(amount > capability[column][queue.row] for column, amount in total.items())
-    if is_over and (ssn.diagnoser.capabilities.are_enforced or ssn.limited):
+    if is_over and (ssn.limits.are_enforced or ssn.limited):
         # Over the capability, draining cannot help. Whether it is enforced is for the plugins to say.
         return _allows(ssn, queue, probe, request)
     trial = Trial(ssn)
@@ -72,7 +72,7 @@ def with_queue_time(
     under those limits by then. Returns None if they never do. `probe` is one of the gang's pending tasks."""
     request = Request(tuple(wanted.items()), {}, False, 0.0, 0.0)
     # Once as much again is left for other jobs, the reservation hardly limits them, and no further pod is read.
-    is_capped = queue.name in ssn.diagnoser.capabilities.by_queue()
+    is_capped = bool(ssn.limits.over(queue.name))
     ample = Request(tuple([(c, 2 * n) for c, n in request.items]), {}, False, 0.0, 0.0) if is_capped else request
     on_nodes = [task for task in plan.awaited() if is_charged(ssn, task)]
     with closing(Trial(ssn)) as trial:
@@ -107,8 +107,8 @@ def capability_ends(ssn: Session, job: Job, wanted: dict[int, float], outlook: O
     """Return the pods that must end for the capabilities over a job to allow `wanted`, with their times; None if they
     never do. Shares do not count, because they grow with the nodes that the job will get."""
     awaited: dict[Task, float] = {}
-    for capability in ssn.diagnoser.capabilities.by_queue().get(job.queue_name, ()):
-        short = {column: n - capability.left(ssn.queue_table.cells.charged, column) for column, n in wanted.items()}
+    for capability in ssn.limits.over(job.queue_name):
+        short = {column: n - capability.unused(column) for column, n in wanted.items()}
         queues = [ssn.queues[name] for name in capability.members] if max(short.values()) > 0 else []
         for end, task in _ends_in(ssn, queues, outlook):
             for column, amount in task.request.items:

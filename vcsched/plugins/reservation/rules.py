@@ -290,7 +290,7 @@ class Rules:
         return missing_in(self._ssn, queues, before), before[0].job.key if before else ""
 
     def _capabilities_to_check(self, queue: Queue) -> list[Capability]:
-        capabilities = self._ssn.diagnoser.capabilities.by_queue().get(queue.name, [])
+        capabilities = self._ssn.limits.over(queue.name)
         in_share = (queue.name, ROOT) if self._ssn.scale_ups is None else (ROOT,)  # see `beside_under`
         return [each for each in capabilities if each.queue not in in_share]
 
@@ -298,7 +298,7 @@ class Rules:
         """Return whether the queue and its parents could hold the task together with the reservations before it."""
         for capability in self._capabilities_to_check(queue):
             beside = self._table.beside_under(self._ssn, asker, capability, task.request)
-            if beside is not None and _exceeds(self._ssn, capability, beside.request, task.request):
+            if beside is not None and _exceeds(capability, beside.request, task.request):
                 self._share_for[queue.name] = beside.gang
                 return False
         beside = self._table.beside(self._ssn, asker, queue, task.request)
@@ -348,12 +348,11 @@ class Rules:
         return why
 
 
-def _exceeds(ssn: Session, capability: Capability, increased: Request, own: Request) -> bool:
+def _exceeds(capability: Capability, increased: Request, own: Request) -> bool:
     """Return whether a capability covers a pod's own request, but not the increased one."""
-    charged = ssn.queue_table.cells.charged
     for (column, amount), (_, alone) in zip(increased.items, own.items, strict=True):
         if amount > alone and capability.most[column] < inf:
-            left = capability.left(charged, column)
+            left = capability.unused(column)
             if alone < left + EPSILON <= amount:
                 return True
     return False

@@ -18,6 +18,7 @@ from click.testing import CliRunner
 from tests.deploy.rendering import CHART, VERSION, chart
 from tests.released.json_keys import keys
 from tests.released.stored import assert_has, scheduler_with_history
+from tests.scheduling.mixed import GPU, Mixed
 from tests.week.cluster.scheduler import CONFIGURATIONS
 from tests.workloads.conftest import WorkloadWorld
 from tests.workloads.operators import QUEUE, everything, indexed, made, template
@@ -25,6 +26,8 @@ from vcsched.cli.client import asking
 from vcsched.cli.main import main
 from vcsched.daemon.questions.answers import answers
 from vcsched.daemon.trials.branch import Branch
+from vcsched.framework.api import Arguments, Plugin
+from vcsched.framework.combining import Opening
 from vcsched.kube.keys import AFTER, GPU_PRODUCT, GROUP_MIN_MEMBER, NVIDIA_GPU
 
 FILES = Path(__file__).parent / "462dec10"
@@ -160,3 +163,37 @@ def test_an_upgrade_that_reuses_the_default_values_of_that_release_runs_the_new_
     for part in ("scheduler", "controllers", "history"):
         (container,) = objects[f"Deployment/vcsched-{part}"]["spec"]["template"]["spec"]["containers"]
         assert container["image"] == f"vcsched:{VERSION}"
+
+
+@pytest.mark.parametrize("plugin", ["proportion", "capacity"])
+def test_a_plugin_reads_the_shares_through_the_callbacks_of_the_session(plugin):
+    world = Mixed(plugin, h100=2).teams(deserved={GPU: 8}, capability={GPU: 12})
+    world.submit("a-runs")
+    world.submit("b-runs")
+    world.submit("a-waits")
+    ssn, task = world.open(), world.task("a-waits-0")
+    queue, column = task.job.queue, ssn.space.index[GPU]
+
+    assert ssn.shares()[column, queue.row] == ssn.own_shares()[column, queue.row] == 8000
+    assert (ssn.exceeds_share(queue, {column: 8000.0}), ssn.is_at_share(queue)) == (True, True)
+    assert (ssn.within_limit(queue, task), ssn.within_capability(queue, task)) == (False, False)
+    assert not ssn.would_reclaim(queue, {column: 8000.0})
+    (capability,) = ssn.diagnoser.capabilities.by_queue()["a"]
+    assert capability.left(ssn.queue_table.cells.charged, column) == 4000
+
+
+def test_a_plugin_that_assigns_the_callbacks_of_shares_decides_which_queue_borrows():
+    class Shares(Plugin):
+        name = "shares"
+
+        def open(self, ssn):
+            assert ssn.exceeds_share is ssn.own_shares is ssn.within_limit is None
+            ssn.exceeds_share = lambda queue, wanted: queue.name == "a"
+            ssn.is_at_share = lambda queue: False
+
+    world = Mixed("conformance", evicts="", h100=1).teams()
+    world.scheduler.plugins.append((Opening("shares", 2, lambda _: True), Shares(Arguments())))
+    world.add_job("a-older", min_resources=None)
+    world.submit("b-newer", min_resources=None)
+
+    assert (world.placed("a-older"), world.placed("b-newer")) == (0, 1)

@@ -5,7 +5,7 @@ A blocked job takes part only while one of its retry conditions is met. In a ful
 of which few will succeed. So queues and jobs are ordered lazily, and the turns end as soon as no condition is met and
 no untried job is left.
 
-If a plugin sets `Session.is_at_share`, such queues and all jobs that would borrow are postponed to a second round. That
+Queues that have reached their share, and all jobs that would borrow, are postponed to a second round. That
 must not depend on which other jobs take part, or blocking a job would change the order of the others.
 """
 
@@ -54,9 +54,9 @@ class Turns:
             assert job.queue is not None
             self._listed.setdefault(job.queue, []).append(job)
         self._postponed: dict[Queue, list[Job]] = {}
-        has_shares = ssn.exceeds_share is not None and bool(jobs or retry_candidates.met)
+        has_shares = ssn.queue_shares.allow_borrowing and bool(jobs or retry_candidates.met)
         self._is_shared = has_shares and bool(np.count_nonzero(ssn.queue_table.jobs) > 1)
-        self._is_at_share = ssn.is_at_share if self._is_shared else None  # None in the second round
+        self._postpones = self._is_shared  # False in the second round
         self._borrows = False  # whether the job whose turn it is would borrow
         self._open = list(retry_candidates.met)
         if self._open:
@@ -81,7 +81,7 @@ class Turns:
             return None
         while self._queues:
             queue = self._queues.pop()
-            if self._is_at_share is not None and self._is_at_share(queue):
+            if self._postpones and self._ssn.queue_shares.is_reached(queue):
                 self._postponed.setdefault(queue, [])
                 continue
             waiting = self._waiting.get(queue)
@@ -104,7 +104,7 @@ class Turns:
             self._fresh.pop(job, None)
             if (job.blocked is None or not job.blocked.stands()) and job not in self._done:
                 self._borrows = self._is_shared and borrows(self._ssn, job)
-                if not self._borrows or self._is_at_share is None:
+                if not (self._borrows and self._postpones):
                     return job
                 self._postponed.setdefault(queue, []).append(job)
         return None
@@ -125,7 +125,7 @@ class Turns:
             end_turn(self._ssn, queue)
 
     def _begin_second_round(self) -> None:
-        postponed, self._postponed, self._is_at_share = self._postponed, {}, None
+        postponed, self._postponed, self._postpones = self._postponed, {}, False
         for queue, jobs in postponed.items():
             for job in jobs:
                 self._fresh[job] = None

@@ -188,7 +188,7 @@ class BetweenQueues(VictimRules):
         return next((victim for victim in eviction.victims if is_claimed_back(self.ssn, ctx.ask.task, victim)), None)
 
     def revise(self, job: Job, statement: Statement) -> None:
-        if self._avoids_cycles and self.ssn.type_columns.typed and self.ssn.shares is not None:
+        if self._avoids_cycles and self.ssn.type_columns.typed and self.ssn.queue_shares.allow_borrowing:
             self._own_types = self._own_types or OwnTypes(self)
             self._own_types.revise(job, statement)
 

@@ -81,9 +81,9 @@ def _outranking(ssn: Session, gang: Job, jobs: list[Job], states: dict[Job, Scal
 def _is_reclaimable(ssn: Session, gang: Job, states: dict[Job, ScaleUp]) -> bool:
     """Return whether a gang would borrow beside those of its queue that start in the same session."""
     queue = gang.queue
-    if queue is None or ssn.exceeds_share is None or not (queue.reclaimable and reclaims(ssn)):
+    if queue is None or not ssn.queue_shares.allow_borrowing or not (queue.reclaimable and reclaims(ssn)):
         return False
     starting = [
         job for job, state in states.items() if job.queue is queue and state.awaits and state.fitting >= state.pods
     ]
-    return ssn.exceeds_share(queue, total_of([task.request for job in starting for task in needed_tasks(job)]))
+    return ssn.queue_shares.exceeds(queue, total_of([task.request for job in starting for task in needed_tasks(job)]))

@@ -32,6 +32,7 @@ from vcsched.kube.link import Event
 from vcsched.kube.printable import printable
 from vcsched.model.amounts.reserve import admission_minimum
 from vcsched.model.hypernode import ROOT
+from vcsched.queues.shares import NoShares, Shares
 
 if TYPE_CHECKING:
     from vcsched.autoscaling.scale_ups import ScaleUps
@@ -110,6 +111,7 @@ class Session(SessionAliases):
         self.job_table: JobSums = cluster_state.job_table
         self.queue_table: QueueSums = cluster_state.queue_table
         self.limits = cluster_state.limits
+        self.queue_shares: Shares = NoShares(self.queue_table)  # a plugin that divides the cluster replaces them
         self.touched = cluster_state.news()
         self.total: FloatArray = np.zeros(0)
 
@@ -136,16 +138,9 @@ class Session(SessionAliases):
         self.scale_ups: ScaleUps | None = None  # set on a cluster with an autoscaler
         self.keeps_minimum: Callable[[Job], bool] | None = None  # a plugin's exception to `pass_over`
         self.open_trials = 0  # while there is one, the queues' limits are judged apart from the nodes
-        self.would_reclaim: Callable[[Queue, dict[int, float]], bool] | None = None  # for pods that do not exist yet
         self.within_pod_limit: Callable[[Queue, Task], bool] | None = None  # set while some queue limits its pods
         self.limited_by_node: list[Callable[[Task], bool]] = []  # whether its queue is at a limit on some nodes
         self.is_one_per_node: Callable[[Task], bool] | None = None  # whether a node takes only one such pod
-        self.within_limit: Callable[[Queue, Task], bool] | None = None  # whether a queue could ever hold one more task
-        self.within_capability: Callable[[Queue, Task], bool] | None = None  # the same if the cluster were larger
-        self.exceeds_share: Callable[[Queue, dict[int, float]], bool] | None = None  # with these amounts, by column
-        self.is_at_share: Callable[[Queue], bool] | None = None  # whether its jobs wait for those of other queues
-        self.shares: Callable[[], FloatArray] | None = None  # by column and queue row
-        self.own_shares: Callable[[], FloatArray] | None = None  # the same if all queues wanted theirs
         self.drop_demand: Callable[[Job], None] | None = None  # for a job that counted as demand and cannot start
         self.has_budget: Callable[[Task], bool] | None = None  # whether a disruption budget limits a pod's eviction
         self.cools_down: Callable[[Task], bool] | None = None  # whether a cooldown time forbids it now

@@ -7,7 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import partial
-from typing import TYPE_CHECKING, cast
+from types import SimpleNamespace
+from typing import TYPE_CHECKING, Any, cast
 
 from mypy_extensions import mypyc_attr
 
@@ -15,6 +16,7 @@ from vcsched.framework.points import Points
 from vcsched.framework.statement import bind_allocated, reopen_best_effort
 from vcsched.model.amounts import resources
 from vcsched.model.waiting.texts import job_message
+from vcsched.queues.shares import NoShares
 
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
@@ -33,9 +35,35 @@ if TYPE_CHECKING:
     from vcsched.search.search import NodeSearch
 
 
+def _callback(member: str, flag: str) -> Any:
+    """Return a property that shows a member of `Session.queue_shares` as an optional callback, which is None unless
+    `flag` is set. Assigning to it replaces that member; `own` and `exceeds` also set their flag."""
+
+    def read(ssn: Any) -> Any:
+        return getattr(ssn.queue_shares, member) if getattr(ssn.queue_shares, flag) else None
+
+    def replace(ssn: Any, function: Any) -> None:
+        default = NoShares(ssn.queue_table)
+        members = {name: getattr(ssn.queue_shares, name) for name in dir(default) if not name.startswith("_")}
+        members[member] = function or getattr(default, member)
+        if member in ("own", "exceeds"):
+            members[flag] = function is not None
+        ssn.queue_shares = SimpleNamespace(**members)
+
+    return property(read, replace)
+
+
 @mypyc_attr(native_class=False)
 class SessionAliases(Points):
     """The base class of `Session` that holds its older names."""
+
+    own_shares = _callback("own", "exist")
+    would_reclaim = _callback("would_reclaim", "exist")
+    within_limit = _callback("is_within_limit", "exist")
+    shares = _callback("current", "allow_borrowing")
+    exceeds_share = _callback("exceeds", "allow_borrowing")
+    is_at_share = _callback("is_reached", "allow_borrowing")
+    within_capability = _callback("is_within_capability", "allow_borrowing")
 
     @property
     def _ssn(self) -> Session:

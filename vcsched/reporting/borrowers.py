@@ -29,7 +29,7 @@ class Borrowers:
     The borrowers of each resource are cached."""
 
     def __init__(self, ssn: Session) -> None:
-        self._state, self._shares, self._reclaims = ssn.cluster_state, ssn.shares, reclaims(ssn)
+        self._state, self._shares, self._reclaims = ssn.cluster_state, ssn.queue_shares, reclaims(ssn)
         self._version = ssn.cluster_state.global_version, ssn.space.width
         self._protected = ProtectedBorrowers(ssn)
         self._by_column: dict[int, dict[Queue, float]] = {}
@@ -58,9 +58,9 @@ class Borrowers:
     def _shares_of(self, name: str) -> FloatArray | None:
         """Return the shares of a resource by queue row, or None if there are none or they are outdated."""
         state = self._state
-        if self._shares is None or self._version != (state.global_version, state.space.width):
+        if not self._shares.allow_borrowing or self._version != (state.global_version, state.space.width):
             return None
-        shares: FloatArray = self._shares()[state.space.index[name]]
+        shares: FloatArray = self._shares.current()[state.space.index[name]]
         return shares
 
     def beyond_share(self, queue: Queue, name: str, amount: float) -> list[Why]:

@@ -1,8 +1,4 @@
-"""Whether a job would borrow, that is, take its queue beyond its share.
-
-A share is no limit. It decides who goes first, and who may reclaim. Only a plugin that computes shares knows them, and
-sets `Session.exceeds_share`.
-"""
+"""Whether a job would borrow, that is, take its queue beyond its share."""
 
 from __future__ import annotations
 
@@ -27,14 +23,14 @@ if TYPE_CHECKING:
 def borrows(ssn: Session, job: Job) -> bool:
     """Return whether a job exceeds its queue's share: with its `minResources` before admission, and then with the pods
     that it lacks for its minimum, or else with one more pod."""
-    if ssn.exceeds_share is None or job.queue is None:
+    if not ssn.queue_shares.allow_borrowing or job.queue is None:
         return False
     if job.pending_phase:
         index, minimum = ssn.space.index, (job.min_resources or {}) | (job.min_types or {})
         wanted = {index[name]: n for name, n in minimum.items() if n > 0 and index.get(name, PODS) != PODS}
     else:
         wanted = total_of([task.request for task in islice(job.pending.values(), max(1, job.missing_pods()))])
-    return ssn.exceeds_share(job.queue, wanted)
+    return ssn.queue_shares.exceeds(job.queue, wanted)
 
 
 def still_needed(task: Task) -> dict[int, float]:
@@ -49,9 +45,9 @@ def still_needed(task: Task) -> dict[int, float]:
 def is_own(ssn: Session, queue: Queue, wanted: dict[int, float], *, are_held: bool = False) -> bool:
     """Return whether a queue stays within its own share of the main resource with these amounts, which it may hold
     already. Idle queues do not enlarge that share. Without shares everything is a queue's own."""
-    if ssn.own_shares is None:
+    if not ssn.queue_shares.exist:
         return True
-    own = ssn.own_shares()[:, queue.row].tolist()
+    own = ssn.queue_shares.own()[:, queue.row].tolist()
     main = main_resource(wanted, own, ssn.type_columns)
     if main is None:
         return False

@@ -23,7 +23,7 @@ OVER_LIMIT: Final = "node(s) whose devices would exceed the limit of the queue"
 
 
 class ChargeFilter:
-    """The filter of a plugin that sets `Session.within_limit`. It looks at nodes only while the limit is near."""
+    """The filter of a plugin that divides the cluster. It looks at nodes only while the limit is near."""
 
     _ssn: Session
 
@@ -55,17 +55,11 @@ class ChargeFilter:
 
     def _allows(self, ask: Ask, request: Request | None) -> bool:
         """Return whether the queue's limit leaves room for the pod with this request."""
-        task, within_limit = ask.task, self._ssn.within_limit
-        if (
-            request is None
-            or within_limit is None
-            or ask.queue is None
-            or task.node is not None
-            or self._ssn.open_trials
-        ):
+        task, ssn = ask.task, self._ssn
+        if request is None or ask.queue is None or task.node is not None or ssn.open_trials:
             return True
         own, task.request = task.request, request
         try:
-            return within_limit(ask.queue, task)
+            return ssn.queue_shares.is_within_limit(ask.queue, task)
         finally:
             task.request = own

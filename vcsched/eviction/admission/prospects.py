@@ -140,7 +140,7 @@ class EvictionProspects:
         """Return whether the queue could reclaim a job's minimum, beside those of the jobs admitted before, once its
         pods exist. The controller of a vcjob creates them only after admission."""
         ssn = self._ssn
-        if ssn.would_reclaim is None:
+        if not ssn.queue_shares.exist:
             return False
         before = ssn.queue_table.inqueue[:, queue.row] + self._admitted_amounts.get(queue, 0.0)
         index, types, table = ssn.space.index, ssn.type_columns, ssn.queue_table
@@ -152,7 +152,7 @@ class EvictionProspects:
         asked = {name: amount + float(before[index[name]]) for name, amount in minimum.items() if amount > 0}
         charged = ssn.cluster_state.held.charged_for(asked)
         wanted = {index[name]: amount for name, amount in charged.items() if amount and index.get(name, PODS) != PODS}
-        return ssn.would_reclaim(queue, wanted)
+        return ssn.queue_shares.would_reclaim(queue, wanted)
 
     def _by_reclaiming(self, queue: Queue, tasks: list[Task]) -> bool:
         """Return whether the queue's share covers these pods beside those of the jobs admitted before, and another

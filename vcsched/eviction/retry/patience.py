@@ -32,11 +32,11 @@ def deferral_of(ssn: Session, job: Job, statement: Statement, patience_s: float)
     """Return why a job does not make the evictions of a statement yet, or None. The statement is in effect."""
     queue, victims = job.queue, [op.task for op in statement.ops if op.kind == EVICT]
     borrowers = {task.job.queue for task in victims if task.job is not None and task.job.queue is not None}
-    if queue is None or ssn.own_shares is None or any(each.last_end + patience_s <= ssn.now for each in borrowers):
+    if queue is None or not ssn.queue_shares.exist or any(each.last_end + patience_s <= ssn.now for each in borrowers):
         return None
     tasks = [op.task for op in statement.ops if op.kind != EVICT]
     loss, taken = loss_of(ssn, victims), total_of([task.request.as_pending() for task in tasks])
-    own, types = ssn.own_shares()[:, queue.row].tolist(), ssn.type_columns
+    own, types = ssn.queue_shares.own()[:, queue.row].tolist(), ssn.type_columns
     main = main_resource(taken, own, types)
     if not loss.work or loss.priority < job.priority or main is None:
         return None

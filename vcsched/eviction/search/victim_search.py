@@ -97,7 +97,7 @@ class VictimSearch:
             rules.ssn.end_used_reservations()
         self._failed.begin(rules.ssn)
         takes_holds = rules.holds_free_resources and self.skips_jobs and rules.ssn.eviction_policy.keeps_nominations
-        self._idle_holds = IdleHolds(rules.ssn) if takes_holds and rules.ssn.exceeds_share is not None else None
+        self._idle_holds = IdleHolds(rules.ssn) if takes_holds and rules.ssn.queue_shares.allow_borrowing else None
         self._searched = {job: names for job, names in self._searched.items() if job.pending}
         self._planner: GangPlanner | None = None
         self._further_pods: dict[Job, FurtherPods] = {}

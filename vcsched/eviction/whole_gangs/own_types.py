@@ -78,11 +78,10 @@ class OwnTypes:
         """Return what a job's queue lacks of its share of a type; it is negative if the queue borrows. What idle queues
         leave is no part of that share, because they may return."""
         ssn, queue, columns = self._ssn, job.queue, self._ssn.type_columns
-        assert ssn.shares is not None
         assert queue is not None
-        share: list[float] = (ssn.own_shares or ssn.shares)()[:, queue.row].tolist()
+        share: list[float] = ssn.queue_shares.own()[:, queue.row].tolist()
         if not columns.has_types(share, columns.base_of(column)):
-            share = ssn.shares()[:, queue.row].tolist()
+            share = ssn.queue_shares.current()[:, queue.row].tolist()
         return share[column] - ssn.queue_table.cells.charged[column][queue.row] + EPSILON
 
     def _borrowers(self, job: Job, statement: Statement) -> dict[int, Task]:

@@ -121,7 +121,7 @@ class ProtectedShare(Plugin):
         return stated_protection(task, by_group=self._by_group)
 
     def _follow_jobs(self, ssn: Session) -> None:
-        queues = self._queues if ssn.own_shares is not None else set()
+        queues = self._queues if ssn.queue_shares.exist else set()
         budgets = None if ssn.has_budget is None else {k: obj.spec.selector for k, obj in ssn.cluster.budgets.items()}
         changed, basis = self._cursor.take(ssn.cluster_state.job_log), (queues, self._by_group, budgets)
         if changed is None or basis != self._basis:
@@ -157,8 +157,7 @@ class ProtectedShare(Plugin):
 
     def _follow_shares(self, ssn: Session) -> None:
         """Settle the accounts whose jobs, share or pools have changed."""
-        assert ssn.own_shares is not None
-        own, accounts = ssn.own_shares(), self._accounts.of
+        own, accounts = ssn.queue_shares.own(), self._accounts.of
         self._accounts.gpus = {column: ssn.node_table.cells.alloc[column] for column in gpu_columns(ssn)}
         basis = own.tobytes(), ssn.usable.pools(), self._version, list(accounts)
         if basis != self._shares_basis:

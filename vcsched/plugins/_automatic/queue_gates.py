@@ -146,10 +146,9 @@ class QueueGates(Plugin):
         return messages.QUEUE_HELD(queue=queue.name, holder="other pods", purpose=purpose, until="")
 
     def _is_within_limit(self, queue: Queue, tasks: list[Task]) -> bool:
-        within_limit = self._ssn.within_capability or self._ssn.within_limit
-        return within_limit is None or within_limit(
-            queue, self._as_one(tasks, self._reservations.amounts.get(queue, {}))
-        )
+        shares = self._ssn.queue_shares
+        is_within = shares.is_within_capability if shares.allow_borrowing else shares.is_within_limit
+        return is_within(queue, self._as_one(tasks, self._reservations.amounts.get(queue, {})))
 
     def _as_one(self, tasks: list[Task], more: dict[str, float]) -> Task:
         """Return a stand-in for the first task that requests what all of them do, and `more` of those resources."""
@@ -219,7 +218,7 @@ class QueueGates(Plugin):
         """Return whether the queue's limits hold these tasks. The size of the cluster is none of them: an autoscaler
         adds nodes only for pods without gates."""
         ssn, stand_in = self._ssn, self._as_one(tasks, starting)
-        skipped = {self.name, *(ENFORCING_PLUGINS if ssn.within_capability is not None else ())}
+        skipped = {self.name, *(ENFORCING_PLUGINS if ssn.queue_shares.allow_borrowing else ())}
         others = [entry.function for entry in ssn.allocatable.registered if entry.plugin not in skipped]
         return all(function(queue, stand_in) for function in others) and self._is_within_limit(queue, tasks)
 

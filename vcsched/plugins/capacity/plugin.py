@@ -75,10 +75,12 @@ class Capacity(Plugin):
     _tolerance: FloatArray
     _limit_cells: LimitCells
     _books: Books
+    _reclaim: Reclaim
     _held: TreeUsage | None  # None: without a hierarchy the queue table has it
 
     def __init__(self, args: Arguments) -> None:
         super().__init__(args)
+        self.exist = self.allow_borrowing = True  # as `Shares`
         self._level = args.int(_LEVEL, 0, about="Levels of ancestors whose deserved amounts count in reclaim.")
         if self._level < 0:
             self._level = args.unusable(_LEVEL, self._level, "0 or more", 0)
@@ -119,7 +121,7 @@ class Capacity(Plugin):
 
     def _register(self, ssn: Session, books: Books) -> None:
         order = QueueOrder(books)
-        reclaim = Reclaim(ssn, books, self._level, self._parts, self._crowding)
+        reclaim = self._reclaim = Reclaim(ssn, books, self._level, self._parts, self._crowding)
         if not ssn.limits.is_hierarchical:
             ssn.queue_order.add(self, order.first, key=order.key)
         elif not self._stopped:
@@ -128,18 +130,14 @@ class Capacity(Plugin):
             ssn.queue_order.add(self, order.first_in_tree, waiting=waiting)
             ssn.victim_queue_order.add(self, order.closer_first, key=order.key_of_victims)
         ssn.allocatable.add(self, self.is_allocatable, why=self.why_not_allocatable, hint=self.hint)
-        ssn.simulate_allocatable.add(self, self.fits)
+        ssn.simulate_allocatable.add(self, self.is_within_limit)
         ssn.preemptive.add(self, self.may_reclaim)
-        ssn.would_reclaim = partial(self.would_reclaim, reclaim)
-        ssn.within_limit, ssn.own_shares = self.fits, lambda: self._limits.deserved
-        if not ssn.compat.shares_are_limits:
-            ssn.exceeds_share, ssn.within_capability = self.exceeds_share, self.is_within_capability
-            ssn.shares = lambda: self._parts
-            ssn.is_at_share = self.is_at_share
+        self.allow_borrowing, ssn.queue_shares = not ssn.compat.shares_are_limits, self
         self._charge_filter.register(self, ssn)
         self._type_filter.register(self, ssn, self._limits.most, self.is_allocatable)
-        under = partial(self._under_limit, reclaim)
-        spares = Spares(reclaim.could_spare, self._limits, under, self.wants, crowded=self._crowding.crowded)
+        spares = Spares(
+            reclaim.could_spare, self._limits, self._under_limit, self.wants, crowded=self._crowding.crowded
+        )
         # with levels of ancestors it depends on what the two queues share
         traits = VictimPolicyTraits.of_shares(
             spares, None if self._level else TakesBack(self.claims, reclaim.owes, books.lacks)
@@ -241,14 +239,14 @@ class Capacity(Plugin):
 
     def is_allocatable(self, queue: Queue, task: Task) -> bool:
         """Whether the queue is open, and the task fits its limits and leaves the guarantees of others free."""
-        if not self._is_open(queue) or not self.fits(queue, task):
+        if not self._is_open(queue) or not self.is_within_limit(queue, task):
             return False
         return not self._guarantees.columns or not self._guarantees.short(queue, task)
 
-    def _under_limit(self, reclaim: Reclaim, queue: Queue, task: Task) -> Limit | None:
-        return reclaim.under_limit(queue, task) or self._guarantees.under_limit(queue, task)
+    def _under_limit(self, queue: Queue, task: Task) -> Limit | None:
+        return self._reclaim.under_limit(queue, task) or self._guarantees.under_limit(queue, task)
 
-    def fits(self, queue: Queue, task: Task) -> bool:
+    def is_within_limit(self, queue: Queue, task: Task) -> bool:
         """Whether the queue and its ancestors may hold one more such task."""
         way = self._books.ways.get(queue.name)
         if task.devices is not None and self._devices.excess(self._ssn, self._books, queue, task) is not None:
@@ -267,11 +265,19 @@ class Capacity(Plugin):
         wanted = total_of([task.request]).items()
         return all(held[column][row] + amount <= capability[column, row] for column, amount in wanted for row in way)
 
-    def exceeds_share(self, queue: Queue, wanted: dict[int, float]) -> bool:
+    def current(self) -> FloatArray:
+        """Return what queues deserve, with a part of each GPU type for those that name none."""
+        return self._parts
+
+    def own(self) -> FloatArray:
+        """Return what queues deserve. It does not depend on what other queues request."""
+        return self._limits.deserved
+
+    def exceeds(self, queue: Queue, wanted: dict[int, float]) -> bool:
         """Whether the queue does not deserve these amounts beside what it holds."""
         return bool(wanted) and not self._books.deserves_main(queue.row, wanted)
 
-    def is_at_share(self, queue: Queue) -> bool:
+    def is_reached(self, queue: Queue) -> bool:
         """Whether every job of the queue would borrow."""
         return not self._books.lacks_some(queue.row)
 
@@ -306,13 +312,13 @@ class Capacity(Plugin):
         most = total_of([task.request.most for task in tasks if task.request.most is not None])
         return any(self._is_entitled(queue, wanted | {column: most[column]}) for column in most if column not in wanted)
 
-    def would_reclaim(self, reclaim: Reclaim, queue: Queue, wanted: dict[int, float]) -> bool:
+    def would_reclaim(self, queue: Queue, wanted: dict[int, float]) -> bool:
         """Whether the queue may reclaim these amounts, and another queue has such resources to spare."""
         if not self._is_entitled(queue, wanted):
             return False
         least = Request(tuple([(column, self._books.least[column]) for column in wanted]), {}, False, 0.0, 0.0)
         others = [other for other in self._ssn.queues.values() if other is not queue and other.reclaimable]
-        return any(other.jobs and reclaim.could_spare(other, least) for other in others)
+        return any(other.jobs and self._reclaim.could_spare(other, least) for other in others)
 
     def _is_entitled(self, queue: Queue, wanted: dict[int, float]) -> bool:
         if not self._is_open(queue) or queue.name not in self._books.ways:

@@ -77,15 +77,16 @@ class Proportion(Plugin):
 
     def __init__(self, args: Arguments) -> None:
         super().__init__(args)
+        self.exist = self.allow_borrowing = True  # as `Shares`
         self._inputs: tuple[np.ndarray, ...] = ()
         self._total: FloatArray = np.zeros(0)
         self._asked: FloatArray = np.zeros(0)  # what queues request, including pods that cannot start
         self._requests, self._charges = Requests(), Requests()
         self._ahead: tuple[FloatArray, FloatArray, FloatArray] | None = None  # most requested, deserved, allowance
         self._with_demand: dict[int, tuple[FloatArray, list[bool]]] = {}  # by queue row; ends with `_inputs`
-        self._own: FloatArray | None = None  # see `own_shares`; ends with `_inputs`
+        self._own: FloatArray | None = None  # see `own`; ends with `_inputs`
         self._own_version = -1  # and when a Queue changes
-        self._with_all_pods: FloatArray | None = None  # see `shares`; ends with the session
+        self._with_all_pods: FloatArray | None = None  # see `current`; ends with the session
         self._guarantees = Guarantees()
         self._crowding = Crowding()
         self._gauges = QueueGauges()
@@ -102,7 +103,7 @@ class Proportion(Plugin):
         self._divide(ssn)
         self._guarantees.begin(ssn)
         self._crowding.begin(ssn, lambda _: _weights(ssn))
-        self.deserved, ssn.own_shares = self._reported, self.own_shares
+        self.deserved, self.allow_borrowing, ssn.queue_shares = self._reported, not ssn.compat.shares_are_limits, self
         table = ssn.queue_table
         self._column = ssn.space.index
         self._charged = table.cells.charged
@@ -119,7 +120,6 @@ class Proportion(Plugin):
         self._register_limits(ssn)
         ssn.allocatable.add(self, self.is_allocatable, why=self.why_not_allocatable, hint=self.hint)
         ssn.simulate_allocatable.add(self, self.fits_lastingly)
-        ssn.within_limit = partial(self._covers, self._limit)
         self._charge_filter.register(self, ssn)
         self._type_filter.register(self, ssn, self.limit, self.is_allocatable)
         terms = list(zip(self._charged, self._deserved, least, strict=True))
@@ -138,7 +138,6 @@ class Proportion(Plugin):
             crowding=self._crowding,
         )
         ssn.preemptive.add(self, surplus.may_reclaim)
-        ssn.would_reclaim = self.would_reclaim
         under = partial(self._under_limit, surplus)
         spares = Spares(surplus.could_spare, lasting, under, self.wants, crowded=self._crowding.crowded)
         ssn.reclaimable.add(self, surplus.victims, VictimPolicyTraits.of_shares(spares, surplus.takes_back))
@@ -152,8 +151,6 @@ class Proportion(Plugin):
             self._bounds = self._allowance, self._allowance if ssn.compat.loss_starts_anew else self._limit
             self._lasting_bound = self._lasting[1]
             return
-        ssn.exceeds_share, ssn.within_capability = self.exceeds_share, self.is_within_capability
-        ssn.shares, ssn.is_at_share = self.shares, self.is_at_share
         self._bounds, self._lasting_bound = (self._limit, self._limit), self._limit
         bound = None
         if self._lasting[1] is not self._allowance and self._ahead is not None:
@@ -236,7 +233,7 @@ class Proportion(Plugin):
             self._lasting = _cells(deserved), _cells(allowance)
         return deserved
 
-    def shares(self) -> FloatArray:
+    def current(self) -> FloatArray:
         """Return what queues would deserve if the jobs that get their pods only after admission had them."""
         if self._with_all_pods is None:
             shared, _, alive, active, weights, requested, *limits = self._inputs
@@ -246,7 +243,7 @@ class Proportion(Plugin):
                 self._with_all_pods, _ = divide(self._tolerance, shared, alive, active, weights, requested, *limits)
         return self._with_all_pods
 
-    def own_shares(self) -> FloatArray:
+    def own(self) -> FloatArray:
         """Return what queues would deserve if each that is in use requested everything, also on idle tainted nodes."""
         if self._own is None or self._own_version != self._ssn.cluster.global_version:
             self._own_version = self._ssn.cluster.global_version
@@ -312,7 +309,7 @@ class Proportion(Plugin):
         self._overused[queue.name] = overused
         return overused
 
-    def exceeds_share(self, queue: Queue, wanted: dict[int, float]) -> bool:
+    def exceeds(self, queue: Queue, wanted: dict[int, float]) -> bool:
         """Return whether the queue would hold more than its allowance of one of the main resources. That is cut to
         the requests of its pods, which a job may get only after admission, so its part by weight counts too."""
         row = queue.row
@@ -323,7 +320,7 @@ class Proportion(Plugin):
                 return True
         return False
 
-    def is_at_share(self, queue: Queue) -> bool:
+    def is_reached(self, queue: Queue) -> bool:
         """Return whether the queue would exceed its share with the average of its pending pods. This spares a look at
         each job of a long backlog. It must hold for every GPU type, because a job without pods may want any."""
         row, requested = queue.row, self._ssn.queue_table.cells.requested
@@ -331,9 +328,7 @@ class Proportion(Plugin):
         average = {c: (requested[c][row] - held[row]) / pods for c, held in enumerate(self._charged) if c != PODS}
         by_type = [{column: average.pop(column)} for column in self._types.typed]
         average = {column: amount for column, amount in average.items() if amount > 0} or average
-        return not self._usable.has_unmet(queue) and all(
-            self.exceeds_share(queue, each) for each in (average, *by_type)
-        )
+        return not self._usable.has_unmet(queue) and all(self.exceeds(queue, each) for each in (average, *by_type))
 
     def wants(self, queue: Queue) -> bool:
         """Return False if the queue may reclaim for no pod at all."""
@@ -356,20 +351,20 @@ class Proportion(Plugin):
         if self._covers(self._bounds[_is_partially_bound(task)], queue, task) or self._is_exchange(queue, task):
             return True
         is_nominated = self._ssn.eviction_policy.keeps_nominations and nominated_node(self._ssn, task) is not None
-        return (is_nominated or self._usable.is_unmet(queue, task)) and self._covers(self._limit, queue, task)
+        return (is_nominated or self._usable.is_unmet(queue, task)) and self.is_within_limit(queue, task)
 
     def _is_exchange(self, queue: Queue, task: Task) -> bool:
         """Whether the task exceeds the limit, but only replaces its victims."""
-        if not self._guarantees.is_exchange(queue, task, self._limit) or self._covers(self._limit, queue, task):
+        if not self._guarantees.is_exchange(queue, task, self._limit) or self.is_within_limit(queue, task):
             return False
         return self.is_within_capability(queue, task) and self._divided_excess(queue, task) is None
 
     def _under_limit(self, surplus: Surplus, queue: Queue, task: Task) -> Limit | None:
         return surplus.under_limit(queue, task) or self._guarantees.under_limit(queue, task)
 
-    def fits(self, queue: Queue, task: Task) -> bool:
-        """Whether the allowance covers what the queue is charged and the task."""
-        return self._covers(self._allowance, queue, task)
+    def is_within_limit(self, queue: Queue, task: Task) -> bool:
+        """Return whether the limit covers what the queue is charged and the task."""
+        return self._covers(self._limit, queue, task)
 
     def fits_lastingly(self, queue: Queue, task: Task) -> bool:
         """Whether the queue may still hold the task when the victims that are evicted for it have gone."""

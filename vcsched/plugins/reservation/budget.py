@@ -52,7 +52,7 @@ def most_nodes(ssn: Session, table: ReservationTable, job: Job, rank: Rank) -> f
     alike = [kept for kept in rivals if kept.rank.is_gang == rank.is_gang]
     if not alike:
         return inf
-    are_all_owners = ssn.exceeds_share is None or ssn.compat.fixed_reservations
+    are_all_owners = not ssn.queue_shares.allow_borrowing or ssn.compat.fixed_reservations
     is_first = are_all_owners and not any(kept.queue is job.queue for kept in alike)
     reserved = sum([max(1, len(kept.rows)) for kept in (alike if rank.is_gang else rivals)])
     return (MOST if is_first else FEW) * len(ssn.nodes) - reserved

@@ -119,7 +119,7 @@ class Ranking:
     def is_shared(self) -> bool:
         """Return whether several queues have jobs, and may borrow from each other."""
         ssn = self._ssn
-        return self._has_several_queues and ssn.exceeds_share is not None and not ssn.compat.fixed_reservations
+        return self._has_several_queues and ssn.queue_shares.allow_borrowing and not ssn.compat.fixed_reservations
 
     def borrows(self, job: Job, rank: Rank) -> bool:
         """Return whether what idles for a job is the share of others, and the job has not run before."""
@@ -138,7 +138,7 @@ class Ranking:
         if self._is_owned is None:
             ssn = self._ssn
             rows = [queue.row for queue in ssn.queues.values() if queue.name != ROOT]
-            self._is_owned = ssn.own_shares is not None and bool(ssn.own_shares()[:, rows].any())
+            self._is_owned = ssn.queue_shares.exist and bool(ssn.queue_shares.own()[:, rows].any())
         return self._is_owned
 
     def is_starving(self, job: Job) -> bool:
@@ -148,9 +148,9 @@ class Ranking:
     def entitlement(self, queue: Queue, wanted: dict[int, float]) -> int:
         """Return the entitlement of a queue to these amounts, beside what it holds."""
         ssn = self._ssn
-        if ssn.exceeds_share is None or not wanted or is_own(ssn, queue, wanted):
+        if not ssn.queue_shares.allow_borrowing or not wanted or is_own(ssn, queue, wanted):
             return OWNED
-        return BORROWED if ssn.exceeds_share(queue, wanted) else DESERVED
+        return BORROWED if ssn.queue_shares.exceeds(queue, wanted) else DESERVED
 
     def rank(self, job: Job, wanted: dict[int, float], in_queue: Sequence[ActiveReservation]) -> Rank:
         """Return the rank of a job that needs these amounts, given the reservations of its queue.
@@ -181,7 +181,12 @@ class Ranking:
 
     def _yields_to_owners(self, job: Job, queue: Queue) -> bool:
         """Return whether owners could evict a borrower, and it is not its turn."""
-        if not reclaims(self._ssn) or self._ssn.own_shares is None or not queue.reclaimable or self.turns.is_of(job):
+        if (
+            not reclaims(self._ssn)
+            or not self._ssn.queue_shares.exist
+            or not queue.reclaimable
+            or self.turns.is_of(job)
+        ):
             return False
         return all(task.preemptable for task in needed_by(job))
 
@@ -189,9 +194,9 @@ class Ranking:
         """Return whether a job is larger than its queue's whole share, so that it can only ever borrow, and has a
         minimum run time."""
         ssn, tasks = self._ssn, needed_by(job)
-        if ssn.own_shares is None or not tasks or not min_runtime_s(tasks[0], ssn.queues):
+        if not ssn.queue_shares.exist or not tasks or not min_runtime_s(tasks[0], ssn.queues):
             return False
-        own = ssn.own_shares()[:, queue.row].tolist()
+        own = ssn.queue_shares.own()[:, queue.row].tolist()
         main = main_resource(wanted, own, ssn.type_columns)
         return main is not None and wanted[main] > own[main]
 

@@ -72,9 +72,9 @@ class Turns:
         """Return whether the job's queue runs more than its own share on the reserved nodes, where owners could no
         longer reclaim it. The reservation drains those pods without a turn."""
         ssn, queue = self._ssn, kept.queue
-        if queue is None or ssn.own_shares is None:
+        if queue is None or not ssn.queue_shares.exist:
             return False
-        own: list[float] = ssn.own_shares()[:, queue.row].tolist()
+        own: list[float] = ssn.queue_shares.own()[:, queue.row].tolist()
         tasks = [task for name in kept.plan.parts for task in kept.leaving_from(ssn.nodes[name], ssn.now)]
         held = total_of([task.request for task in tasks if task.job is not None and task.job.queue is queue])
         main = main_resource(kept.wanted, own, ssn.type_columns)

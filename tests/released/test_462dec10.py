@@ -175,7 +175,7 @@ def test_a_plugin_reads_the_shares_through_the_callbacks_of_the_session(plugin):
     queue, column = task.job.queue, ssn.space.index[GPU]
 
     assert ssn.shares()[column, queue.row] == ssn.own_shares()[column, queue.row] == 8000
-    assert (ssn.exceeds_share(queue, {column: 8000.0}), ssn.is_at_share(queue)) == (True, True)
+    assert (ssn.exceeds_share(queue, {column: 8000.0}), ssn.is_at_share(queue)) == (True, plugin == "proportion")
     assert (ssn.within_limit(queue, task), ssn.within_capability(queue, task)) == (False, False)
     assert not ssn.would_reclaim(queue, {column: 8000.0})
     (capability,) = ssn.diagnoser.capabilities.by_queue()["a"]

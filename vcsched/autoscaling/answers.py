@@ -8,9 +8,9 @@ from typing import TYPE_CHECKING, Final
 
 from vcsched.autoscaling.competing_requests import could_use
 from vcsched.autoscaling.node_pools import pools_for
-from vcsched.cache.autoscaling.autoscaler import main_resource
 from vcsched.kube.keys import KARPENTER_MISMATCHES
 from vcsched.model.waiting import codes
+from vcsched.queues.demand import dearest_resource
 
 if TYPE_CHECKING:
     from vcsched.autoscaling.shortfall import Shortfall
@@ -33,7 +33,7 @@ class Answers:
     unix time of the last purchase."""
 
     def __init__(self, ssn: Session, job: Job, state: ScaleUp, shortfall: Shortfall) -> None:
-        autoscaler, main = ssn.cache.autoscaler, main_resource(shortfall.task)
+        autoscaler, main = ssn.cache.autoscaler, dearest_resource(shortfall.task)
         pods = {pod: task for pod, task in autoscaler.request_pods.of(job).items() if task.node is None}
         if not shortfall.is_steered:
             pods |= {(task.namespace, task.uid): task for task in job.pending.values() if _asks(task)}
@@ -47,7 +47,7 @@ class Answers:
                 continue
             self.latest_at = max(self.latest_at, answer.at)
             if answer.is_purchase:
-                self.has_purchase = self.has_purchase or main_resource(task) == main
+                self.has_purchase = self.has_purchase or dearest_resource(task) == main
                 self.ordered_at = max(self.ordered_at, answer.at)
             else:
                 self.refused += 1

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from vcsched.cache.autoscaling.autoscaler import main_resource
 from vcsched.model.rules.node_affinity import rule_of
 from vcsched.model.rules.selectors import IN
+from vcsched.queues.demand import dearest_resource
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -66,7 +66,7 @@ def could_use(task: Task | None, labels: dict[str, list[str]]) -> bool:
 
 def compete(one: Task | None, other: Task | None) -> bool:
     """Return whether two pods might use the same new nodes."""
-    if one is None or other is None or main_resource(one) != main_resource(other):
+    if one is None or other is None or dearest_resource(one) != dearest_resource(other):
         return False
     pools = [{p.key: list(p.values) for p in parts if p.operator == IN} for parts in rule_of(other.form).alternatives]
     if not any(could_use(one, labels) for labels in pools):

@@ -10,13 +10,12 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 import numpy as np
 
 from vcsched.autoscaling.competing_requests import could_use
-from vcsched.cache.autoscaling.autoscaler import main_resource
 from vcsched.kube.keys import GPU_PRODUCT, INSTANCE_TYPE, KARPENTER_POOL, NVIDIA_GPU
 from vcsched.kube.link import NodePool
 from vcsched.model.amounts.gpu_types import is_gpu
 from vcsched.model.amounts.resources import amounts
 from vcsched.model.rules.taints import untolerated
-from vcsched.queues.demand import needed_tasks
+from vcsched.queues.demand import dearest_resource, needed_tasks
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -43,7 +42,7 @@ def pools_for(cache: SchedulerCache, task: Task, *, guesses: bool = True) -> lis
     """Return the pools that might add a node for a pod. Their instance types are unknown. If some pools show that they
     have the pod's GPUs, it `guesses` that the others have none."""
     pools = [pool for pool in cache.autoscaler.found.pools or (NodePool(),) if could_use(task, pool.labels)]
-    if guesses and is_gpu(resource := main_resource(task)):
+    if guesses and is_gpu(resource := dearest_resource(task)):
         pools = [pool for pool in pools if _shows_gpus(cache.cluster_state, pool, resource)] or pools
     else:  # nodes without GPUs are cheaper
         gpus = {NVIDIA_GPU, *filter(is_gpu, cache.cluster_state.space.names)}
@@ -92,7 +91,7 @@ class Ceiling:
     def __init__(self, cache: SchedulerCache, usable: Usable, job: Job, task: Task, pods: int) -> None:
         self._cache, self.task, self.pods, table = cache, task, pods, cache.cluster_state.nodes
         self.slots: FloatArray = usable.pools().slots(task.form, usable.groups_of(job), table.alloc[:, : table.n])
-        self.resource: str = main_resource(task)
+        self.resource: str = dearest_resource(task)
         self._pools = pools_for(cache, task)
         self.likely: float = self._with(self._pools, keeps_sizes=True)
 

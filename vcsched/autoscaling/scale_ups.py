@@ -33,7 +33,6 @@ from vcsched.autoscaling.pauses import (
 from vcsched.autoscaling.room import Room, Rooms, leaving_slots
 from vcsched.autoscaling.shortfall import Shortfall, requests_to_keep
 from vcsched.autoscaling.spare_nodes import SpareNodes, claimants_of
-from vcsched.cache.autoscaling.autoscaler import main_resource
 from vcsched.kube.keys import CLUSTER_AUTOSCALER
 from vcsched.kube.printable import printable
 from vcsched.model import readiness
@@ -42,9 +41,8 @@ from vcsched.model.scale_up import BACK_OFF, ScaleUp
 from vcsched.model.status import ALLOCATED, PIPELINED
 from vcsched.model.waiting import codes, messages
 from vcsched.model.waiting.words import wait_text
-from vcsched.queues.demand import needs_of
+from vcsched.queues.demand import dearest_resource, needs_of, total_of
 from vcsched.reporting.scale_ups import NODES_MAY_HELP, last_reported
-from vcsched.shares.borrowing import total_of
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -248,7 +246,7 @@ class ScaleUps:
     def _expect(self, state: ScaleUp) -> None:
         autoscaler = self._ssn.cache.autoscaler
         if state.task is not None and (state.is_confirmed or autoscaler.adds_nodes_for(state.task)):
-            autoscaler.expected |= {is_gpu(main_resource(state.task))}
+            autoscaler.expected |= {is_gpu(dearest_resource(state.task))}
 
     # ------------------------------------------------------------------ one job
 

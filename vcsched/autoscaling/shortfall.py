@@ -7,13 +7,12 @@ from math import inf
 from typing import TYPE_CHECKING, Final
 
 from vcsched.autoscaling.manifests import can_be_requested, request_for, terms_of
-from vcsched.cache.autoscaling.autoscaler import main_resource
 from vcsched.kube import keys
 from vcsched.model.amounts.gpu_types import split_name
 from vcsched.model.amounts.resources import dearness
 from vcsched.model.rules.selectors import IN, NOT_IN, Requirement, requirement
 from vcsched.model.status import ALLOCATED, PIPELINED
-from vcsched.queues.demand import needed_tasks
+from vcsched.queues.demand import dearest_resource, needed_tasks
 
 if TYPE_CHECKING:
     from vcsched.autoscaling.room import Room
@@ -177,5 +176,5 @@ class Shortfall:
 
 
 def _size(task: Task) -> tuple[tuple[bool, bool, tuple[int, str]], float]:
-    name = main_resource(task)
+    name = dearest_resource(task)
     return dearness(name), task.request.get(name)

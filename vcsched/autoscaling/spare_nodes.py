@@ -6,8 +6,8 @@ from typing import TYPE_CHECKING
 
 from vcsched.autoscaling.competing_requests import compete
 from vcsched.autoscaling.pauses import leaves_spare_nodes
-from vcsched.queues.demand import needed_tasks
-from vcsched.shares.borrowing import borrows, reclaims, total_of
+from vcsched.queues.demand import needed_tasks, total_of
+from vcsched.shares.borrowing import borrows, reclaims
 
 if TYPE_CHECKING:
     from collections.abc import Collection

@@ -143,7 +143,7 @@ class ClusterState:
         self.replacing: dict[Job, float] = {}  # gangs that have lost pods, and until when they keep their minimum
         self.uses_caches = True  # tests turn it off to check that no cache changes a decision
 
-        self.numa = NumaNodes(self)
+        self.numa: NumaNodes = NumaNodes(self)
         self.health = NodeHealth(self)
         self.domains = Domains(self)
         self.label_columns: dict[str, InternColumn[str | None]] = {}

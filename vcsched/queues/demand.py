@@ -1,23 +1,35 @@
-"""What a waiting job needs in order to start, or to grow."""
+"""The account of what a job demands of its queue. Amounts are by resource name, or else by column.
+
+Before admission a job demands its `minResources`, because its pods may not exist yet. Afterwards it demands the pending
+pods that it lacks for its minimum. GPUs count once under their resource, and once under the types that they must have.
+"""
 
 from __future__ import annotations
 
+from copy import copy
 from dataclasses import dataclass, field
 from itertools import islice
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, TypeVar
 
-from vcsched.kube.keys import PODS
+from vcsched.columns.space import PODS
+from vcsched.kube import keys
 from vcsched.model import readiness
 from vcsched.model.amounts.algebra import add_into
 from vcsched.model.amounts.gpu_types import split_name
-from vcsched.model.status import SUCCEEDED
+from vcsched.model.amounts.resources import dearest_first
+from vcsched.model.status import PIPELINED, SUCCEEDED
+from vcsched.model.task import Request
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Callable, Iterable, Mapping, Sequence
 
     from vcsched.columns.space import Space
+    from vcsched.model.amounts.type_columns import TypeColumns
     from vcsched.model.job import Job
-    from vcsched.model.task import Request, Task
+    from vcsched.model.queue import Queue
+    from vcsched.model.task import Task
+
+T = TypeVar("T")
 
 
 @dataclass(slots=True)
@@ -32,7 +44,7 @@ class Needs:
 
     def limited(self) -> dict[str, float]:
         """Return all amounts that a queue can limit."""
-        return {**self.amounts, **self.types, PODS: float(self.pods)}
+        return {**self.amounts, **self.types, keys.PODS: float(self.pods)}
 
     def share_name(self, resource: str) -> str:
         """Return the name under which the job's share of a resource is judged: that with the fewest GPU types."""
@@ -40,10 +52,7 @@ class Needs:
         return min([name for name in whole if split_name(name)[0] == resource], key=len, default=resource)
 
 
-def by_column(space: Space, amounts: Mapping[str, float]) -> dict[int, float]:
-    """Return the positive amounts by resource column. A resource without a column is left out."""
-    index = space.index
-    return {index[name]: amount for name, amount in amounts.items() if amount > 0 and name in index}
+# ---------------------------------------------------------------------- which pods
 
 
 def needed_tasks(job: Job) -> list[Task]:
@@ -55,11 +64,27 @@ def needed_tasks(job: Job) -> list[Task]:
     return needed + others[: max(0, missing - len(needed))]
 
 
+def tasks_to_start(job: Job) -> list[Task]:
+    """Return the pending tasks for which a gang needs resources to start. A gang that has started needs none."""
+    waiting = [task for task in job.pending.values() if not task.best_effort and not task.gated]
+    needed, others = job.needed_by_roles(waiting)
+    more = job.min_available - readiness.counted(job.counts) - len(needed)
+    return needed + others[: max(0, more)]
+
+
+# ---------------------------------------------------------------------- which amounts
+
+
+def minimum_of(job: Job) -> dict[str, float]:
+    """Return a job's `minResources` with their GPU types."""
+    return (job.min_resources or {}) | (job.min_types or {})
+
+
 def needs_of(job: Job) -> Needs:
     """Return what a job needs: `minResources` before admission, otherwise the requests of its `needed_tasks`."""
     who = "one more pod" if job.has_started() else "this gang" if job.min_available > 1 else "this pod"
     if job.pending_phase and job.min_resources:
-        minimum = {name: amount for name, amount in job.min_resources.items() if name != PODS}
+        minimum = {name: amount for name, amount in job.min_resources.items() if name != keys.PODS}
         return Needs(who, minimum, job.min_types or {}, job.min_available)
     types: dict[str, float] = {}
     amounts: dict[str, float] = {}
@@ -68,9 +93,113 @@ def needs_of(job: Job) -> Needs:
         requests[task.request] = requests.get(task.request, 0) + 1
     for request, pods in requests.items():
         for name, amount in request.by_name.items():
-            if amount and name != PODS:
+            if amount and name != keys.PODS:
                 amounts[name] = amounts.get(name, 0.0) + amount * pods
         if request.types is not None:
             add_into(types, {name: amount * pods for name, amount in request.types.amounts.items()})
     placed = readiness.holding(job.counts) + readiness.waiting(job.counts) + job.counts[SUCCEEDED]
     return Needs(who, amounts, types, max(1, job.min_available - placed))
+
+
+def amounts_to_start(space: Space, job: Job) -> dict[int, float]:
+    """Return the requests of a job's `tasks_to_start`, or its `minResources` while those pods do not exist."""
+    if len(job.pending) >= job.missing_pods() or not job.pending_phase:
+        return total_of([task.request for task in tasks_to_start(job)])
+    return admitted_amounts(space, job)
+
+
+def admitted_amounts(space: Space, job: Job) -> dict[int, float]:
+    """Return what the admission of a job adds to its queue's share."""
+    amounts = by_column(space, minimum_of(job))
+    amounts.pop(PODS, None)
+    return amounts
+
+
+def still_needed(task: Task) -> dict[int, float]:
+    """Return what a pod adds to its queue together with the others that its gang lacks; nothing once it is placed."""
+    if task.job is None or task.status == PIPELINED:
+        return {}
+    pods = max(1, task.job.missing_pods())
+    others = [each.request for each in islice(task.job.pending.values(), pods) if each is not task]
+    return total_of([task.request, *others][:pods])
+
+
+# ---------------------------------------------------------------------- sums
+
+
+def by_column(space: Space, amounts: Mapping[str, float]) -> dict[int, float]:
+    """Return the positive amounts by resource column. A resource without a column is left out."""
+    index = space.index
+    return {index[name]: amount for name, amount in amounts.items() if amount > 0 and name in index}
+
+
+def total_of(requests: Iterable[Request]) -> dict[int, float]:
+    """Return the sum of some requests by column, without the number of pods."""
+    total: dict[int, float] = {}
+    for request in requests:
+        for column, amount in request.items:
+            if amount > 0 and column != PODS:
+                total[column] = total.get(column, 0.0) + amount
+    return total
+
+
+def total_with_pods(tasks: Iterable[Task]) -> dict[int, float]:
+    """Return the sum of the tasks' requests by column, with their number."""
+    total: dict[int, float] = {}
+    for task in tasks:
+        for column, amount in task.request.items:
+            total[column] = total.get(column, 0.0) + amount
+    return total
+
+
+def total_by_name(requests: Iterable[Request]) -> dict[str, float]:
+    """Return the sum of some requests by name, with the number of pods and the GPU types."""
+    total: dict[str, float] = {}
+    for request in requests:
+        add_into(total, request.with_type_names())
+    return total
+
+
+# ---------------------------------------------------------------------- which resource decides
+
+
+def main_resource(wanted: dict[int, float], share: Sequence[float], types: TypeColumns | None = None) -> int | None:
+    """Return the column of a job's main resource among those of which its queue has a share: a device if possible, and
+    then the one of which it wants the largest part. A GPU job's CPUs come with the node, so they do not count. With
+    `types`, there is none for a job that needs a GPU type of which its queue, unlike of others, has no share."""
+    if types is not None and types.typed:
+        wanted = types.narrowed(wanted, share)
+        if any(share[column] <= 0 for column in wanted if column in types.typed):
+            return None
+    ranks = [(column > PODS, amount / share[column], column) for column, amount in wanted.items() if share[column] > 0]
+    return max(ranks)[2] if ranks else None
+
+
+def dearest_resource(task: Task) -> str:
+    """Return the name of the resource for which a pod's nodes are bought. Shares play no part in that."""
+    return next(iter(dearest_first(task.request.by_name)), keys.PODS)
+
+
+# ---------------------------------------------------------------------- hypothetical requests
+
+
+def request_of(amounts: Mapping[int, float]) -> Request:
+    """Return a request that has only these amounts, for a question about limits."""
+    return Request(tuple(amounts.items()), {}, False, 0.0, 0.0)
+
+
+def ask_with(request: Request, question: Callable[[Queue, Task], T], queue: Queue, task: Task) -> T:
+    """Return the answer to a question about a task, as if the task had another request. Extension points take a task,
+    and plugins may tell tasks apart by identity, so the request is replaced for the time of the call."""
+    own, task.request = task.request, request
+    try:
+        return question(queue, task)
+    finally:
+        task.request = own
+
+
+def stand_in(task: Task, request: Request) -> Task:
+    """Return a copy of a task with another request, for questions that may also change the copy or keep it."""
+    other = copy(task)
+    other.request = request
+    return other

@@ -16,8 +16,8 @@ from vcsched.model import readiness
 from vcsched.model.amounts.resources import human
 from vcsched.model.waiting import messages
 from vcsched.model.waiting.notes import Why
+from vcsched.queues.demand import total_of
 from vcsched.queues.limits import Capability
-from vcsched.shares.borrowing import total_of
 
 if TYPE_CHECKING:
     from collections.abc import Container

@@ -7,7 +7,8 @@ from typing import TYPE_CHECKING, Final
 from vcsched.model.protection import SYSTEM_NAMESPACE, protected_units, stated_protection
 from vcsched.model.status import EVICTABLE
 from vcsched.model.waiting import messages
-from vcsched.shares.borrowing import heeds_groups, total_of
+from vcsched.queues.demand import total_of
+from vcsched.shares.borrowing import heeds_groups
 
 if TYPE_CHECKING:
     from collections.abc import Hashable, Sequence

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any, Final
 import numpy as np
 
 from vcsched.framework.plugin import UNSCHEDULABLE, OneNode
+from vcsched.queues.demand import ask_with
 
 if TYPE_CHECKING:
     from collections.abc import Hashable
@@ -58,8 +59,4 @@ class ChargeFilter:
         task, ssn = ask.task, self._ssn
         if request is None or ask.queue is None or task.node is not None or ssn.open_trials:
             return True
-        own, task.request = task.request, request
-        try:
-            return ssn.queue_shares.is_within_limit(ask.queue, task)
-        finally:
-            task.request = own
+        return ask_with(request, ssn.queue_shares.is_within_limit, ask.queue, task)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from math import inf
 from typing import TYPE_CHECKING
 
-from vcsched.shares.borrowing import still_needed, total_of
+from vcsched.queues.demand import still_needed, total_of
 
 if TYPE_CHECKING:
     from collections.abc import Callable

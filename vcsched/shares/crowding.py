@@ -16,7 +16,8 @@ from vcsched.kube.keys import HOSTNAME
 from vcsched.model.rules.node_affinity import rule_of
 from vcsched.model.rules.selectors import IN
 from vcsched.model.status import HOLDING, PIPELINED
-from vcsched.shares.borrowing import reclaims, still_needed, total_of
+from vcsched.queues.demand import still_needed, total_of
+from vcsched.shares.borrowing import reclaims
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Hashable, Sequence

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from vcsched.columns.space import PODS
 from vcsched.framework.plugin import PERMIT
 from vcsched.framework.rule_points import Limit, TakesBack
-from vcsched.shares.borrowing import total_of
+from vcsched.queues.demand import total_of
 
 if TYPE_CHECKING:
     from vcsched.columns.table import Cells

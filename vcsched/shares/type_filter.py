@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from copy import copy
 from typing import TYPE_CHECKING, Any, Final
 
 import numpy as np
@@ -10,8 +9,7 @@ import numpy as np
 from vcsched.cache.gpu_types.scopes import TypeRules
 from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.framework.plugin import UNSCHEDULABLE
-from vcsched.model.task import Request
-from vcsched.queues.demand import by_column, needs_of
+from vcsched.queues.demand import by_column, needs_of, request_of, stand_in
 from vcsched.queues.limits import ENFORCING_PLUGINS
 from vcsched.shares.reach import filters_of
 
@@ -128,8 +126,7 @@ class TypeFilter:
 
     def _probe(self, task: Task, column: int, amount: float) -> Task:
         """Return a stand-in that requests only one type. A nomination entitles it to the type of that node alone."""
-        probe, node = copy(task), self._ssn.nodes.get(nominated_node_name(task))
-        probe.request = Request(((column, amount),), {}, False, 0.0, 0.0)
+        probe, node = stand_in(task, request_of({column: amount})), self._ssn.nodes.get(nominated_node_name(task))
         if node is None or not self._ssn.node_table.alloc[column, node.row]:
             probe.marked, probe.nominated = None, ""
         return probe

@@ -22,6 +22,7 @@ from vcsched.model.form import Form
 from vcsched.model.queue import ROOT
 from vcsched.model.status import SUCCEEDED
 from vcsched.model.task import Request
+from vcsched.queues.demand import minimum_of
 from vcsched.shares.node_groups import Groups, allowed_groups, capacity_of_groups, shared_groups
 from vcsched.shares.reach import NodePools, filters_of
 
@@ -158,7 +159,7 @@ class Usable:
                     if job.min_available > left[job.queue.row]:
                         continue
                     left[job.queue.row] -= job.min_available
-                for name, amount in (job.min_resources | (job.min_types or {})).items():
+                for name, amount in minimum_of(job).items():
                     expected[state.space.index[name], job.queue.row] += amount
         return expected
 
@@ -255,7 +256,7 @@ class Usable:
         if job.min_available - job.counts[SUCCEEDED] > self.pod_limits.get(queue.row, math.inf):
             return True
         if job.min_resources and queue.obj.spec.capability and job.pending_phase:
-            for name, amount in (job.min_resources | (job.min_types or {})).items():
+            for name, amount in minimum_of(job).items():
                 if amount > state.queue_table.cells.capability[state.space.index[name]][queue.row]:
                     return True
         return False

@@ -14,6 +14,7 @@ from vcsched.kube.link import Autoscalers, ScaleUpAnswer
 from vcsched.model.amounts.gpu_types import is_gpu
 from vcsched.model.amounts.resources import dearest_first
 from vcsched.model.outages import unready_condition
+from vcsched.queues.demand import dearest_resource
 
 if TYPE_CHECKING:
     from collections.abc import Collection
@@ -48,11 +49,6 @@ def is_leaving(node: Node) -> bool:
 def removal_warning(name: str) -> str:
     """Return what the owner of a job on a leaving node is told."""
     return f"node {name} is marked for removal; delete the job's pods there to move them"
-
-
-def main_resource(task: Task) -> str:
-    """Return the resource by which a pod's nodes are chosen."""
-    return next(iter(dearest_first(task.request.by_name)), keys.PODS)
 
 
 def created(node: Node) -> float:
@@ -201,7 +197,7 @@ class Autoscaler:
 
     def adds_nodes_for(self, task: Task) -> bool:
         """Return whether a pod's main resource, and one of its GPU types, is not that of a fixed pool."""
-        if not self.scaling or self._cache.cluster_state.space.index[main_resource(task)] not in self.scaling:
+        if not self.scaling or self._cache.cluster_state.space.index[dearest_resource(task)] not in self.scaling:
             return False
         types = task.request.types
         return types is None or not types.scope or not self.scaling.isdisjoint(types.scope)

@@ -18,7 +18,7 @@ from vcsched.autoscaling.manifests import terms_of
 from vcsched.autoscaling.node_pools import NODES, has_one_size, pools_for, rows_of, size_of, times_within
 from vcsched.autoscaling.room import Rooms
 from vcsched.autoscaling.shortfall import Shortfall
-from vcsched.cache.autoscaling.autoscaler import is_leaving, main_resource
+from vcsched.cache.autoscaling.autoscaler import is_leaving
 from vcsched.daemon.trials.new_nodes import copies_of, kind_for, unused_limits
 from vcsched.kube.keys import HOSTNAME, PODS
 from vcsched.kube.link import NodePool
@@ -29,6 +29,7 @@ from vcsched.model.amounts.resources import quantities
 from vcsched.model.outages import outage_of
 from vcsched.model.rules.node_affinity import rule_of
 from vcsched.model.rules.selectors import EXISTS, IN
+from vcsched.queues.demand import dearest_resource
 
 if TYPE_CHECKING:
     from collections.abc import Hashable, Iterator
@@ -106,7 +107,7 @@ class SimulatedAutoscaler:
         self._headroom: dict[tuple[Form, str], float] = {}  # how much of a resource a full pool can still add
         for _, state, task in self._pending():
             if state.headroom is not None:
-                pool = task.form, main_resource(task)
+                pool = task.form, dearest_resource(task)
                 has_limits = any(each.limits for each in pools_for(cache, task))  # those correct an overestimate
                 slots = state.headroom + (state.unseen_slots() if has_limits else 0.0)
                 self._headroom[pool] = max(self._headroom.get(pool, 0.0), slots * task.request.get(pool[1]))
@@ -170,7 +171,7 @@ class SimulatedAutoscaler:
             return False
         if state.is_confirmed or any(offer.pool not in self._pools for offer in self._offers_for(ssn, order, task)):
             return True
-        resource, labels = main_resource(task), order.labels()
+        resource, labels = dearest_resource(task), order.labels()
         amount = len(lacking) * task.request.get(resource)
         pools = [pool for pool in self._headroom if pool[1] == resource and rule_of(pool[0]).matches(labels, "")]
         if not self._is_plausible(ssn, order, task) or any(self._headroom[pool] < amount for pool in pools):
@@ -210,7 +211,7 @@ class SimulatedAutoscaler:
     def _models(self, ssn: Session, order: _Order, task: Task) -> IntArray:
         """Return the rows of the real, bought nodes that have an order's labels and its main resource."""
         keys = {each.key for each in order.conditions} - {order.label}
-        offered = ssn.node_table.cells.alloc[ssn.space.index[main_resource(task)]]
+        offered = ssn.node_table.cells.alloc[ssn.space.index[dearest_resource(task)]]
         nodes = [node for node in self._bought if all(order.allows(key, node.labels.get(key)) for key in keys)]
         return np.array([node.row for node in nodes if offered[node.row]], np.int64)
 
@@ -236,7 +237,7 @@ class SimulatedAutoscaler:
 
 def _may_fit_smaller_nodes(pool: NodePool, task: Task) -> bool:
     """Return whether other instance types might use the rest of a limit. A pod's CPUs say little of a GPU node's."""
-    resource = main_resource(task)
+    resource = dearest_resource(task)
     return not has_one_size(pool) and (resource in pool.limits or not is_gpu(resource))
 
 

@@ -28,8 +28,7 @@ from vcsched.model.job_names import called
 from vcsched.model.outages import NOT_READY, outage_of
 from vcsched.model.queue import ROOT
 from vcsched.model.rules.taints import untolerated
-from vcsched.queues.demand import needed_tasks
-from vcsched.shares.borrowing import total_of
+from vcsched.queues.demand import needed_tasks, total_by_name, total_of
 
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
@@ -86,13 +85,6 @@ def ideas_of_capacity(cluster_state: ClusterState, job: Job, hidden: Container[s
 def needed_by(job: Job) -> list[Task]:
     """The pods that still lack a node and that the job cannot start without."""
     return [task for task in needed_tasks(job) if not task.gated]
-
-
-def _sum(tasks: list[Task]) -> dict[str, float]:
-    total: Counter[str] = Counter()
-    for task in tasks:
-        total.update(task.request.by_name)
-    return dict(total)
 
 
 # ------------------------------------------------------------------ the job itself
@@ -178,8 +170,9 @@ def _more_share(cluster_state: ClusterState, job: Job, needed: list[Task], field
     names, typed = cluster_state.space.names, cluster_state.gpu_types.columns.typed
     confined = {names[c]: n for c, n in total_of([task.request for task in needed]).items() if c in typed}
     accepted = {names[c]: n for c, n in total_of([task.request.as_demand() for task in needed]).items() if c in typed}
+    plain = total_by_name([task.request.without_types() for task in needed])
     choices = [*[confined | {name: amount} for name, amount in accepted.items()], accepted]
-    found = [_raised(cluster_state, job, _sum(needed) | types, field) for types in choices]
+    found = [_raised(cluster_state, job, plain | types, field) for types in choices]
     return {idea.text: idea for idea in found if idea is not None}.values()
 
 
@@ -252,7 +245,8 @@ def more_nodes_like(like: Node, estimate: int, added: Callable[[int], list[Objec
 def _others_gone(cluster_state: ClusterState, job: Job, needed: list[Task], hidden: Container[str]) -> Iterator[Idea]:
     """End another job of the queue: the smallest ones that hold what is missing."""
     assert job.queue is not None
-    wanted = {name: amount for name, amount in _sum(needed).items() if amount > 0}
+    plain = total_by_name([task.request.without_types() for task in needed])
+    wanted = {name: amount for name, amount in plain.items() if amount > 0}
     found = []
     for other in job.queue.jobs.values():
         if other is not job and readiness.ready(other.counts) and not other.partially_bound:

@@ -9,10 +9,10 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from vcsched.autoscaling.node_pools import NODES, limits_of, pools_for, rows_of, size_of, times_within
-from vcsched.cache.autoscaling.autoscaler import main_resource
 from vcsched.daemon.trials.ideas import MOST_NODES, Idea
 from vcsched.daemon.trials.new_nodes import kind_for, unused_limits
 from vcsched.model.amounts.resources import quantities
+from vcsched.queues.demand import dearest_resource
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -52,7 +52,7 @@ def _higher_limits(cache: SchedulerCache, pool: NodePool, task: Task, pods: int)
         text = f"raise the limits of NodePool {pool.name} to {stated}" + ", rounded up to whole nodes" * (like is None)
         return Idea(text, _with_limits(cache, pool, {**pool.limits, **raised}), "room", count, of)
 
-    if times_within(unused, size) >= estimate or (like is None and main_resource(task) not in pool.limits):
+    if times_within(unused, size) >= estimate or (like is None and dearest_resource(task) not in pool.limits):
         return []
     return [of(estimate << doublings) for doublings in range(max(1, MOST_NODES // estimate).bit_length())]
 

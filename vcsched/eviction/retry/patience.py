@@ -15,7 +15,8 @@ from vcsched.model.job import Deferral
 from vcsched.model.waiting import messages
 from vcsched.model.waiting.words import time_text
 from vcsched.model.work import MINUTE_S, hours_lost, hours_text, min_runtime_s
-from vcsched.shares.borrowing import is_own, main_resource, total_of
+from vcsched.queues.demand import main_resource, total_of
+from vcsched.shares.borrowing import is_own
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from vcsched.cache.autoscaling.autoscaler import main_resource
 from vcsched.model.amounts.gpu_types import split_name
+from vcsched.queues.demand import dearest_resource, total_by_name
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
@@ -23,7 +23,7 @@ def is_guaranteed(cache: SchedulerCache, usable: Usable, gang: Sequence[Task], r
         return False
     cells, index = cache.cluster_state.queue_table.cells, cache.cluster_state.space.index
     usable.refresh()
-    for name, amount in _sum(gang).items():
+    for name, amount in total_by_name([task.request for task in gang]).items():
         column = index[name]
         due = cells.guarantee[column][queue.row] * float(usable.guarantee_scale[column])
         if due > 0 and cells.charged[column][queue.row] - amount < due - EPSILON:
@@ -37,12 +37,4 @@ def _has_lent_guarantee(cache: SchedulerCache, task: Task) -> bool:
     if job is None or job.queue is None or not cache.autoscaler.adds_nodes_for(task):
         return False
     columns = state.queue_table.guaranteed_columns(job.queue.row, task.request.items, max(1, job.missing_pods()))
-    return any(split_name(state.space.names[column])[0] == main_resource(task) for column in columns)
-
-
-def _sum(tasks: Sequence[Task]) -> dict[str, float]:
-    total: dict[str, float] = {}
-    for task in tasks:
-        for name, amount in task.request.with_type_names().items():
-            total[name] = total.get(name, 0.0) + amount
-    return total
+    return any(split_name(state.space.names[column])[0] == dearest_resource(task) for column in columns)

@@ -10,7 +10,7 @@ from vcsched.eviction.search.cost import priorities_of
 from vcsched.eviction.whole_gangs.planner import GangPlanner
 from vcsched.eviction.whole_gangs.plans import concluded
 from vcsched.placement.one_type import single_types
-from vcsched.shares.borrowing import total_of
+from vcsched.queues.demand import total_of
 
 if TYPE_CHECKING:
     from vcsched.eviction.search.rules import VictimRules

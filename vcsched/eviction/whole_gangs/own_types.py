@@ -16,8 +16,8 @@ from vcsched.eviction.victims.shares import is_claimed_back
 from vcsched.eviction.whole_gangs.planner import GangPlanner
 from vcsched.eviction.whole_gangs.plans import concluded
 from vcsched.framework.signatures import job_signature
+from vcsched.queues.demand import total_of
 from vcsched.search.summary import EPSILON
-from vcsched.shares.borrowing import total_of
 from vcsched.shares.type_filter import choices
 
 if TYPE_CHECKING:

@@ -15,7 +15,7 @@ from vcsched.model.queue import ROOT, Queue
 from vcsched.model.status import PENDING
 from vcsched.model.task import Task
 from vcsched.plugins._automatic.own_pools import Pool, beside_gpus, gpu_columns
-from vcsched.shares.borrowing import total_of
+from vcsched.queues.demand import total_of
 
 if TYPE_CHECKING:
     from collections.abc import Iterable

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable
-from copy import copy
 from functools import cmp_to_key, partial
 from typing import TYPE_CHECKING, Any
 
@@ -23,6 +22,7 @@ from vcsched.model.task import Request
 from vcsched.model.waiting import codes, messages
 from vcsched.model.waiting.notes import Why
 from vcsched.plugins._automatic.gate_relief import could_evict_for
+from vcsched.queues.demand import by_column, stand_in, total_by_name
 from vcsched.queues.gates import has_opted_in, waits_at_gate
 from vcsched.queues.limits import ENFORCING_PLUGINS
 
@@ -152,13 +152,9 @@ class QueueGates(Plugin):
 
     def _as_one(self, tasks: list[Task], more: dict[str, float]) -> Task:
         """Return a stand-in for the first task that requests what all of them do, and `more` of those resources."""
-        total: dict[str, float] = {}
-        for task in tasks:
-            add_into(total, task.request.with_type_names())
-        total = {name: amount + more.get(name, 0.0) for name, amount in total.items() if amount > 0}
-        stand_in, index = copy(tasks[0]), self._ssn.space.index
-        stand_in.request = Request(tuple([(index[name], n) for name, n in total.items()]), total, False, 0.0, 0.0)
-        return stand_in
+        own = total_by_name([task.request for task in tasks])
+        total = {name: amount + more.get(name, 0.0) for name, amount in own.items() if amount > 0}
+        return stand_in(tasks[0], Request(tuple(by_column(self._ssn.space, total).items()), total, False, 0.0, 0.0))
 
     # ------------------------------------------------------------------ removing gates
 
@@ -217,10 +213,10 @@ class QueueGates(Plugin):
     def _can_hold(self, queue: Queue, tasks: list[Task], starting: dict[str, float]) -> bool:
         """Return whether the queue's limits hold these tasks. The size of the cluster is none of them: an autoscaler
         adds nodes only for pods without gates."""
-        ssn, stand_in = self._ssn, self._as_one(tasks, starting)
+        ssn, together = self._ssn, self._as_one(tasks, starting)
         skipped = {self.name, *(ENFORCING_PLUGINS if ssn.queue_shares.allow_borrowing else ())}
         others = [entry.function for entry in ssn.allocatable.registered if entry.plugin not in skipped]
-        return all(function(queue, stand_in) for function in others) and self._is_within_limit(queue, tasks)
+        return all(function(queue, together) for function in others) and self._is_within_limit(queue, tasks)
 
     def _could_evict(self, job: Job, queue: Queue, tasks: list[Task], starting: dict[str, float]) -> bool:
         """Return whether the queue could hold these tasks after evictions for them."""

@@ -15,8 +15,8 @@ import numpy as np
 from vcsched.columns.space import PODS
 from vcsched.columns.table import cells
 from vcsched.plugins.capacity.sums import UNKNOWN, TreeUsage
+from vcsched.queues.demand import main_resource
 from vcsched.queues.tree import Path, Tree
-from vcsched.shares.borrowing import main_resource
 
 if TYPE_CHECKING:
     from vcsched.columns.table import Cells, FloatArray

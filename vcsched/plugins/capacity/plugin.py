@@ -34,14 +34,13 @@ from vcsched.plugins.capacity.sums import TreeUsage
 from vcsched.plugins.capacity.tree_queue import TreeQueue
 from vcsched.plugins.capacity.victims import Reclaim
 from vcsched.plugins.capacity.whys import Whys
-from vcsched.queues.demand import Needs, needs_of
+from vcsched.queues.demand import Needs, needs_of, request_of, total_of
 from vcsched.queues.reasons import (
     closed,
     dearest,
     held_for_admitted,
 )
 from vcsched.queues.tree import Tree
-from vcsched.shares.borrowing import total_of
 from vcsched.shares.charge_filter import ChargeFilter
 from vcsched.shares.crowding import Crowding
 from vcsched.shares.gauges import QueueGauges
@@ -316,7 +315,7 @@ class Capacity(Plugin):
         """Whether the queue may reclaim these amounts, and another queue has such resources to spare."""
         if not self._is_entitled(queue, wanted):
             return False
-        least = Request(tuple([(column, self._books.least[column]) for column in wanted]), {}, False, 0.0, 0.0)
+        least = request_of({column: self._books.least[column] for column in wanted})
         others = [other for other in self._ssn.queues.values() if other is not queue and other.reclaimable]
         return any(other.jobs and self._reclaim.could_spare(other, least) for other in others)
 

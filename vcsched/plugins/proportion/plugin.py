@@ -27,7 +27,7 @@ from vcsched.placement.fit import nominated_node
 from vcsched.plugins.proportion.deserved import admission_limits, divide
 from vcsched.plugins.proportion.gauges import numbers_of
 from vcsched.plugins.proportion.restarts import beside_restarts, without_gaps
-from vcsched.queues.demand import Needs, needs_of
+from vcsched.queues.demand import Needs, needs_of, total_of
 from vcsched.queues.reasons import (
     closed,
     dearest,
@@ -36,7 +36,6 @@ from vcsched.queues.reasons import (
     over_limit,
     over_share,
 )
-from vcsched.shares.borrowing import total_of
 from vcsched.shares.charge_filter import ChargeFilter
 from vcsched.shares.contested_types import Rivals
 from vcsched.shares.crowding import Crowding

@@ -14,7 +14,8 @@ import numpy as np
 
 from vcsched.eviction.search.preemptors import distinct_tasks
 from vcsched.plugins.reservation.exclusion import Domain, is_in, wide_terms
-from vcsched.plugins.reservation.rank import Rank, outranks, wanted_by
+from vcsched.plugins.reservation.rank import Rank, outranks
+from vcsched.queues.demand import amounts_to_start
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -100,7 +101,7 @@ def _fit_capabilities(ssn: Session, table: ReservationTable, job: Job, rank: Ran
         members = capability.members
         under = [kept for kept in table.all.values() if kept.rank.queue in members]
         others = [kept.wanted for kept in _ahead_of(job, rank, under)]
-        for column, amount in wanted_by(ssn, job).items() if others else ():
+        for column, amount in amounts_to_start(ssn.space, job).items() if others else ():
             if amount + sum([each.get(column, 0.0) for each in others]) > capability.most[column]:
                 return False
     return True

@@ -18,9 +18,9 @@ from vcsched.model.task import Request
 from vcsched.model.waiting.hold import Hold
 from vcsched.plugins.reservation.exclusion import Exclusions
 from vcsched.plugins.reservation.placements import conflict_kinds
-from vcsched.plugins.reservation.queue_time import is_charged, total_request
+from vcsched.plugins.reservation.queue_time import is_charged
 from vcsched.plugins.reservation.rank import Rank
-from vcsched.shares.borrowing import total_of
+from vcsched.queues.demand import request_of, total_of, total_with_pods
 
 if TYPE_CHECKING:
     from collections.abc import Container, Sequence
@@ -61,7 +61,7 @@ class ActiveReservation:
         self.plan = plan
         self.rank = rank
         self.wanted = total_of([task.request for task in tasks])
-        self.request = plan.total() or total_request(tasks)  # with the number of pods, and the GPU types of its nodes
+        self.request = plan.total() or total_with_pods(tasks)  # with the number of pods, and the GPU types of its nodes
         self.requests = list({task.request: None for task in tasks})
         self.conflict_kinds = frozenset[str]().union(*[conflict_kinds(task) for task in tasks])
         self.exclusions = Exclusions(ssn, plan)
@@ -160,5 +160,4 @@ def missing_in(ssn: Session, queues: Container[str], reservations: Sequence[Acti
 def increased(request: Request, missing: dict[int, float]) -> Request:
     """Return a request increased in the resources that it asks for, so a pod without GPUs never waits for a gang that
     lacks only GPUs."""
-    asked = [(column, amount + missing.get(column, 0.0) if amount > 0 else amount) for column, amount in request.items]
-    return Request(tuple(asked), {}, False, 0.0, 0.0)
+    return request_of({c: amount + missing.get(c, 0.0) if amount > 0 else amount for c, amount in request.items})

@@ -15,7 +15,7 @@ from vcsched.kube.keys import GUEST_OF
 from vcsched.model.lengths import never_ends
 from vcsched.model.status import EVICTABLE, RELEASING
 from vcsched.model.work import min_runtime_s
-from vcsched.plugins.reservation.plan import needed_by
+from vcsched.queues.demand import tasks_to_start
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
@@ -97,7 +97,7 @@ class Guests:
     def recall(self, job: Job, plan: Plan) -> bool:
         """Evict the guests that keep a gang from starting, if nothing else does. Returns whether the plan is outdated,
         because guests were evicted or have become ordinary pods."""
-        ssn, tasks = self._ssn, needed_by(job)
+        ssn, tasks = self._ssn, tasks_to_start(job)
         victims = [task for task in plan.awaited() if task.status != RELEASING]
         if not all(self.is_guest_of(job, task) for task in victims):
             return False

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from vcsched.model.lengths import never_ends
 from vcsched.model.task import Request, Task
-from vcsched.plugins.reservation.queue_time import total_request
+from vcsched.queues.demand import total_with_pods
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
@@ -68,5 +68,5 @@ class Outlook:
         row, alloc = node.row, self._ssn.node_table.cells.alloc
         held = self._endless.get(row)
         if held is None:
-            held = self._endless[row] = total_request([task for task in node.tasks.values() if never_ends(task)])
+            held = self._endless[row] = total_with_pods([task for task in node.tasks.values() if never_ends(task)])
         return all(alloc[column][row] - held.get(column, 0.0) > amount - EPSILON for column, amount in request.items)

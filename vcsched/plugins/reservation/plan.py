@@ -20,19 +20,17 @@ from typing import TYPE_CHECKING, NamedTuple
 import numpy as np
 
 from vcsched.columns.node_set import NodeSet
-from vcsched.model import readiness
 from vcsched.model.status import RELEASING
 from vcsched.placement.backtracking import order_matters
 from vcsched.placement.trial import Trial
 from vcsched.plugins.reservation.outlook import Outlook
-from vcsched.plugins.reservation.queue_time import total_request
+from vcsched.queues.demand import total_with_pods
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
     from vcsched.columns.table import IntArray
     from vcsched.framework.session import Session
     from vcsched.model.form import Form
-    from vcsched.model.job import Job
     from vcsched.model.node import Node
     from vcsched.model.task import Request, Task
 
@@ -144,21 +142,13 @@ class _Timeline:
         """Add a task that the trial has placed here, and that fits at this time, to what the plan takes."""
         self.until = max(self.until, when)
         self._tasks.append(task)
-        self.kept = total_request(self._tasks)  # pods that share a claim divide its charge anew
+        self.kept = total_with_pods(self._tasks)  # pods that share a claim divide its charge anew
 
     def part(self, at: float) -> NodePlan:
         """Return this node's part of a plan whose gang starts at this time."""
         leaving = frozenset([task.uid for end, task in self.ends() if end <= at])
         awaited = tuple([task for end, task in self.ends() if end <= self.until] + self.blockers)
         return NodePlan(tuple(self._tasks), self.kept, leaving, awaited)
-
-
-def needed_by(job: Job) -> list[Task]:
-    """Return the pending tasks that a gang needs to start: first those that a role lacks, then any others."""
-    waiting = [task for task in job.pending.values() if not task.best_effort and not task.gated]
-    needed, others = job.needed_by_roles(waiting)
-    more = job.min_available - readiness.counted(job.counts) - len(needed)
-    return needed + others[: max(0, more)]
 
 
 def make_plan(

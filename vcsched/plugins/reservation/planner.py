@@ -19,16 +19,10 @@ from vcsched.plugins.reservation import budget
 from vcsched.plugins.reservation.domains import plan_in_domains
 from vcsched.plugins.reservation.kept import ActiveReservation, precedence
 from vcsched.plugins.reservation.outlook import Outlook
-from vcsched.plugins.reservation.plan import Plan, make_plan, needed_by
-from vcsched.plugins.reservation.queue_time import (
-    capability_ends,
-    ceiling_ends,
-    queue_would_allow,
-    total_request,
-    with_queue_time,
-)
-from vcsched.plugins.reservation.rank import HORIZON_S, Rank, Ranking, must_be_displaced, outranks, wanted_by
-from vcsched.queues.demand import needs_of
+from vcsched.plugins.reservation.plan import Plan, make_plan
+from vcsched.plugins.reservation.queue_time import capability_ends, ceiling_ends, queue_would_allow, with_queue_time
+from vcsched.plugins.reservation.rank import HORIZON_S, Rank, Ranking, must_be_displaced, outranks
+from vcsched.queues.demand import amounts_to_start, needs_of, tasks_to_start, total_with_pods
 from vcsched.shares.borrowing import reclaims
 from vcsched.shares.type_filter import choices, unlimited_types
 
@@ -81,7 +75,7 @@ class Planner:
 
     def rank_of(self, job: Job) -> Rank:
         """Return the rank that a job has now."""
-        return self._ranking.rank(job, wanted_by(self._ssn, job), self._table.in_queue(job.queue))
+        return self._ranking.rank(job, amounts_to_start(self._ssn.space, job), self._table.in_queue(job.queue))
 
     def plan_for(self, job: Job) -> Plan | None:
         """Return a job's earliest plan on the nodes that are open to it, or None. An owner spares what has been
@@ -117,7 +111,7 @@ class Planner:
         """Return a job's plan on the nodes with these rows, or else on those that are open to it. Returns None if the
         job may not be placed or its queue's limits rule it out. Unless the plan `is_timed`, only its nodes set its
         time. A plugin's error counts as a failed plan of this job only."""
-        ssn, queue, tasks = self._ssn, job.queue, needed_by(job)
+        ssn, queue, tasks = self._ssn, job.queue, tasks_to_start(job)
         if not tasks or queue is None or readiness.counted(job.counts) + len(tasks) < job.min_available:
             return None
         self.is_planning = True
@@ -157,7 +151,7 @@ class Planner:
         """Return a plan that waits for the capabilities. A job that no present node suits may never get one, so it
         drains its queue for `HORIZON_S` at most, unless it is starving."""
         ssn = self._ssn
-        ends = capability_ends(ssn, job, self._with_those_ahead(job, total_request(tasks)), self._outlook(job))
+        ends = capability_ends(ssn, job, self._with_those_ahead(job, total_with_pods(tasks)), self._outlook(job))
         if ends is None or not (ends or job.key in self._table.all):
             return None
         if (in_pools := self._ends_in_pools(job)) is None:

@@ -10,6 +10,7 @@ from vcsched.model.lengths import never_ends
 from vcsched.model.status import ALLOCATED, BINDING, BOUND, PIPELINED, RUNNING
 from vcsched.model.task import Request
 from vcsched.placement.trial import Trial
+from vcsched.queues.demand import ask_with, request_of, total_with_pods
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -26,20 +27,11 @@ if TYPE_CHECKING:
 _CHARGED = frozenset({ALLOCATED, BINDING, BOUND, PIPELINED, RUNNING})  # also where the pod's node has been deleted
 
 
-def total_request(tasks: Sequence[Task]) -> dict[int, float]:
-    """Return the sum of the tasks' requests, by resource column."""
-    total: dict[int, float] = {}
-    for task in tasks:
-        for column, amount in task.request.items:
-            total[column] = total.get(column, 0.0) + amount
-    return total
-
-
 def queue_would_allow(ssn: Session, queue: Queue, tasks: Sequence[Task]) -> bool:
     """Return whether the queue's limits would allow these pending tasks of one gang after the pods of other jobs have
     ended. Pods that never end stay charged."""
-    total, capability = total_request(tasks), ssn.queue_table.cells.capability
-    probe, request = tasks[0], Request(tuple(total.items()), {}, False, 0.0, 0.0)
+    total, capability = total_with_pods(tasks), ssn.queue_table.cells.capability
+    probe, request = tasks[0], request_of(total)
     is_over = any(amount > capability[column][queue.row] for column, amount in total.items())
     if is_over and (ssn.limits.are_enforced or ssn.limited):
         # Over the capability, draining cannot help. Whether it is enforced is for the plugins to say.
@@ -70,10 +62,10 @@ def with_queue_time(
 ) -> Plan | None:
     """Return a plan of nodes with the time at which the queue's limits allow `wanted` too, and with the pods that end
     under those limits by then. Returns None if they never do. `probe` is one of the gang's pending tasks."""
-    request = Request(tuple(wanted.items()), {}, False, 0.0, 0.0)
+    request = request_of(wanted)
     # Once as much again is left for other jobs, the reservation hardly limits them, and no further pod is read.
     is_capped = bool(ssn.limits.over(queue.name))
-    ample = Request(tuple([(c, 2 * n) for c, n in request.items]), {}, False, 0.0, 0.0) if is_capped else request
+    ample = request_of({column: 2 * amount for column, amount in wanted.items()}) if is_capped else request
     on_nodes = [task for task in plan.awaited() if is_charged(ssn, task)]
     with closing(Trial(ssn)) as trial:
         for task in on_nodes:
@@ -163,11 +155,7 @@ def _counts_against(ssn: Session, queue: Queue, probe: Task, request: Request, t
 
 def _allows(ssn: Session, queue: Queue, probe: Task, request: Request) -> bool:
     """Return whether the queue could hold the task `probe` if it had this request."""
-    own, probe.request = probe.request, request
-    try:
-        return ssn.allocatable(queue, probe)
-    finally:
-        probe.request = own
+    return ask_with(request, ssn.allocatable, queue, probe)
 
 
 def _limiting_queues(ssn: Session, queue: Queue, probe: Task, request: Request) -> list[Queue]:
@@ -176,8 +164,4 @@ def _limiting_queues(ssn: Session, queue: Queue, probe: Task, request: Request) 
 
 
 def _limits(ssn: Session, queue: Queue, probe: Task, request: Request) -> list[Limit]:
-    own, probe.request = probe.request, request
-    try:
-        return ssn.reclaimable.limits(queue, probe)
-    finally:
-        probe.request = own
+    return ask_with(request, ssn.reclaimable.limits, queue, probe)

@@ -15,9 +15,9 @@ import numpy as np
 from vcsched.model import readiness
 from vcsched.model.queue import ROOT
 from vcsched.model.work import min_runtime_s
-from vcsched.plugins.reservation.plan import needed_by
 from vcsched.plugins.reservation.turns import Turns
-from vcsched.shares.borrowing import is_own, main_resource, reclaims, total_of
+from vcsched.queues.demand import main_resource, tasks_to_start
+from vcsched.shares.borrowing import is_own, reclaims
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -86,19 +86,6 @@ def outranks(one: Rank, other: Rank) -> bool:
 def is_gang(ssn: Session, job: Job) -> bool:
     """Return whether a job uses the budget of gangs: it is partially bound, or lacks more than one pod."""
     return job.partially_bound or job.min_available - readiness.counted(job.counts) > 1 or ssn.compat.fixed_reservations
-
-
-def minimum_of(job: Job) -> dict[str, float]:
-    """Return a job's `minResources` with their GPU types."""
-    return (job.min_resources or {}) | (job.min_types or {})
-
-
-def wanted_by(ssn: Session, job: Job) -> dict[int, float]:
-    """Return what a job needs to start, by resource column: by its pods, or else by its `minResources`."""
-    if len(job.pending) >= job.missing_pods() or not job.pending_phase:
-        return total_of([task.request for task in needed_by(job)])
-    index, minimum = ssn.space.index, minimum_of(job)
-    return {index[name]: amount for name, amount in minimum.items() if amount > 0 and name in index and name != "pods"}
 
 
 class Ranking:
@@ -188,12 +175,12 @@ class Ranking:
             or self.turns.is_of(job)
         ):
             return False
-        return all(task.preemptable for task in needed_by(job))
+        return all(task.preemptable for task in tasks_to_start(job))
 
     def _is_worth_a_start(self, job: Job, queue: Queue, wanted: dict[int, float]) -> bool:
         """Return whether a job is larger than its queue's whole share, so that it can only ever borrow, and has a
         minimum run time."""
-        ssn, tasks = self._ssn, needed_by(job)
+        ssn, tasks = self._ssn, tasks_to_start(job)
         if not ssn.queue_shares.exist or not tasks or not min_runtime_s(tasks[0], ssn.queues):
             return False
         own = ssn.queue_shares.own()[:, queue.row].tolist()

@@ -21,8 +21,8 @@ from vcsched.plugins.reservation.kept import PURPOSE, missing_in
 from vcsched.plugins.reservation.placements import PlacementChecks, conflict_kinds
 from vcsched.plugins.reservation.rank import FIRM, OWNED
 from vcsched.plugins.reservation.table import ANY_OTHER, ReservationQuery, respects
+from vcsched.queues.demand import ask_with, total_of
 from vcsched.search.summary import EPSILON
-from vcsched.shares.borrowing import total_of
 
 if TYPE_CHECKING:
     from collections.abc import Container, Hashable
@@ -305,23 +305,16 @@ class Rules:
         if beside is None:
             return True
         self._share_for[queue.name] = beside.gang
-        own, task.request = task.request, beside.request
         self._is_asking = True
         try:
-            return self._ssn.allocatable(queue, task)
+            return ask_with(beside.request, self._ssn.allocatable, queue, task)
         finally:
-            task.request, self._is_asking = own, False
+            self._is_asking = False
 
     def under(self, queue: Queue, task: Task) -> list[Limit]:
         """Return the queue limits that refuse the task when the reservations that it must respect are added."""
         beside = self._table.beside(self._ssn, self.asker(self.standing(task), task.form), queue, task.request)
-        if beside is None:
-            return []
-        own, task.request = task.request, beside.request
-        try:
-            return self._ssn.reclaimable.limits(queue, task)
-        finally:
-            task.request = own
+        return [] if beside is None else ask_with(beside.request, self._ssn.reclaimable.limits, queue, task)
 
     def share_hint(self, queue: Queue, task: Task) -> RetryHint | None:
         """Return a retry hint that is met when the queue's share covers the task and the reservations. Tasks with the

@@ -19,8 +19,9 @@ from vcsched.framework.search_budget import steps_taken
 from vcsched.model import readiness
 from vcsched.model.waiting.pause import NO_PAUSE, BackOff, Pause
 from vcsched.plugins.reservation import budget
-from vcsched.plugins.reservation.plan import Plan, needed_by
-from vcsched.plugins.reservation.rank import Rank, Ranking, is_gang, minimum_of
+from vcsched.plugins.reservation.plan import Plan
+from vcsched.plugins.reservation.rank import Rank, Ranking, is_gang
+from vcsched.queues.demand import minimum_of, tasks_to_start
 
 if TYPE_CHECKING:
     from collections.abc import Hashable
@@ -239,7 +240,7 @@ class Selection:
 
     def _kind_of(self, job: Job) -> Hashable:
         """Return a key that is equal for single pods of any queue whose plans are worth the same."""
-        ssn, tasks = self._ssn, needed_by(job)
+        ssn, tasks = self._ssn, tasks_to_start(job)
         if len(tasks) != 1 or tasks[0].held or self._at_any_cost(job) or ssn.topology.layout(job) is not None:
             return job
         try:

@@ -13,7 +13,7 @@ from vcsched.kube.keys import MIN_RUNTIME
 from vcsched.model import readiness
 from vcsched.model.status import ALLOCATED
 from vcsched.model.work import min_runtime_s, protection_limit_s
-from vcsched.shares.borrowing import main_resource, total_of
+from vcsched.queues.demand import main_resource, total_of
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session

@@ -15,9 +15,10 @@ from vcsched.model import readiness
 from vcsched.model.job import Reserved
 from vcsched.plugins.reservation import budget
 from vcsched.plugins.reservation.kept import ActiveReservation, precedence
-from vcsched.plugins.reservation.plan import Plan, needed_by
+from vcsched.plugins.reservation.plan import Plan
 from vcsched.plugins.reservation.planner import Planner, lacking
 from vcsched.plugins.reservation.rank import OWNED, Rank, Ranking, must_be_displaced, outranks
+from vcsched.queues.demand import tasks_to_start
 from vcsched.search.summary import EPSILON
 from vcsched.shares.borrowing import reclaims
 
@@ -195,7 +196,9 @@ class Upkeep:
         job.reserved_by_guess = not self._planner.has_known_end(plan)
         if ssn.scale_ups is not None:
             ssn.scale_ups.note_reservation(job, plan.awaited())
-        kept = ActiveReservation(ssn, job, needed_by(job), plan, partial(self._planner.known_ends, job), number, rank)
+        kept = ActiveReservation(
+            ssn, job, tasks_to_start(job), plan, partial(self._planner.known_ends, job), number, rank
+        )
         kept.lends = self._guests.are_allowed and bool(kept.rows) and not kept.was_free
         self._table.add(kept)
         if not self._ranking.is_shared():

@@ -22,7 +22,7 @@ from vcsched.model.form import Form
 from vcsched.model.queue import ROOT
 from vcsched.model.status import SUCCEEDED
 from vcsched.model.task import Request
-from vcsched.queues.demand import minimum_of
+from vcsched.queues.demand import by_column, minimum_of
 from vcsched.shares.node_groups import Groups, allowed_groups, capacity_of_groups, shared_groups
 from vcsched.shares.reach import NodePools, filters_of
 
@@ -253,13 +253,12 @@ class Usable:
         queue, state = job.queue, self._cluster_state
         if queue is None or job.denial or job.is_over_protected_share or not queue.is_open(self._stateless_is_closed):
             return True
-        if job.min_available - job.counts[SUCCEEDED] > self.pod_limits.get(queue.row, math.inf):
-            return True
-        if job.min_resources and queue.obj.spec.capability and job.pending_phase:
-            for name, amount in minimum_of(job).items():
-                if amount > state.queue_table.cells.capability[state.space.index[name]][queue.row]:
-                    return True
-        return False
+        if not self._limits.over(queue.name):
+            return False
+        wanted = by_column(state.space, minimum_of(job)) if job.pending_phase else {}
+        if not self._configuration.compatibility.shares_are_limits:
+            wanted[PODS] = float(job.min_available - job.counts[SUCCEEDED])
+        return not self._limits.could_ever_hold(queue.name, wanted)
 
     def _replace(self, key: str, demands: dict[Demand, int]) -> None:
         old = self._of_job.pop(key, {})

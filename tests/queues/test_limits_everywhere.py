@@ -3,7 +3,7 @@
 import pytest
 
 from tests.queues.layouts import FLAT, IN_ALL_LAYOUTS, limited
-from tests.scheduling.mixed import GPU
+from tests.scheduling.mixed import GPU, H100, T4
 
 
 @IN_ALL_LAYOUTS
@@ -15,3 +15,14 @@ def test_a_gang_counts_as_demand_only_if_the_limits_could_hold_it(layout, capabi
     ssn = world.open()
 
     assert ssn.usable.requested()[ssn.space.index[GPU]].sum() == (16_000 if layout == FLAT else 0)
+
+
+@IN_ALL_LAYOUTS
+def test_a_pod_of_any_type_demands_no_forbidden_type(layout):
+    world = limited(layout, {H100: 0}, h100=1, t4=1)
+    world.add_job("a-job")
+
+    ssn = world.open()
+
+    requested = ssn.usable.requested().sum(axis=1)
+    assert [requested[ssn.space.index[name]] for name in (H100, T4)] == [8000 * (layout == FLAT), 8000]

@@ -10,6 +10,8 @@ from __future__ import annotations
 from math import inf
 from typing import TYPE_CHECKING, Final, Protocol
 
+import numpy as np
+
 from vcsched.columns.space import PODS
 from vcsched.kube import keys
 from vcsched.model.queue import ROOT, lineage
@@ -73,6 +75,7 @@ class Limits:
         self.are_enforced, self.is_hierarchical, self._limits_pods = True, False, True
         self._version, self._tree_version = _STALE, _STALE
         self._by_queue: dict[str, list[Capability]] = {}
+        self._lowest: FloatArray | None = None
         self._tree = flat({})
 
     def configure(self, configuration: Configuration) -> None:
@@ -102,7 +105,8 @@ class Limits:
     def by_queue(self) -> dict[str, list[Capability]]:
         """Return `over` for all queues that have a capability. The result is the same object while none changes."""
         if self._version != (version := self._current_version()):
-            self._version, found = version, self._read() if self.are_enforced else {}
+            self._version, self._lowest = version, None
+            found = self._read() if self.are_enforced else {}
             if _contents(found) != _contents(self._by_queue):
                 self._by_queue = found
         return self._by_queue
@@ -121,6 +125,15 @@ class Limits:
     def could_ever_hold(self, queue: str, amounts: Mapping[int, float]) -> bool:
         """Return whether some amounts would be within the limits if nothing else ran."""
         return all(amount <= each.most[column] for each in self.over(queue) for column, amount in amounts.items())
+
+    def lowest(self) -> FloatArray:
+        """Return the lowest capability over each queue, by resource and row."""
+        by_queue = self.by_queue()
+        if self._lowest is None:
+            self._lowest = np.full(self.stated.shape, inf)
+            for name, found in by_queue.items():
+                self._lowest[:, found[0].members[name]] = np.min([each.most for each in found], axis=0)
+        return self._lowest
 
     def pod_limits(self) -> dict[int, float]:
         """Return, by the row of each queue that has one, its own limit on pods."""

@@ -33,7 +33,8 @@ def type_rules(configuration: Configuration) -> TypeRules:
     """Return what decides under a configuration which types a pod can use."""
     filters = filters_of(configuration)
     has_limits = any(entry.name in ENFORCING_PLUGINS for entry in configuration.entries())
-    return TypeRules(not configuration.compatibility.shares_count_all, filters.taints, filters.affinity, has_limits)
+    is_on, is_hierarchical = not configuration.compatibility.shares_count_all, configuration.is_hierarchical("capacity")
+    return TypeRules(is_on, filters.taints, filters.affinity, has_limits, is_hierarchical)
 
 
 def unlimited_types(ssn: Session) -> list[int]:

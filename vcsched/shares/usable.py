@@ -142,7 +142,7 @@ class Usable:
         state = self._cluster_state
         table, types = state.queue_table, state.gpu_types.columns
         if types.typed and self._limits.by_queue():
-            most = np.maximum(self._limits.stated, table.alloc[:, : table.n])
+            most = np.maximum(self._limits.lowest(), table.alloc[:, : table.n])
             requested = types.within_limits(requested, most, state.total("alloc"))
         if self._group_capacity is None:
             return requested

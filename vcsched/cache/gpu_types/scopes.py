@@ -42,6 +42,7 @@ class TypeRules(NamedTuple):
     taints: bool = True
     affinity: bool = True
     capabilities: bool = True
+    hierarchy: bool = False
     is_autoscaled: bool = False
 
 
@@ -50,7 +51,7 @@ class Scopes:
 
     def __init__(self, state: ClusterState, columns: TypeColumns, rules: TypeRules) -> None:
         self._state, self._columns, self._rules = state, columns, rules
-        self._barred: dict[str, frozenset[int]] = {}  # by queue: the types of which its capability is 0
+        self._barred: dict[str, frozenset[int]] = {}  # by queue: the types of which a capability over it is 0
         self._by_rule: dict[tuple[NodeRule, tuple[Toleration, ...]], list[int]] = {}
         self._by_selectors: dict[tuple[Selector, ...], set[str]] = {}
         self.largest = self._largest()
@@ -68,9 +69,9 @@ class Scopes:
 
     def follow_queues(self) -> bool:
         """Read which types each queue may not use. Returns whether that has changed."""
-        before, self._barred, capability = self._barred, {}, self._state.queue_table.cells.capability
-        for name, queue in self._state.queues.items() if self._rules.capabilities else ():
-            if barred := [column for column in self._columns.typed if capability[column][queue.row] <= 0]:
+        before, self._barred, limits = self._barred, {}, self._state.limits
+        for name in limits.by_queue():
+            if barred := [column for column in self._columns.typed if not limits.could_ever_hold(name, {column: 1.0})]:
                 self._barred[name] = frozenset(barred)
         return before != self._barred
 

@@ -26,3 +26,15 @@ def test_a_pod_of_any_type_demands_no_forbidden_type(layout):
 
     requested = ssn.usable.requested().sum(axis=1)
     assert [requested[ssn.space.index[name]] for name in (H100, T4)] == [8000 * (layout == FLAT), 8000]
+
+
+@IN_ALL_LAYOUTS
+@pytest.mark.parametrize("gpus", [4, 8])
+def test_a_job_is_admitted_to_preempt_only_if_that_brings_it_within_the_limits(layout, gpus):
+    world = limited(layout, {GPU: 12}, h100=3)
+    world.submit("a-peer", priority_class="high")
+    world.submit("a-low", gpus=4)
+
+    world.submit("a-urgent", pods=0, min_member=1, min_resources={GPU: gpus}, priority_class="high")
+
+    assert world.job("a-urgent").phase == ("Inqueue" if layout == FLAT or gpus == 4 else "Pending")

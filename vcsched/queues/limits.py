@@ -113,6 +113,10 @@ class Limits:
 
     # ------------------------------------------------------------------ what they allow
 
+    def left(self, queue: str, column: int) -> float:
+        """Return how much more of a resource a queue may use."""
+        return min([each.unused(column) for each in self.over(queue)], default=inf)
+
     def exceeded(self, queue: str, amounts: Mapping[int, float]) -> list[tuple[Capability, int]]:
         """Return each capability and column that further amounts would exceed, beside what is in use."""
         return [

@@ -67,9 +67,9 @@ class Obtainable:
         return known.amounts[column] + self._free_for(queue, column)
 
     def _free_for(self, queue: Queue, column: int) -> float:
-        ssn, cells = self._ssn, self._ssn.queue_table.cells
+        ssn = self._ssn
         self._free = self._free or (ssn.total - ssn.total_used).tolist()
-        return max(0.0, min(self._free[column], cells.capability[column][queue.row] - cells.charged[column][queue.row]))
+        return max(0.0, min(self._free[column], ssn.limits.left(queue.name, column)))
 
     def _read(self, queue: Queue, priority: int) -> _InQueue:
         ssn, table = self._ssn, self._ssn.queue_table

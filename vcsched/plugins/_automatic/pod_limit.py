@@ -60,8 +60,8 @@ class PodLimit(Plugin):
         return over_limit(exceeded[0].queue, [excess], needs_of(task.job))
 
     def hint(self, queue: Queue, task: Task) -> RetryHint | None:
-        exceeded = self._exceeded(queue, task)
-        return RetryHint(partial(self._left_of, queue.name), 1.0, ("pods", queue.name)) if exceeded else None
+        left = partial(self._ssn.limits.left, queue.name, PODS)
+        return RetryHint(left, 1.0, ("pods", queue.name)) if self._exceeded(queue, task) else None
 
     def under(self, queue: Queue, task: Task) -> list[Limit]:
         """Return the limits that refuse a pod, each with the queues whose pods count against it."""
@@ -77,9 +77,6 @@ class PodLimit(Plugin):
         if job is None:
             return pods
         return max(pods, job.min_available - job.counts[SUCCEEDED] - self._ssn.job_table.cells.charged[PODS][job.row])
-
-    def _left_of(self, queue_name: str) -> float:
-        return min([each.unused(PODS) for each in self._limits.get(queue_name, [])], default=inf)
 
 
 def _no_difference(task: Task) -> None:

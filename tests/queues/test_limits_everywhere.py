@@ -3,7 +3,7 @@
 import pytest
 
 from tests.queues.layouts import FLAT, IN_ALL_LAYOUTS, limited
-from tests.scheduling.mixed import GPU, H100, T4
+from tests.scheduling.mixed import CONF, GPU, H100, T4, Mixed
 
 
 @IN_ALL_LAYOUTS
@@ -38,3 +38,27 @@ def test_a_job_is_admitted_to_preempt_only_if_that_brings_it_within_the_limits(l
     world.submit("a-urgent", pods=0, min_member=1, min_resources={GPU: gpus}, priority_class="high")
 
     assert world.job("a-urgent").phase == ("Inqueue" if layout == FLAT or gpus == 4 else "Pending")
+
+
+RESERVING = CONF.replace("{{name: priority}}", "{{name: priority}}, {{name: reservation}}")
+
+
+def waits_beside_a_small_job(world):
+    world.submit("a-small")
+    world.submit("a-gang", pods=2)
+    world.now += 3600
+    world.wait()
+    return world.job("a-gang")
+
+
+@IN_ALL_LAYOUTS
+def test_a_gang_reserves_nodes_only_if_the_limits_could_hold_it(layout):
+    world = limited(layout, {GPU: 12}, conf=RESERVING, h100=2)
+
+    assert (waits_beside_a_small_job(world).reserved is not None) == (layout == FLAT)
+
+
+def test_a_gang_reserves_nodes_above_a_capability_that_no_plugin_enforces():
+    world = Mixed("conformance", conf=RESERVING, h100=2).teams(capability={GPU: 12})
+
+    assert waits_beside_a_small_job(world).reserved is not None

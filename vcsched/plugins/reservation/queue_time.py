@@ -30,12 +30,10 @@ _CHARGED = frozenset({ALLOCATED, BINDING, BOUND, PIPELINED, RUNNING})  # also wh
 def queue_would_allow(ssn: Session, queue: Queue, tasks: Sequence[Task]) -> bool:
     """Return whether the queue's limits would allow these pending tasks of one gang after the pods of other jobs have
     ended. Pods that never end stay charged."""
-    total, capability = total_with_pods(tasks), ssn.queue_table.cells.capability
+    total = total_with_pods(tasks)
     probe, request = tasks[0], request_of(total)
-    is_over = any(amount > capability[column][queue.row] for column, amount in total.items())
-    if is_over and (ssn.limits.are_enforced or ssn.limited):
-        # Over the capability, draining cannot help. Whether it is enforced is for the plugins to say.
-        return _allows(ssn, queue, probe, request)
+    if not ssn.limits.could_ever_hold(queue.name, total):
+        return _allows(ssn, queue, probe, request)  # draining cannot help, but a switch may turn the limit off
     trial = Trial(ssn)
     try:
         drained: set[Queue] = set()

@@ -21,7 +21,7 @@ from vcsched.model.waiting.pause import NO_PAUSE, BackOff, Pause
 from vcsched.plugins.reservation import budget
 from vcsched.plugins.reservation.plan import Plan
 from vcsched.plugins.reservation.rank import Rank, Ranking, is_gang
-from vcsched.queues.demand import minimum_of, tasks_to_start
+from vcsched.queues.demand import by_column, minimum_of, tasks_to_start
 
 if TYPE_CHECKING:
     from collections.abc import Hashable
@@ -301,11 +301,11 @@ class Selection:
 
 
 def _may_enter(ssn: Session, job: Job, queue: Queue) -> bool:
-    """Return whether the queue is open and its capability covers the job's `minResources`."""
-    index, capability = ssn.space.index, ssn.queue_table.cells.capability
-    return queue.is_open(ssn.compat.stateless_queue_closed) and not any(
-        name not in index or amount > capability[index[name]][queue.row] for name, amount in minimum_of(job).items()
-    )
+    """Return whether the queue is open and its limits could hold the job's `minResources`."""
+    minimum = minimum_of(job)
+    if not queue.is_open(ssn.compat.stateless_queue_closed) or any(name not in ssn.space.index for name in minimum):
+        return False
+    return ssn.limits.could_ever_hold(queue.name, by_column(ssn.space, minimum))
 
 
 def _is_stuck(job: Job) -> bool:

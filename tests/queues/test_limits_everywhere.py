@@ -4,6 +4,7 @@ import pytest
 
 from tests.queues.layouts import FLAT, IN_ALL_LAYOUTS, limited
 from tests.scheduling.mixed import CONF, GPU, H100, T4, Mixed
+from vcsched.cache.stages.sequences import limits_of
 
 
 @IN_ALL_LAYOUTS
@@ -62,3 +63,11 @@ def test_a_gang_reserves_nodes_above_a_capability_that_no_plugin_enforces():
     world = Mixed("conformance", conf=RESERVING, h100=2).teams(capability={GPU: 12})
 
     assert waits_beside_a_small_job(world).reserved is not None
+
+
+@IN_ALL_LAYOUTS
+def test_later_stages_are_planned_under_the_limits_that_apply(layout):
+    world = limited(layout, {GPU: 12}, h100=2)
+    world.submit("a-job")
+
+    assert limits_of(world.cache.cluster_state, world.job("a-job")) == ({} if layout == FLAT else {GPU: 12_000})

@@ -27,7 +27,6 @@ if TYPE_CHECKING:
     from vcsched.kube.objects.workload import Role
     from vcsched.model.job import Job
     from vcsched.model.node import Node
-    from vcsched.model.queue import Queue
 
 Taken = dict[str, list[float]]
 """By resource, the amounts that some pods take."""
@@ -64,14 +63,9 @@ def _asked_by(pod: Pod) -> Amounts:
 
 
 def limits_of(state: ClusterState, job: Job | None) -> Amounts:
-    """Return the lowest capabilities of a job's queue and its ancestors."""
-    queues: list[Queue] = []
-    queue = job.queue if job is not None else None
-    while queue is not None and queue not in queues:
-        queues.append(queue)
-        queue = state.queues.get(queue.obj.spec.parent)
-    lowest = state.queue_table.capability[:, [queue.row for queue in queues]].min(axis=1, initial=inf)
-    return {name: float(limit) for name, limit in zip(state.space.names, lowest, strict=False) if limit < inf}
+    """Return the lowest capabilities over a job's queue."""
+    lowest = [] if job is None or job.queue is None else state.limits.lowest()[:, job.queue.row].tolist()
+    return {name: limit for name, limit in zip(state.space.names, lowest, strict=False) if limit < inf}
 
 
 def freed_for(state: ClusterState, pod: Pod, count: int, peaks: list[Peak], limits: Amounts) -> Taken:

@@ -2,7 +2,8 @@
 
 import pytest
 
-from tests.queues.layouts import FLAT, IN_ALL_LAYOUTS, limited
+from tests.daemon.trials.test_helps import helps
+from tests.queues.layouts import FLAT, IN_ALL_LAYOUTS, OWN, limited
 from tests.scheduling.mixed import CONF, GPU, H100, T4, Mixed
 from vcsched.cache.stages.sequences import limits_of
 
@@ -71,3 +72,14 @@ def test_later_stages_are_planned_under_the_limits_that_apply(layout):
     world.submit("a-job")
 
     assert limits_of(world.cache.cluster_state, world.job("a-job")) == ({} if layout == FLAT else {GPU: 12_000})
+
+
+@pytest.mark.slow
+@IN_ALL_LAYOUTS
+def test_the_advice_raises_only_the_capabilities_that_apply(layout):
+    world = limited(layout, {GPU: 4}, h100=1)
+    world.get("Queue", "a")["spec"]["capability"] = {GPU: "6"}
+    world.submit("a-job")
+
+    above = "" if layout in (OWN, FLAT) else f" and of queue p by {GPU} 4"
+    assert helps(world, "a-job") == [f"raise the capability of queue a by {GPU} 2{above}"]

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import math
 from collections import Counter
-from collections.abc import Callable, Container, Iterable, Iterator, Mapping
+from collections.abc import Callable, Container, Iterable, Iterator
 from functools import partial
 from itertools import islice
 from typing import TYPE_CHECKING, NamedTuple
@@ -181,7 +181,7 @@ def _raised(cluster_state: ClusterState, job: Job, wanted: dict[str, float], fie
     assert job.queue is not None
     raised: list[Object] = []
     said = []
-    for queue in _way(cluster_state.queues, job.queue):
+    for queue in _with_parents(cluster_state, job.queue):
         stated = resources.amounts(getattr(queue.obj.spec, field) or {})
         limits = {name: n for name, n in stated.items() if n or name not in (resources.CPU, resources.MEMORY)}
         held = _held(cluster_state, queue, job)
@@ -201,18 +201,15 @@ def _raised(cluster_state: ClusterState, job: Job, wanted: dict[str, float], fie
     return Idea(f"raise the {field} of {' and of '.join(said)}", upserts(raised), "share") if raised else None
 
 
-def _way(queues: Mapping[str, Queue], queue: Queue) -> list[Queue]:
-    """A queue and those above it, without the root."""
-    way = [queue]
-    while (above := queues.get(way[-1].obj.spec.parent)) is not None and above.name != ROOT and above not in way:
-        way.append(above)
-    return way
+def _with_parents(cluster_state: ClusterState, queue: Queue) -> list[Queue]:
+    """Return a queue and those whose limits apply to it, without the root."""
+    return [each for each in cluster_state.limits.lineage(queue) if each is queue or each.name != ROOT]
 
 
 def _held(cluster_state: ClusterState, queue: Queue, job: Job) -> dict[str, float]:
     """What a queue and those below it hold and have promised to admitted jobs, without this one."""
     table, queues = cluster_state.queue_table, cluster_state.queues
-    rows = [other.row for other in queues.values() if queue in _way(queues, other)]
+    rows = [other.row for other in queues.values() if queue in _with_parents(cluster_state, other)]
     total = (table.charged[:, rows] + table.inqueue[:, rows]).sum(axis=1)
     held = dict(zip(cluster_state.space.names, total.tolist(), strict=False))
     if job.phase == "Inqueue" and job.key not in cluster_state.passed_over:

@@ -10,8 +10,8 @@ from vcsched.daemon.trials.never import never
 @IN_ALL_LAYOUTS
 @pytest.mark.parametrize(
     ("capability", "gpu_types"),
-    [({GPU: 8}, ""), ({"pods": 1}, ""), ({H100: 8}, "h100"), ({H100: 8, T4: 4}, "")],
-    ids=["gpus", "pods", "one type", "all types"],
+    [({GPU: 8}, ""), ({GPU: 0}, ""), ({"pods": 1}, ""), ({H100: 8}, "h100"), ({H100: 8, T4: 4}, "")],
+    ids=["gpus", "no gpus", "pods", "one type", "all types"],
 )
 def test_a_gang_is_refused_exactly_if_it_would_never_start(layout, capability, gpu_types):
     world = limited(layout, capability, h100=2, t4=2)

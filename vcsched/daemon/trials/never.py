@@ -11,7 +11,6 @@ from typing import TYPE_CHECKING
 
 from vcsched.daemon.questions.autoscaling import MOST_VALUES
 from vcsched.kube.keys import TOPOLOGY_REQUIRED
-from vcsched.model.amounts.gpu_types import is_typed
 from vcsched.model.amounts.resources import human
 from vcsched.queues.reasons import closed
 
@@ -42,7 +41,7 @@ def never(scheduler: Scheduler, job: Job) -> str:
         owner = capability.title(job.queue_name)
         for name, amount in task.request.with_type_names().items():
             limit = capability.most[state.space.index[name]]
-            if limit < (needed := amount * pods) and (limit > 0 or is_typed(name)):
+            if limit < (needed := amount * pods):
                 return f"queue {owner} may use {name} {human(name, limit)}; the job needs {human(name, needed)}"
         if not scheduler.cache.autoscaler.is_on and (over := _over_all_types(state, capability, task, pods)):
             return f"queue {owner} may use {over}"

@@ -57,7 +57,7 @@ class Needs:
 
 def needed_tasks(job: Job) -> list[Task]:
     """Return the pending pods that a job lacks for its minima, or else one more. Gated pods are taken last."""
-    missing = max(1, job.min_available - readiness.ready(job.counts))
+    missing = max(1, job.min_available - readiness.ready(job.counts) - readiness.waiting(job.counts))
     if missing >= len(job.pending) or not (job.gated_count or job.role_minimum):
         return list(islice(job.pending.values(), missing))
     needed, others = job.needed_by_roles(sorted(job.pending.values(), key=lambda task: task.gated))
@@ -105,10 +105,19 @@ def amounts_to_start(space: Space, job: Job) -> dict[int, float]:
     """Return the requests of a job's `tasks_to_start`, or its `minResources` while those pods do not exist."""
     if len(job.pending) >= job.missing_pods() or not job.pending_phase:
         return total_of([task.request for task in tasks_to_start(job)])
-    return admitted_amounts(space, job)
+    return _admitted_amounts(space, job)
 
 
-def admitted_amounts(space: Space, job: Job) -> dict[int, float]:
+def next_amounts(space: Space, job: Job) -> dict[int, float]:
+    """Return what a job's next turn adds to its queue: its minimum at admission, then its `needed_tasks`, and then one
+    pod at a time."""
+    if job.pending_phase:
+        return _admitted_amounts(space, job)
+    tasks = needed_tasks(job) if job.missing_pods() > 0 else islice(job.pending.values(), 1)
+    return total_of([task.request for task in tasks])
+
+
+def _admitted_amounts(space: Space, job: Job) -> dict[int, float]:
     """Return what the admission of a job adds to its queue's share."""
     amounts = by_column(space, minimum_of(job))
     amounts.pop(PODS, None)

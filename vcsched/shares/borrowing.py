@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from itertools import islice
 from typing import TYPE_CHECKING
 
 from vcsched.model.amounts.algebra import tolerance
 from vcsched.model.queue import with_named_parents
-from vcsched.queues.demand import admitted_amounts, main_resource, total_of
+from vcsched.queues.demand import main_resource, next_amounts
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
@@ -16,15 +15,9 @@ if TYPE_CHECKING:
 
 
 def borrows(ssn: Session, job: Job) -> bool:
-    """Return whether a job exceeds its queue's share: with its `minResources` before admission, and then with the pods
-    that it lacks for its minimum, or else with one more pod."""
-    if not ssn.queue_shares.allow_borrowing or job.queue is None:
-        return False
-    if job.pending_phase:
-        wanted = admitted_amounts(ssn.space, job)
-    else:
-        wanted = total_of([task.request for task in islice(job.pending.values(), max(1, job.missing_pods()))])
-    return ssn.queue_shares.exceeds(job.queue, wanted)
+    """Return whether a job's next turn would take its queue beyond its share."""
+    shares = ssn.queue_shares
+    return shares.allow_borrowing and job.queue is not None and shares.exceeds(job.queue, next_amounts(ssn.space, job))
 
 
 def is_own(ssn: Session, queue: Queue, wanted: dict[int, float], *, are_held: bool = False) -> bool:

@@ -143,7 +143,7 @@ class Scheduler:
         self.actions: list[Any] = [self.registry.build_action(name) for name in configuration.actions]
         self.cache.set_bare_pods(configuration.compatibility.bare_pods == "schedule")
         self.cache.cluster_state.counters.count_all_preferred(configuration.compatibility.preferred_terms == "all")
-        self.cache.cluster_state.numa.be_loose(configuration.compatibility.numa_loose)
+        self.cache.cluster_state.numa.set_volcano_mode(configuration.compatibility.numa_loose)
         self.cache.successors.are_awaited = not configuration.compatibility.loss_starts_anew
         self.cache.successors.follows_gangs = self.cache.successors.are_awaited and "gang" in names
         self.cache.lingering.are_awaited = configuration.compatibility.awaits_terminating_pods

@@ -21,7 +21,7 @@ from benchmarks.figures import Figure, amount, ratio
 from benchmarks.worlds.scenes import STEP_S
 from vcsched.daemon.trials import outcome
 from vcsched.daemon.trials.branch import Branch, TookTooLongError
-from vcsched.daemon.trials.life import Life
+from vcsched.daemon.trials.simulated_cluster import SimulatedCluster
 from vcsched.daemon.trials.when import COURSE_S, Future
 from vcsched.model.job import Job
 
@@ -90,7 +90,7 @@ class _BranchByCpuTime(Branch):
 def _starts(play: Play, gangs: list[Job]) -> tuple[list[float], float]:
     """In a branch: return the CPU time after which the simulation has started each gang, and its unshared memory."""
     started: dict[Job, float] = {}
-    for _ in Future(Life(play.cache, play.scheduler), 1.0, {}, merges_tasks=True).sessions():
+    for _ in Future(SimulatedCluster(play.cache, play.scheduler), 1.0, {}, merges_tasks=True).sessions():
         if (cpu_s := time.process_time()) > COURSE_S or len(started) == len(gangs):
             break
         started |= {job: cpu_s for job in gangs if job.has_started() and job not in started}

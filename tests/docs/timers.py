@@ -58,13 +58,19 @@ ROWS = {
         "plugins.reservation.plan.DOMAINS": "Zones or other domains that are tried for a gang with pod affinity",
         "plugins.reservation.upkeep.CHECK_S": "Interval between checks of an unchanged reservation",
         "plugins.reservation.upkeep.MOVES": "Reservations that one session plans again because resources were freed",
-        "plugins.reservation.budget.FEW": "Part of all nodes that further borrowers may reserve together",
-        "plugins.reservation.budget.MOST": "The same for the first job of each queue, if there are no shares",
-        "plugins.reservation.budget.OWED": "Reservations within a queue's own share; more in a large cluster",
-        "plugins.reservation.budget.MANY": "Part of its usable nodes from which a borrower counts as large",
+        "plugins.reservation.budget.FURTHER_FRACTION": "Part of all nodes that further borrowers may reserve together",
+        "plugins.reservation.budget.FIRST_FRACTION": "The same for the first job of each queue, if there are no shares",
+        "plugins.reservation.budget.MAX_OWNER_RESERVATIONS": (
+            "Reservations within a queue's own share; more in a large cluster"
+        ),
+        "plugins.reservation.budget.LARGE_PLAN_FRACTION": (
+            "Part of its usable nodes from which a borrower counts as large"
+        ),
         "plugins.reservation.rank.HORIZON_S": "Initial horizon of a large borrower",
-        "plugins.reservation.turns.FRACTION": "A turn's part of the job's wait, and of the time to the next turn",
-        "plugins.reservation.turns.SHORTEST_S": "Least time that a turn allows",
+        "plugins.reservation.borrower_windows.FRACTION": (
+            "A turn's part of the job's wait, and of the time to the next turn"
+        ),
+        "plugins.reservation.borrower_windows.SHORTEST_S": "Least time that a turn allows",
     },
     "[Run times](reservation.md#unknown-and-wrong-run-times)": {
         "model.lengths.TOLERATED": "Part of its running estimate by which a pod may exceed it",

@@ -5,8 +5,8 @@ from __future__ import annotations
 from tests.actions.playing import LiveWorld
 from tests.actions.situations import CAPACITY, SHIPPED
 from vcsched.conf.arguments import Arguments
-from vcsched.daemon.trials.life import Life
 from vcsched.daemon.trials.outcome import outcome
+from vcsched.daemon.trials.simulated_cluster import SimulatedCluster
 from vcsched.eviction.search.preemptors import Preemptors, by_queue
 from vcsched.framework.api import Plugin, Session
 from vcsched.framework.signatures import job_signature
@@ -96,7 +96,7 @@ def test_in_a_trial_nobody_goes_for_those_who_are_kept_waiting() -> None:
     world.gang("other", cpu=2, priority_class="high", phase="Inqueue")
     world.gang("mine", cpu=2, phase="Inqueue")
     world.sync()
-    life = Life(world.cache, world.scheduler)
+    life = SimulatedCluster(world.cache, world.scheduler)
     life.turn_of(world.job("mine"))
 
     outcome(life, "default/mine")

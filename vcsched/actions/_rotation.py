@@ -31,7 +31,7 @@ if TYPE_CHECKING:
 NOBODY = RetryCandidates([], [], {})
 
 
-class Turns:
+class QueueRotation:
     """Iterates over queues and their jobs: call `next_queue`, `next_job`, and then `again` to put the queue back.
 
     It yields `jobs` and the blocked jobs of `retry_candidates`, except those in `done`.

@@ -12,7 +12,7 @@ from collections import deque
 from functools import cmp_to_key
 from typing import TYPE_CHECKING, ClassVar
 
-from vcsched.actions._rotation import Turns
+from vcsched.actions._rotation import QueueRotation
 from vcsched.framework import orders
 from vcsched.model.hypernode import ROOT
 from vcsched.model.status import PIPELINED
@@ -60,7 +60,7 @@ class Allocate:
             )
         else:
             left = [job for job in untried if job not in done] if done else untried
-            self._take_turns(ssn, Turns(ssn, left, retry_candidates, done), work)
+            self._take_turns(ssn, QueueRotation(ssn, left, retry_candidates, done), work)
         for job in first:
             if job.counts[PIPELINED] and ssn.eviction_policy.keeps_nominations:
                 ssn.blocked_jobs.lift(job)  # its further pods have failed, but each session must hold these nodes
@@ -73,7 +73,7 @@ class Allocate:
             ahead = [job for job in left if job.priority > gang.precedence()]
             if ahead and not self._could_be_whole(ssn, gang, work):
                 continue  # a gang that cannot be completed does not change the order
-            self._take_turns(ssn, Turns(ssn, ahead), work)
+            self._take_turns(ssn, QueueRotation(ssn, ahead), work)
             for job in ahead:
                 del left[job]
             more = False
@@ -83,9 +83,9 @@ class Allocate:
                     _hold_what_fits(ssn, gang)
             if not more:
                 left.pop(gang, None)
-        self._take_turns(ssn, Turns(ssn, list(left)), work)
+        self._take_turns(ssn, QueueRotation(ssn, list(left)), work)
 
-    def _take_turns(self, ssn: Session, turns: Turns, work: dict[Job, Work]) -> None:
+    def _take_turns(self, ssn: Session, turns: QueueRotation, work: dict[Job, Work]) -> None:
         """Place the jobs that `turns` yields, and block those of overused queues."""
         while (queue := turns.next_queue()) is not None:
             chosen = turns.next_job(queue)
@@ -157,7 +157,7 @@ class Allocate:
         waiting = [task for task in job.pending.values() if not (task.best_effort or task.has_foreign_gate)]
         return deque(orders.placement_order(ssn, job, waiting))
 
-    def _overused(self, ssn: Session, queue: Queue, job: Job | None, turns: Turns) -> None:
+    def _overused(self, ssn: Session, queue: Queue, job: Job | None, turns: QueueRotation) -> None:
         """Block `job` and the remaining jobs of an overused queue, and record the reason."""
         hint = ssn.overused.hint(queue)
         while job is not None:

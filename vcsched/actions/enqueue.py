@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, ClassVar
 
-from vcsched.actions._rotation import Turns
+from vcsched.actions._rotation import QueueRotation
 from vcsched.autoscaling.admission import could_get_nodes
 from vcsched.eviction.admission.entitlements import Entitlements
 from vcsched.eviction.admission.obtainable import Obtainable
@@ -40,7 +40,7 @@ class Enqueue:
         self._prospects = EvictionProspects(ssn, self._obtainable, self._entitlements)
         self._entitlements.check(ssn, self._prospects.may_reclaim)
         candidates = ssn.blocked_jobs.retry_candidates(self.name)
-        turns = Turns(ssn, [job for job in candidates.untried if job.pending_phase], candidates)
+        turns = QueueRotation(ssn, [job for job in candidates.untried if job.pending_phase], candidates)
         while (queue := turns.next_queue()) is not None:
             while (job := turns.next_job(queue)) is not None:
                 if job.pending_phase:

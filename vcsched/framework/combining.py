@@ -55,7 +55,7 @@ class Opening(NamedTuple):
     is_enabled: Callable[[str], bool]
 
 
-class Turn:
+class CurrentPlugin:
     """Shared by all points while plugins are opened: the plugin entry whose functions are being registered."""
 
     def __init__(self) -> None:
@@ -66,7 +66,7 @@ class Turn:
 class Point(Generic[F]):
     """Base class of extension points: the registered functions in tier order."""
 
-    def __init__(self, turn: Turn, *switches: str) -> None:
+    def __init__(self, turn: CurrentPlugin, *switches: str) -> None:
         self._turn = turn
         self._switches = switches
         self.registered: list[Registered] = []
@@ -99,7 +99,7 @@ class Explained(Point[Callable[..., bool]]):
 
     bad: ClassVar[bool]
 
-    def __init__(self, turn: Turn, *switches: str) -> None:
+    def __init__(self, turn: CurrentPlugin, *switches: str) -> None:
         super().__init__(turn, *switches)
         self._whys: dict[Callable[..., bool], Callable[..., str | Why]] = {}
         self._hints: dict[Callable[..., bool], Callable[..., RetryHint | None]] = {}
@@ -197,7 +197,7 @@ class AnyOf(Explained):
 class Vote(Point[Callable[[T], int]], Generic[T]):
     """A vote by tiers: any REJECT means no, a tier with a PERMIT means yes, and so does the end of the list."""
 
-    def __init__(self, turn: Turn, *switches: str) -> None:
+    def __init__(self, turn: CurrentPlugin, *switches: str) -> None:
         super().__init__(turn, *switches)
         self._unblocking: set[str] = set()  # names of plugins
         self._on_shortage: set[str] = set()
@@ -267,7 +267,7 @@ class FirstFailure(Point[Callable[..., Any]]):
 class FirstLimit(FirstFailure):
     """The first exceeded capability, or else the first answer of a plugin."""
 
-    def __init__(self, turn: Turn) -> None:
+    def __init__(self, turn: CurrentPlugin) -> None:
         super().__init__(turn)
         self.over_capabilities: Callable[..., list[Why]] | None = None
 

@@ -10,7 +10,7 @@ from numbers import Real
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 from vcsched.columns.live import JoinedQueue, KeyedQueue, Line, LiveQueue, Waiting
-from vcsched.framework.combining import Named, Point, Turn
+from vcsched.framework.combining import CurrentPlugin, Named, Point
 
 if TYPE_CHECKING:
     from vcsched.framework.points import Points
@@ -39,7 +39,7 @@ class Order(Point[Callable[[T, T], int]], Generic[T]):
     A plugin that registers with `breaks_ties` is asked after all others, whatever its tier.
     """
 
-    def __init__(self, turn: Turn, *switches: str) -> None:
+    def __init__(self, turn: CurrentPlugin, *switches: str) -> None:
         super().__init__(turn, *switches)
         self.keys: dict[str, Callable[[T], Any]] = {}
         self._key: Callable[[T], tuple[Any, ...]] | None = None  # of the whole order, built on first use

@@ -56,6 +56,7 @@ from mypy_extensions import mypyc_attr
 from vcsched.framework.combining import (
     All,
     AnyOf,
+    CurrentPlugin,
     Each,
     First,
     FirstAnswer,
@@ -63,7 +64,6 @@ from vcsched.framework.combining import (
     FirstFlaw,
     FirstLimit,
     TierAll,
-    Turn,
     Vote,
 )
 from vcsched.framework.orders import Order
@@ -91,7 +91,7 @@ class Points:
     """All extension points of one session, in the order of their first use."""
 
     def __init__(self, *, victim_restart: bool = False) -> None:
-        turn = self.turn = Turn()
+        turn = self.turn = CurrentPlugin()
         self.queue_order: Order[Queue] = Order(turn, "enableQueueOrder")
         self.job_order: Order[Job] = Order(turn, "enableJobOrder")
         self.sub_job_order: Order[SubJob] = Order(turn, "enabledSubJobOrder")

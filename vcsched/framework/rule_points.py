@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterable, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from vcsched.framework.combining import ABSTAIN, Named, Point, Registered, Turn
+from vcsched.framework.combining import ABSTAIN, CurrentPlugin, Named, Point, Registered
 from vcsched.search.rules import Filter, Reads, Score
 
 if TYPE_CHECKING:
@@ -18,7 +18,7 @@ class Filters(Point[Callable[..., Any]]):
     """Which nodes a task fits. A plugin may register several functions: their reasons for a node are collected until
     one is unresolvable or an error. Later plugins are not asked about a node that an earlier one refused."""
 
-    def __init__(self, turn: Turn, *switches: str) -> None:
+    def __init__(self, turn: CurrentPlugin, *switches: str) -> None:
         super().__init__(turn, *switches)
         self.filters: list[Filter] = []
 
@@ -57,7 +57,7 @@ class Filters(Point[Callable[..., Any]]):
 class Scores(Point[Callable[..., Any]]):
     """The extension point for node scores. The node with the highest unweighted sum of all functions wins."""
 
-    def __init__(self, turn: Turn, *switches: str, batch: bool) -> None:
+    def __init__(self, turn: CurrentPlugin, *switches: str, batch: bool) -> None:
         super().__init__(turn, *switches)
         self.scores: list[Score] = []
         self.batch = batch
@@ -165,7 +165,7 @@ SILENT = VictimPolicyTraits()
 class Victims(Point[VictimFunction]):
     """The extension point at which plugins vote on which pods may be evicted (spec 03 §7.4)."""
 
-    def __init__(self, turn: Turn, *switches: str, restart: bool = False) -> None:
+    def __init__(self, turn: CurrentPlugin, *switches: str, restart: bool = False) -> None:
         super().__init__(turn, *switches)
         self._restart = restart
         self._traits: dict[str, VictimPolicyTraits] = {}
@@ -289,7 +289,7 @@ class Union(Point[Callable[[Sequence["Task"]], Iterable["Task"]]]):
     """The extension point at which plugins name victims. The first tier that names any decides, and protected pods are
     removed."""
 
-    def __init__(self, turn: Turn, *switches: str) -> None:
+    def __init__(self, turn: CurrentPlugin, *switches: str) -> None:
         super().__init__(turn, *switches)
         self._protectors: list[Callable[[Sequence[Task]], Sequence[Task]]] = []
 

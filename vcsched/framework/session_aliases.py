@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from vcsched.conf.arguments import Arguments
     from vcsched.conf.eviction_policy import EvictionPolicy
     from vcsched.framework.blocked_jobs import BlockedJobs
-    from vcsched.framework.combining import Turn
+    from vcsched.framework.combining import CurrentPlugin
     from vcsched.framework.session import Session
     from vcsched.framework.statement import Statement
     from vcsched.model.job import Job
@@ -95,7 +95,7 @@ class SessionAliases(Points):
         return self._ssn.search
 
     @property
-    def registry(self) -> Turn:
+    def registry(self) -> CurrentPlugin:
         """Alias of `turn`."""
         return self.turn
 

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 
 from vcsched.columns.live import LiveQueue
 from vcsched.framework import orders
-from vcsched.framework.combining import Named, Point, Turn
+from vcsched.framework.combining import CurrentPlugin, Named, Point
 
 if TYPE_CHECKING:
     from vcsched.framework.points import Points
@@ -27,7 +27,7 @@ class VictimQueueOrder(Point[Callable[["Queue", "Queue", "Queue"], int]]):
     queues, the queue with the highest key loses first. `key` returns None if these queues cannot be sorted.
     """
 
-    def __init__(self, turn: Turn) -> None:
+    def __init__(self, turn: CurrentPlugin) -> None:
         super().__init__(turn)
         self._keys: dict[str, Callable[[Queue, Collection[Queue]], Callable[[Queue], Any] | None]] = {}
 

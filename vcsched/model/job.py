@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from vcsched.model.task import Counts, Task
     from vcsched.model.waiting.blocked import Blocked
     from vcsched.model.waiting.fit_errors import FitRecord
-    from vcsched.model.waiting.notes import Invalid, Said
+    from vcsched.model.waiting.notes import Invalid, LastReport
 
 Contribution = tuple[tuple[int, int, float], ...]
 """What a job adds to its queue's reserved sums (`cache.sums.contributions`): (which sum, column, amount); above 0."""
@@ -194,7 +194,7 @@ class Job:
         self.reserved: Reserved | None = None
         self.reserved_by_guess = False  # the time of `reserved` rests on pods of unknown run time
         self.scale_up: ScaleUp | None = None  # while it is pending on a cluster with an autoscaler
-        self.verdict: Said | None = None
+        self.verdict: LastReport | None = None
         self.bind_failures = 0  # in a row
         self.pause = NO_PAUSE  # while it lasts, the job is not placed
         self.blocked: Blocked | None = None  # why the last failure would be repeated

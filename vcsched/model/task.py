@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from vcsched.model.rules.sharing.cards import CardAssignment
     from vcsched.model.rules.volumes.objects import Claim
     from vcsched.model.subjob import SubJob
-    from vcsched.model.waiting.notes import Mark
+    from vcsched.model.waiting.notes import WrittenCondition
 
 Counts = list[int]  # tasks per status, then best-effort pending tasks
 
@@ -210,7 +210,7 @@ class Task:
         self.volume_claims: tuple[Claim, ...] = ()  # of its volumes; `cache.volumes` finds them
         self.disks: tuple[tuple[str, str], ...] = ()  # that it names itself, as `Claim.handle`
         self.devices: PodClaims | None = None  # its resource claims; `cache.devices` finds them
-        self.marked: Mark | None = None  # what the pod was last told about its waiting
+        self.marked: WrittenCondition | None = None  # what the pod was last told about its waiting
         self.show(pod)
 
     @property

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING
 from vcsched.kube.keys import REASON_SCHEDULABLE
 from vcsched.model.waiting import codes, messages
 from vcsched.model.waiting.diagnosis import Diagnosis
-from vcsched.model.waiting.notes import Mark, Said
+from vcsched.model.waiting.notes import LastReport, WrittenCondition
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
@@ -35,10 +35,10 @@ class Reminders:
     """The times at which pending jobs are examined again without a change, because a report may be due by then."""
 
     def __init__(self) -> None:
-        self._due: list[tuple[float, int, str, Said]] = []
+        self._due: list[tuple[float, int, str, LastReport]] = []
         self._numbers = count()
 
-    def add(self, when: float, job: Job, said: Said) -> None:
+    def add(self, when: float, job: Job, said: LastReport) -> None:
         heappush(self._due, (when, next(self._numbers), job.key, said))
 
     def collect(self, ssn: Session) -> None:
@@ -58,20 +58,20 @@ def is_due(ssn: Session, job: Job, found: Diagnosis, *, is_setback: bool = False
     said, now = job.verdict, ssn.steady
     asks = job.scale_up is not None and found.nodes_help
     if said is None:
-        said = job.verdict = Said("", now)
+        said = job.verdict = LastReport("", now)
     if found.repeats(said) and not is_setback:
         said.other = ""
         if now - said.at < REPEAT_S:
             return False
     elif not (said.asks != asks or has_lasted(ssn, job, said, found, is_setback=is_setback)):
         return False
-    job.verdict = Said(found.key, now, found.code, found.sentence, found.context)
+    job.verdict = LastReport(found.key, now, found.code, found.sentence, found.context)
     job.verdict.asks = asks
     ssn.reminders.add(now + REPEAT_S, job, job.verdict)
     return True
 
 
-def has_lasted(ssn: Session, job: Job, said: Said, found: Diagnosis, *, is_setback: bool = False) -> bool:
+def has_lasted(ssn: Session, job: Job, said: LastReport, found: Diagnosis, *, is_setback: bool = False) -> bool:
     """Return whether a reason that differs from the reported one has lasted long enough. If it is new, set a reminder
     for that time."""
     holds_s = INCOMPLETE_S if found.code == codes.INCOMPLETE else HOLDS_S if said.obstacle else 0.0
@@ -87,7 +87,7 @@ def has_lasted(ssn: Session, job: Job, said: Said, found: Diagnosis, *, is_setba
 def is_doubtful(ssn: Session, task: Task, reason: str) -> bool:
     """Return whether to delay a change of a pod's reason, which autoscalers read. A pod that was reported as
     schedulable keeps that reason until it has not fitted for `HOLDS_S`, and no pod changes to that reason."""
-    marked: Mark | None = task.marked
+    marked: WrittenCondition | None = task.marked
     said = task.job.verdict if task.job is not None else None
     if said is None or marked is None or marked.reason == reason:
         if said is not None and said.doubts:

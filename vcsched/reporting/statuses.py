@@ -17,7 +17,7 @@ from vcsched.model import readiness
 from vcsched.model.status import ALLOCATED, BINDING, PENDING, PIPELINED
 from vcsched.model.waiting import codes, texts
 from vcsched.model.waiting.diagnosis import Diagnosis
-from vcsched.model.waiting.notes import Told, Why
+from vcsched.model.waiting.notes import PodReport, Why
 from vcsched.reporting.borrowers import Borrowers
 from vcsched.reporting.conditions import says_scheduled, write_group_conditions, write_status
 from vcsched.reporting.notices import is_doubtful, is_due
@@ -177,7 +177,7 @@ def _mark_pods(ssn: Session, job: Job, why: Diagnosis) -> None:
     those that would fit, and no more pods than their queue could hold.
     """
     writer, whole = ssn.cache.status_writer, ssn.compat.whole_texts
-    told, nodes_help = Told(why.brief, why.key, why.sentence), why.nodes_help
+    told, nodes_help = PodReport(why.brief, why.key, why.sentence), why.nodes_help
     settled = job.verdict is not None and job.verdict.obstacle == told.obstacle
     denied = ssn.node_requests.ask(ssn, job) if nodes_help and not whole else None
     job_text = ""  # most pods have a text of their own
@@ -208,5 +208,5 @@ def _mark_pods(ssn: Session, job: Job, why: Diagnosis) -> None:
                 writer.mark(task, reason, message, nominated, told.brief, told.obstacle, told.sentence)
 
 
-def _with_note(told: Told, note: Why) -> Told:
-    return Told(*[f"{text}; {note.sentence}" if text else note.sentence for text in told])
+def _with_note(told: PodReport, note: Why) -> PodReport:
+    return PodReport(*[f"{text}; {note.sentence}" if text else note.sentence for text in told])

@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from vcsched.model.task import Request, Task
 
 
-class Rivals:
+class ContestedTypes:
     """Compares requests in one session, and caches their main resources until it ends."""
 
     def __init__(self, ssn: Session) -> None:

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 REMEMBERED_S = 60.0
 
 
-class Requests:
+class RequestPeaks:
     """The most that each queue has requested in the last one to two minutes; amounts are float64[C, rows]."""
 
     def __init__(self) -> None:

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from vcsched.columns.table import Cells
     from vcsched.model.queue import Queue
     from vcsched.model.task import Request, Task
-    from vcsched.shares.contested_types import Rivals
+    from vcsched.shares.contested_types import ContestedTypes
     from vcsched.shares.crowding import Crowding
 
 
@@ -39,7 +39,7 @@ class Surplus:
         is_open: Callable[[Queue], bool],
         *,
         asked_for: bool,
-        rivals: Rivals | None = None,
+        rivals: ContestedTypes | None = None,
         contested: Collection[int] = (),
         crowding: Crowding | None = None,
     ) -> None:

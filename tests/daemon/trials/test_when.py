@@ -20,9 +20,9 @@ from vcsched.cli.when import _lines
 from vcsched.daemon.questions.deadlines import deadlines
 from vcsched.daemon.trials.branch import Branch, TookTooLongError
 from vcsched.daemon.trials.estimates import Estimates
-from vcsched.daemon.trials.life import Life
 from vcsched.daemon.trials.listing import listing
 from vcsched.daemon.trials.run_times import RunTimes
+from vcsched.daemon.trials.simulated_cluster import SimulatedCluster
 from vcsched.daemon.trials.when import Future, when
 from vcsched.kube.keys import MIN_RUNTIME, PREEMPTABLE
 
@@ -218,7 +218,9 @@ def test_many_pods_that_end_close_together_share_a_session(
     assert ask(world, "wide")["seconds"] == pytest.approx(40, rel=0.05)
     monkeypatch.setattr("vcsched.daemon.trials.when.MANY_PODS", 60)
 
-    sessions = Branch(lambda: list(Future(Life(world.cache, world.scheduler), 1.0, {}).sessions())).answer(60.0)
+    sessions = Branch(lambda: list(Future(SimulatedCluster(world.cache, world.scheduler), 1.0, {}).sessions())).answer(
+        60.0
+    )
 
     assert len([passed for passed in sessions if passed <= 60]) == 5
     assert 40 <= ask(world, "wide")["seconds"] <= 55
@@ -246,7 +248,7 @@ def test_a_simulation_that_runs_out_of_time_says_so(world: SessionWorld, monkeyp
     world.gang("waits", cpu=1, min_resources=None)
     world.session()
     monkeypatch.setattr("vcsched.daemon.trials.when.COURSE_S", 0.0)
-    monkeypatch.setattr(Life, "session", lambda _: signal.pause())
+    monkeypatch.setattr(SimulatedCluster, "session", lambda _: signal.pause())
 
     (line,) = _lines(ask(world, "waits"), wide=False)
 

@@ -79,7 +79,7 @@ class HeldCpus(HeldResource):
 
     def node_changed(self, node: Node, *, is_new: bool) -> str:
         if is_new and self.state.numa:
-            self.state.numa.node_came(node)
+            self.state.numa.on_node_added(node)
         return ""
 
     def simulate(self) -> None:

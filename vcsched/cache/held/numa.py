@@ -36,7 +36,7 @@ REMEMBERED = 10_000
 
 class NumaNodes:
     """The CPUs of all nodes. False until an agent has reported: from then on it wants to be told where pods are
-    (`follow`), and of new nodes (`node_came`)."""
+    (`follow`), and of new nodes (`on_node_added`)."""
 
     def __init__(self, cluster_state: ClusterState) -> None:
         self._cluster_state = cluster_state
@@ -61,7 +61,7 @@ class NumaNodes:
     def __bool__(self) -> bool:
         return bool(self._reports)
 
-    def be_loose(self, is_loose: bool) -> None:
+    def set_volcano_mode(self, is_loose: bool) -> None:
         """Whether to choose as Volcano does. Then sidecars get no CPUs, best-effort pods go where CPUs are
         lacking, and while the agent of a node does not know one pod, the CPUs chosen for the others are kept, too."""
         if is_loose != self.is_loose:
@@ -135,7 +135,7 @@ class NumaNodes:
         if change(before, self.known(self._table.cells.numa[node.row])) != "less":
             self._cluster_state.freed_log.rows.append(node.row)
 
-    def node_came(self, node: Node) -> None:
+    def on_node_added(self, node: Node) -> None:
         """A node is new, or back."""
         self._find_pods(node)
         self._count_pods(node, {})

@@ -19,7 +19,7 @@ from vcsched.kube.link import Event
 from vcsched.kube.printable import printable
 from vcsched.model.status import BINDING, BOUND, FAILED, PENDING, RELEASING
 from vcsched.model.topology.ranks import rank_of
-from vcsched.model.waiting.notes import Mark
+from vcsched.model.waiting.notes import WrittenCondition
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Hashable
@@ -272,4 +272,4 @@ def _hand_over(replaced: dict[Slot, Task], job: Job) -> None:
             nodes[slot.role.name].append(name)
     for task in sorted(job.pending.values(), key=lambda task: rank_of(task.pod.metadata) or (0, 0)) if nodes else ():
         if nodes[task.role] and not (_is_unprepared(task) or nominated_node_name(task)):
-            task.marked = Mark("", "", None, nodes[task.role].popleft())
+            task.marked = WrittenCondition("", "", None, nodes[task.role].popleft())

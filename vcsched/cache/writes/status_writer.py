@@ -32,7 +32,7 @@ from vcsched.kube.printable import printable
 from vcsched.kube.workloads.groups import scheduled_condition
 from vcsched.model import podflags
 from vcsched.model.waiting import texts
-from vcsched.model.waiting.notes import Mark
+from vcsched.model.waiting.notes import WrittenCondition
 
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
@@ -56,13 +56,13 @@ def joined(text: str, sentence: str) -> str:
     return printable(f"{text}{DASH}{sentence}" if sentence else text)
 
 
-def _said_by(task: Task) -> Mark:
+def _said_by(task: Task) -> WrittenCondition:
     """What the pod's own condition says."""
     status = task.pod.status
     condition = next((c for c in status.conditions if c.type == POD_SCHEDULED and c.status == "False"), None)
     if condition is None:
-        return Mark("", "", None, status.nominated_node_name)
-    return Mark(condition.reason, condition.message, None, status.nominated_node_name)
+        return WrittenCondition("", "", None, status.nominated_node_name)
+    return WrittenCondition(condition.reason, condition.message, None, status.nominated_node_name)
 
 
 class StatusWriter:
@@ -97,7 +97,7 @@ class StatusWriter:
         is_by_text = stands and (not obstacle or said.obstacle is None)
         if is_by_text and said.text.endswith(printable(sentence)) and not texts.is_news(said.text, message):
             return False
-        task.marked = Mark(reason, message, obstacle, nominated or said.nominated)
+        task.marked = WrittenCondition(reason, message, obstacle, nominated or said.nominated)
         if task.is_placeholder:
             return True
         number = self._outbox.number(self._marked, task)
@@ -119,7 +119,7 @@ class StatusWriter:
     def nominate(self, task: Task, node: str) -> None:
         """Write the node for which a pod waits. The pod's conditions stay as they are."""
         said = task.marked or _said_by(task)
-        task.marked = Mark(said.reason, said.text, said.obstacle, node)
+        task.marked = WrittenCondition(said.reason, said.text, said.obstacle, node)
         self._clearing.discard(task.uid)
         number = self._outbox.number(self._marked, task)
         self._outbox.send(
@@ -133,7 +133,7 @@ class StatusWriter:
         if task.uid in self._clearing:
             return
         if (said := task.marked) is not None:
-            task.marked = Mark(said.reason, said.text, said.obstacle, "")
+            task.marked = WrittenCondition(said.reason, said.text, said.obstacle, "")
         if task.is_placeholder:
             return
         self._clearing.add(task.uid)

@@ -18,7 +18,7 @@ from msgspec.structs import replace
 from vcsched.cache.cache import SchedulerCache
 from vcsched.cache.options import CacheOptions
 from vcsched.daemon.gcpolicy import GcPolicy
-from vcsched.daemon.trials.life import made_anew
+from vcsched.daemon.trials.simulated_cluster import made_anew
 from vcsched.kube.link import Bind, Deleted, Evict, Upsert, Wrote
 from vcsched.kube.objects import Pod, PodGroup, key_of
 from vcsched.model.waiting.diagnosis import Diagnosis

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 from vcsched.daemon.questions.schema import Ahead
 from vcsched.daemon.questions.states import PENDING, state_of
 from vcsched.daemon.questions.waiting import is_under_way
-from vcsched.daemon.trials.life import Life
+from vcsched.daemon.trials.simulated_cluster import SimulatedCluster
 from vcsched.framework import orders
 from vcsched.model import readiness
 from vcsched.model.waiting.words import named
@@ -28,16 +28,16 @@ def ahead(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) 
     """Counts, and a name for each: of the first that waits before the job `args["key"]`, and of the last that has
     passed it. None if the job does not wait. To be asked in a branch."""
     job = cache.cluster_state.jobs.get(args["key"])
-    return ahead_of(Life(cache, scheduler), job) if job is not None else None
+    return ahead_of(SimulatedCluster(cache, scheduler), job) if job is not None else None
 
 
-def ahead_of(life: Life, job: Job) -> Ahead | None:
+def ahead_of(cluster: SimulatedCluster, job: Job) -> Ahead | None:
     """The same for a job in a trial. It opens a session, after which the trial cannot go on."""
-    if job.queue is None or not in_line(life.cache, [job]):
+    if job.queue is None or not in_line(cluster.cache, [job]):
         return None
-    ssn, home = life.scheduler.open_session(), job.queue
+    ssn, home = cluster.scheduler.open_session(), job.queue
     waiting = {
-        queue: [each for each in in_line(life.cache, queue.jobs.values()) if queue is home or _may_grow(ssn, each)]
+        queue: [each for each in in_line(cluster.cache, queue.jobs.values()) if queue is home or _may_grow(ssn, each)]
         for queue in ssn.queues.values()
     }
     queues = orders.queue_of_queues(ssn, {queue: None for queue in waiting if waiting[queue]})

@@ -12,7 +12,7 @@ from vcsched.conf.findings import did_you_mean
 from vcsched.daemon.questions.schema import Planned, Reason
 from vcsched.daemon.trials.defaults import ManifestError
 from vcsched.daemon.trials.generated import with_generated_group
-from vcsched.daemon.trials.life import upserts
+from vcsched.daemon.trials.simulated_cluster import upserts
 from vcsched.daemon.trials.workloads import LATE, why_no_pods
 from vcsched.kube.keys import GROUP_NAME, LWS_GROUP_INDEX, QUEUE_NAME, TOPOLOGY_ANNOTATIONS, TOPOLOGY_REQUIRED
 from vcsched.kube.objects import KINDS, Node, Object, Pod, PodGroup, Queue, ResourceClaim, Workload, key_of
@@ -27,25 +27,25 @@ from vcsched.model.status import SUCCEEDED, TERMINATED
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
     from vcsched.cache.cluster_state import ClusterState
-    from vcsched.daemon.trials.life import Life
     from vcsched.daemon.trials.manifest import Entry
+    from vcsched.daemon.trials.simulated_cluster import SimulatedCluster
     from vcsched.model.task import Task
 
 _ANOTHER_NAME = "an update of running pods cannot be tried; give it another name to try it as a new one"
 
 
 def apply(
-    life: Life, entries: list[Entry], *, has_podgroup_controller: bool
+    cluster: SimulatedCluster, entries: list[Entry], *, has_podgroup_controller: bool
 ) -> tuple[dict[str, str], list[Planned], set[str]]:
     """Apply a manifest to the cluster state of a trial. Raises `ManifestError`.
 
     Returns the keys of its jobs, each with the name to show or "", the answers for workloads without pods, and the
     uids of the pods that it has created.
     """
-    state = life.cache.cluster_state
+    state = cluster.cache.cluster_state
     existing = _existing_pods(state, {entry.namespace for entry in entries})
     others = [obj for entry in entries if entry.kind != "Pod" and not entry.is_workload for obj in entry.objects]
-    life.happen(upserts(_updated(state, obj) for obj in others if not _is_existing_claim(state, obj)))
+    cluster.apply_events(upserts(_updated(state, obj) for obj in others if not _is_existing_claim(state, obj)))
     claims = {f"{entry.namespace}/{entry.name}" for entry in entries if entry.kind == "PersistentVolumeClaim"}
     names: dict[str, str] = {}
     idle: list[Planned] = []
@@ -56,13 +56,13 @@ def apply(
         if entry.kind != "Pod" and not entry.is_workload:
             continue
         tasks = existing.get((entry.given["apiVersion"], entry.kind, entry.namespace, entry.name), [])
-        objects = _missing(entry, tasks) if tasks else _in_queue(life.cache, entry)
+        objects = _missing(entry, tasks) if tasks else _in_queue(cluster.cache, entry)
         if has_podgroup_controller and not tasks:
-            objects = with_generated_group(life.cache, entry, objects)
+            objects = with_generated_group(cluster.cache, entry, objects)
         tasks = [task for task in tasks if task.status not in TERMINATED]
         _check_claims(state, entry, objects, claims)
-        _check_topology(entry, reads_owners=OWNERS in life.cache.options.gangs_from)
-        new = _create(life, entry, objects)
+        _check_topology(entry, reads_owners=OWNERS in cluster.cache.options.gangs_from)
+        new = _create(cluster, entry, objects)
         created.update(task.uid for task in new)
         tasks += new
         name = f"{entry.namespace}/{entry.name}"
@@ -72,7 +72,7 @@ def apply(
             names[task.job_key] = name if _is_vcjob(entry) else ""
         if not tasks:
             why = why_no_pods(entry.given) or "it exists and has ended, or has no pods to run"
-            queue = queue_name(_queue(life.cache, entry), entry.namespace)
+            queue = queue_name(_queue(cluster.cache, entry), entry.namespace)
             idle.append(Planned(False, False, 0, [], [], Reason("no pods", why), job=name, queue=queue))
     if not names and not idle:
         raise ManifestError("it makes no pods: no pods, PodGroups or jobs are in it")
@@ -216,18 +216,18 @@ def _alike(wanted: Pod, found: Pod) -> bool:
         return False
 
 
-def _create(life: Life, entry: Entry, objects: list[Object]) -> list[Task]:
+def _create(cluster: SimulatedCluster, entry: Entry, objects: list[Object]) -> list[Task]:
     """Create the objects of an entry, and return the tasks of its pods."""
-    state = life.cache.cluster_state
+    state = cluster.cache.cluster_state
     objects = [obj for obj in objects if LATE not in obj.metadata.annotations]
     pods = [obj for obj in objects if isinstance(obj, Pod)]
     if pods and entry.kind == "StatefulSet" and entry.given["spec"].get("podManagementPolicy") != "Parallel":
         # Its controller waits for each pod to be ready, so a gang never gets the second one.
-        life.happen(upserts([*(obj for obj in objects if not isinstance(obj, Pod)), pods[0]]))
+        cluster.apply_events(upserts([*(obj for obj in objects if not isinstance(obj, Pod)), pods[0]]))
         first = state.tasks[pods[0].metadata.uid]
         if first.job is not None and len(first.job.tasks) < first.job.min_available:
             return [first]
-    life.happen(upserts(objects))
+    cluster.apply_events(upserts(objects))
     return [state.tasks[pod.metadata.uid] for pod in pods]
 
 

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from vcsched.daemon.trials.life import made_anew
+from vcsched.daemon.trials.simulated_cluster import made_anew
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache

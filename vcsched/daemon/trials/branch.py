@@ -3,8 +3,8 @@
 The kernel copies a page only when somebody changes it, so a branch of a large cluster is there in some milliseconds,
 and nothing that it does can reach the cluster state, the API server or a later decision. It runs beside the sessions,
 not instead of them. Only the thread that made it goes on in the branch: what is tried there must not wait for others,
-so it gets a link and metrics of its own (`life.Life`). Its memory and CPU time are limited, and its priority is below
-that of the sessions, as it shares a container with the scheduler.
+so it gets a link and metrics of its own (`SimulatedCluster`). Its memory and CPU time are limited, and its priority is
+below that of the sessions, as it shares a container with the scheduler.
 """
 
 from __future__ import annotations

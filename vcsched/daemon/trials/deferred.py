@@ -10,8 +10,8 @@ from msgspec.structs import replace
 
 from vcsched.cache.gangs.job_states import owner_of
 from vcsched.daemon.trials.defaults import default_priority
-from vcsched.daemon.trials.life import Life, upserts
 from vcsched.daemon.trials.manifest import MOST_PODS, ManifestError
+from vcsched.daemon.trials.simulated_cluster import SimulatedCluster, upserts
 from vcsched.kube.keys import GROUP_NAME
 from vcsched.kube.objects import Object, Pod, Workload, decode
 from vcsched.kube.workloads.deferred import expected_pod
@@ -31,7 +31,7 @@ def add_deferred_pods(cache: SchedulerCache, scheduler: Scheduler, namespace: st
             with suppress(ManifestError, msgspec.DecodeError):  # the job is then answered for without pods
                 objects += [replace(owner, is_stopped=False, deferred_template=""), *_pods(cache, job, owner)]
     if objects:
-        Life(cache, scheduler).happen(upserts(objects))
+        SimulatedCluster(cache, scheduler).apply_events(upserts(objects))
         cache.dependencies.refresh()
 
 

@@ -17,8 +17,8 @@ import numpy as np
 from msgspec.structs import replace
 
 from vcsched.daemon.questions.names import shown
-from vcsched.daemon.trials.life import upserts
 from vcsched.daemon.trials.new_nodes import copies_of, kind_for
+from vcsched.daemon.trials.simulated_cluster import upserts
 from vcsched.kube.keys import COMPLETION_INDEX, TAINT_UNSCHEDULABLE
 from vcsched.kube.link import Deleted
 from vcsched.kube.objects import Pod, PodGroup, Toleration

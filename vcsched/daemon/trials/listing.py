@@ -31,8 +31,8 @@ from vcsched.daemon.trials.ahead import in_line
 from vcsched.daemon.trials.branch import Branch, TookTooLongError
 from vcsched.daemon.trials.deferred import add_deferred_pods
 from vcsched.daemon.trials.estimates import ENOUGH
-from vcsched.daemon.trials.life import Life
 from vcsched.daemon.trials.run_times import age_s
+from vcsched.daemon.trials.simulated_cluster import SimulatedCluster
 from vcsched.daemon.trials.when import COURSE_S, NEVER, Future, is_same_start
 from vcsched.framework import orders
 from vcsched.framework.statement import dismiss_expected
@@ -77,9 +77,9 @@ def listing(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]
     ]
     if queue and not jobs and queue not in cache.cluster_state.queues:
         return None
-    life = Life(cache, scheduler)
+    cluster = SimulatedCluster(cache, scheduler)
     pending = {job for job in jobs if state_of(cache, job) == PENDING}
-    positions = _positions(life, {job.queue_name for job in pending}) if pending else {}
+    positions = _positions(cluster, {job.queue_name for job in pending}) if pending else {}
     jobs.sort(
         key=lambda job: (job not in pending, job.queue_name, positions.get(job, 0), submitted_at(cache, job), job.key)
     )
@@ -92,7 +92,7 @@ def listing(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]
     if args.get("start"):
         waiting = [job for job in rows if job in pending and job.tasks and (job.attached or job.awaited)]
         open_rows = {job: rows[job] for job in waiting if not awaits_autoscaler(cache, scheduler, job)}
-        _estimate(life, open_rows, args.get("deadlines", {}), until if is_waiting else 0.0)
+        _estimate(cluster, open_rows, args.get("deadlines", {}), until if is_waiting else 0.0)
     flaws = unreadable(cache, namespace) if is_waiting and not queue and rule is None else []
     unread = [_unread_row(key, flaw) for key, flaw in flaws if key.partition("/")[0] not in hidden]
     return JobList(main, len(jobs) + len(unread), [*unread[:MOST], *rows.values()])
@@ -128,11 +128,11 @@ def _matches(job: Job, rule: LabelRule) -> bool:
     return rule.matches(next((task.pod.metadata.labels for task in job.tasks.values()), {}) | own)
 
 
-def _positions(life: Life, queues: set[str]) -> dict[Job, int]:
+def _positions(cluster: SimulatedCluster, queues: set[str]) -> dict[Job, int]:
     """Return the place of each pending job in its queue, from 1. Jobs that the caller may not see count, too."""
-    ssn = life.scheduler.open_session()
+    ssn = cluster.scheduler.open_session()
     waiting: dict[str, list[Job]] = defaultdict(list)
-    for job in in_line(life.cache, life.cache.cluster_state.attached.values()):
+    for job in in_line(cluster.cache, cluster.cache.cluster_state.attached.values()):
         if job.queue_name in queues:
             waiting[job.queue_name].append(job)
     positions: dict[Job, int] = {}
@@ -205,15 +205,17 @@ def _seconds_left(cache: SchedulerCache, tasks: list[Task]) -> int | None:
     return round(last) if tasks else None
 
 
-def _estimate(life: Life, rows: dict[Job, ListedJob], deadlines: Mapping[str, float], until: float) -> None:
+def _estimate(
+    cluster: SimulatedCluster, rows: dict[Job, ListedJob], deadlines: Mapping[str, float], until: float
+) -> None:
     """Fill in the expected starts, as long as they rest on known or learned run times, and mark the guessed ones."""
-    has_learned = life.cache.cluster_state.lengths.seen >= ENOUGH
+    has_learned = cluster.cache.cluster_state.lengths.seen >= ENOUGH
     certain: dict[str, tuple[int, bool]] = {}
     if rows:
         with suppress(TookTooLongError):
             cpu_s = CONFIRM_S if has_learned else ESTIMATE_S
-            certain = Branch(partial(_certain_starts, life, set(rows), deadlines, cpu_s)).answer(COURSE_S)
-    future, waiting, booting = Future(life, 1.0, deadlines), set(rows), set(filter(awaits_boot, rows))
+            certain = Branch(partial(_certain_starts, cluster, set(rows), deadlines, cpu_s)).answer(COURSE_S)
+    future, waiting, booting = Future(cluster, 1.0, deadlines), set(rows), set(filter(awaits_boot, rows))
     for passed, started in _starts(future, waiting, ESTIMATE_S, until):
         for job in started:
             row = rows[job]
@@ -223,20 +225,20 @@ def _estimate(life: Life, rows: dict[Job, ListedJob], deadlines: Mapping[str, fl
                 row.starts_in_seconds, row.needs_autoscaler = certain[job.key]
             elif has_learned or not future.has_guessed:
                 row.starts_in_seconds, row.start_is_guessed = passed, future.has_guessed
-                row.needs_autoscaler = life.has_bought_nodes()
+                row.needs_autoscaler = cluster.has_bought_nodes()
         if future.has_guessed and not has_learned and not any(job.key in certain for job in waiting):
             return
 
 
 def _certain_starts(
-    life: Life, waiting: set[Job], deadlines: Mapping[str, float], cpu_s: float
+    cluster: SimulatedCluster, waiting: set[Job], deadlines: Mapping[str, float], cpu_s: float
 ) -> dict[str, tuple[int, bool]]:
     """Return by key when each job starts if only the pods with stated ends end, and whether that assumes new nodes."""
-    future = Future(life, NEVER, deadlines, uses_learned=False)
+    future = Future(cluster, NEVER, deadlines, uses_learned=False)
     if not future.has_stated_ends():
         return {}
     return {
-        job.key: (passed, life.has_bought_nodes())
+        job.key: (passed, cluster.has_bought_nodes())
         for passed, started in _starts(future, waiting, cpu_s)
         for job in started
     }

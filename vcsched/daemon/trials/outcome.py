@@ -18,8 +18,8 @@ from vcsched.daemon.questions.waiting import is_under_way, reason
 from vcsched.daemon.trials.branch import Branch, TookTooLongError, UnusableError, report
 from vcsched.daemon.trials.domain_ideas import DomainIdeas
 from vcsched.daemon.trials.ideas import any_number, fewer_pods, ideas, ideas_of_capacity, needed_by
-from vcsched.daemon.trials.life import Life
 from vcsched.daemon.trials.pool_ideas import higher_maximum
+from vcsched.daemon.trials.simulated_cluster import SimulatedCluster
 from vcsched.kube.link import Autoscalers, Deleted
 from vcsched.kube.objects import Pod
 from vcsched.model.status import RELEASING
@@ -43,35 +43,35 @@ ALL_S = 30.0
 """How long all ideas are tried. Both are real time, because a client waits."""
 
 
-def outcome(life: Life, key: str) -> Prediction:
+def outcome(cluster: SimulatedCluster, key: str) -> Prediction:
     """Let the cluster go on until a job has started, or some sessions have not helped."""
-    cluster_state = life.cache.cluster_state
+    cluster_state = cluster.cache.cluster_state
     for _ in range(SESSIONS):
-        life.session()
+        cluster.session()
         if is_under_way(cluster_state.jobs[key]):
             break
     job = cluster_state.jobs[key]
-    starts, (gpu_hours, cpu_hours) = is_under_way(job), hours_lost(life.victims, life.cache.clock())
+    starts, (gpu_hours, cpu_hours) = is_under_way(job), hours_lost(cluster.victims, cluster.cache.clock())
     return Prediction(
         starts=starts,
         stopped=False,
         pods=len(job.tasks),
         nodes=_places(job) if starts else [],
-        evicts=sorted(life.evicted.items()),
-        why=None if starts else reason(life.scheduler.diagnoser.diagnose(job)),
-        domain=domain_of(life.scheduler, job) if starts and asks_for_topology(job) else "",
+        evicts=sorted(cluster.evicted.items()),
+        why=None if starts else reason(cluster.scheduler.diagnoser.diagnose(job)),
+        domain=domain_of(cluster.scheduler, job) if starts and asks_for_topology(job) else "",
         gpu_hours_lost=round(gpu_hours, 2),
         cpu_hours_lost=round(cpu_hours, 2),
     )
 
 
-def unfinished(life: Life, key: str) -> Prediction:
+def unfinished(cluster: SimulatedCluster, key: str) -> Prediction:
     """The same in the middle of a session, when there is no more time."""
-    job = life.cache.cluster_state.jobs[key]
-    nodes, gone = _places(job), life.evicted.total()
+    job = cluster.cache.cluster_state.jobs[key]
+    nodes, gone = _places(job), cluster.evicted.total()
     placed = f"{sum(pods for _, pods in nodes):,} of {len(job.tasks):,} pods have a place"
     sentence = f"the trial was stopped early; so far {placed}" + (f", and {gone:,} would be evicted" if gone else "")
-    return Prediction(False, True, len(job.tasks), nodes, sorted(life.evicted.items()), Reason("stopped", sentence))
+    return Prediction(False, True, len(job.tasks), nodes, sorted(cluster.evicted.items()), Reason("stopped", sentence))
 
 
 def _places(job: Job) -> list[tuple[str, int]]:
@@ -83,23 +83,23 @@ def what_helps(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, A
     its own. All waiting jobs compete in it, so an idea that only helps another job is left out. A job that starts
     without any change, once terminating pods are gone, gets no advice."""
     key: str = args["key"]
-    life, state = Life(cache, scheduler, args.get("hidden", ())), cache.cluster_state
+    cluster, state = SimulatedCluster(cache, scheduler, args.get("hidden", ())), cache.cluster_state
     if (job := state.jobs.get(key)) is None:  # it was deleted while the question waited
         return Helps([], 0)
     if scheduler.diagnoser.diagnose(job).code in ("", NEW_NODES, WAITS, VOLUMES, LATER_STAGE) or job.queue is None:
         return Helps([], 0)
-    life.happen(_terminated(state))
-    life.simulate_autoscaler()
-    tries = _Tries(life, key)
+    cluster.apply_events(_terminated(state))
+    cluster.simulate_autoscaler()
+    tries = _Tries(cluster, key)
     if (unchanged := tries.seen([])) is None or unchanged["starts"]:
         return tries.helps()
     if (news := any_number(job)) and (seen := tries.seen(news)) and (fits := sum(pods for _, pods in seen["nodes"])):
         tries.first_of(fewer_pods(job, fits) if fits < job.min_available else ())
     own = [list(alternatives) for alternatives in ideas(state, job)]
-    for alternatives in (*own, *_of_capacity(life, job)):
+    for alternatives in (*own, *_of_capacity(cluster, job)):
         tries.first_of(alternatives)
     for share in [] if tries.found else [idea for each in own for idea in each if idea.gives == "share"]:
-        for alternatives in _of_capacity(life, job):
+        for alternatives in _of_capacity(cluster, job):
             tries.first_of(map(share.along_with, alternatives))
     return tries.helps()
 
@@ -111,26 +111,30 @@ def _terminated(state: ClusterState) -> list[Inbound]:
     return [Deleted(Pod, task.key, task.uid) for task in tasks if task.status == RELEASING and not task.lingers]
 
 
-def _of_capacity(life: Life, job: Job) -> Iterable[Iterable[Idea]]:
+def _of_capacity(cluster: SimulatedCluster, job: Job) -> Iterable[Iterable[Idea]]:
     """The ideas that free or add nodes. For a job with a hard topology, each is about one domain."""
-    state = life.cache.cluster_state
+    state = cluster.cache.cluster_state
     if asks_for_topology(job):
-        ssn = life.scheduler.open_session()
+        ssn = cluster.scheduler.open_session()
         layout, needed = ssn.topology.request(job), set(needed_by(job))
         ssn.close()
         for part in layout.gang.walk() if layout is not None else ():
             pods = [task for task in part.tasks if task in needed]
             if part.constraint is not None and part.constraint.is_hard and pods:
                 of_domains = DomainIdeas(state, job, part, pods)
-                return of_domains.more_nodes(), higher_maximum(life.cache, job), of_domains.others_gone(life.hidden)
-    return *ideas_of_capacity(state, job, life.hidden), higher_maximum(life.cache, job)
+                return (
+                    of_domains.more_nodes(),
+                    higher_maximum(cluster.cache, job),
+                    of_domains.others_gone(cluster.hidden),
+                )
+    return *ideas_of_capacity(state, job, cluster.hidden), higher_maximum(cluster.cache, job)
 
 
 class _Tries:
     """Ideas for one job, tried one after the other."""
 
-    def __init__(self, life: Life, key: str) -> None:
-        self._life = life
+    def __init__(self, cluster: SimulatedCluster, key: str) -> None:
+        self._cluster = cluster
         self._key = key
         self._until = time.monotonic() + ALL_S
         self.found: list[Help] = []
@@ -167,7 +171,7 @@ class _Tries:
 
     def _remark(self, idea: Idea, seen: dict[str, Any]) -> str:
         """Return what a working idea needs of the autoscaler, or ""."""
-        cache = self._life.cache
+        cache = self._cluster.cache
         if idea.nodes and not any(isinstance(message, Autoscalers) for message in idea.news):
             job = cache.cluster_state.jobs[self._key]
             return " (the node pool must allow that)" if cache.autoscaler.adds_nodes_for_job(job) else ""
@@ -179,15 +183,15 @@ class _Tries:
         report(self.helps(running=True))
         if (left_s := min(TRIAL_S, self._until - time.monotonic())) > 0:
             with suppress(TookTooLongError, UnusableError):
-                seen: dict[str, Any] = Branch(partial(_tried, self._life, news, self._key)).answer(left_s)
+                seen: dict[str, Any] = Branch(partial(_tried, self._cluster, news, self._key)).answer(left_s)
                 self._tried += 1
                 return seen
         self._untried += 1
         return None
 
 
-def _tried(life: Life, news: list[Inbound], key: str) -> Prediction:
-    if life.expects_nodes():
-        life.session()  # or other jobs would take an idea's nodes in place of those that were ordered for them
-    life.happen(news)
-    return outcome(life, key)
+def _tried(cluster: SimulatedCluster, news: list[Inbound], key: str) -> Prediction:
+    if cluster.expects_nodes():
+        cluster.session()  # or other jobs would take an idea's nodes in place of those that were ordered for them
+    cluster.apply_events(news)
+    return outcome(cluster, key)

@@ -19,10 +19,10 @@ from vcsched.daemon.trials.apply import apply
 from vcsched.daemon.trials.branch import Branch, ForbiddenError, TookTooLongError, UnusableError, stop_after
 from vcsched.daemon.trials.conf_check import as_meant
 from vcsched.daemon.trials.defaults import check_weight
-from vcsched.daemon.trials.life import Life, upserts
 from vcsched.daemon.trials.manifest import ManifestError, read_manifest
 from vcsched.daemon.trials.never import never
 from vcsched.daemon.trials.outcome import outcome, unfinished
+from vcsched.daemon.trials.simulated_cluster import SimulatedCluster, upserts
 from vcsched.daemon.trials.workloads import caveat
 from vcsched.model import readiness
 from vcsched.model.amounts import resources
@@ -58,59 +58,65 @@ READERS = {
 
 def plan(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> Any:
     """What would happen with a manifest, another configuration, or other shares. To be asked in a branch."""
-    life = Life(cache, scheduler, args.get("hidden", ()))
+    cluster = SimulatedCluster(cache, scheduler, args.get("hidden", ()))
     if "manifest" in args:
-        return _of_manifest(life, args)
-    return _compared(life, _other_rules(cache, scheduler, args))
+        return _of_manifest(cluster, args)
+    return _compared(cluster, _other_rules(cache, scheduler, args))
 
 
 # ------------------------------------------------------------------ a manifest
 
 
-def _of_manifest(life: Life, args: Mapping[str, Any]) -> list[Planned]:
+def _of_manifest(cluster: SimulatedCluster, args: Mapping[str, Any]) -> list[Planned]:
     """The outcome of each job in a manifest, one after the other, as far as there is time."""
-    cluster_state, schedulers = life.cache.cluster_state, life.cache.options.scheduler_names
+    cluster_state, schedulers = cluster.cache.cluster_state, cluster.cache.options.scheduler_names
     namespace = args.get("namespace", "default")
     try:
         entries = read_manifest(
-            args["manifest"], namespace, schedulers, cluster_state.priority_classes, life.cache.derived.admission
+            args["manifest"], namespace, schedulers, cluster_state.priority_classes, cluster.cache.derived.admission
         )
         for entry in entries:
-            if (own := entry.namespace) and own in life.hidden:
+            if (own := entry.namespace) and own in cluster.hidden:
                 raise ForbiddenError(f"you may not plan in namespace {own}; if you may list there, give -n {own}")
-        names, idle, created = apply(life, entries, has_podgroup_controller=args.get("has_podgroup_controller", False))
+        names, idle, created = apply(
+            cluster, entries, has_podgroup_controller=args.get("has_podgroup_controller", False)
+        )
     except ManifestError as error:
         raise UnusableError(str(error)) from None
     keys = list(names)
     caveats = {f"{each.namespace}/{each.name}": caveat(each.given) for each in entries if each.is_workload}
     planned: list[Planned] = []
-    obstacle = never(life.scheduler, cluster_state.jobs[keys[0]]) if len(keys) == 1 else ""
+    obstacle = never(cluster.scheduler, cluster_state.jobs[keys[0]]) if len(keys) == 1 else ""
 
     def told(key: str, found: Prediction) -> Planned:
         job = cluster_state.jobs[key]
         name = names[key] or called(job)
-        note = caveats.get(name, "") if found.starts and job.pending else pool_warning(life.cache, life.scheduler, job)
+        note = (
+            caveats.get(name, "")
+            if found.starts and job.pending
+            else pool_warning(cluster.cache, cluster.scheduler, job)
+        )
         lasting = "" if found.starts else job.denial or obstacle  # only a session checks the access
         if job.awaited is not None and job.awaited.message is not dependencies.WAITS:
             lasting = lasting or job.awaited.sentence
         return Planned(**structs.asdict(found), job=name, queue=job.queue_name, note=note, never=lasting)
 
-    stop_after(TRIAL_S, lambda: planned + [told(key, unfinished(life, key)) for key in keys[len(planned) :]] + idle)
+    stop_after(TRIAL_S, lambda: planned + [told(key, unfinished(cluster, key)) for key in keys[len(planned) :]] + idle)
     for key in keys:
-        life.turn_of(cluster_state.jobs[key])
-        life.evicted.clear()
-        life.victims.clear()
-        planned.append(told(key, _over_quota(life, key, created) or _outcome(life, key)))
+        cluster.turn_of(cluster_state.jobs[key])
+        cluster.evicted.clear()
+        cluster.victims.clear()
+        planned.append(told(key, _over_quota(cluster, key, created) or _outcome(cluster, key)))
     return planned + idle
 
 
-def _over_quota(life: Life, key: str, created: set[str]) -> Prediction | None:
+def _over_quota(cluster: SimulatedCluster, key: str, created: set[str]) -> Prediction | None:
     """The outcome of a job if a quota refuses pods that it needs. `created` are the uids of the manifest's new pods."""
-    job = life.cache.cluster_state.jobs[key]
-    if job.has_started() or not (quotas := life.cache.cluster_state.quotas.get(job.namespace)):
+    job = cluster.cache.cluster_state.jobs[key]
+    if job.has_started() or not (quotas := cluster.cache.cluster_state.quotas.get(job.namespace)):
         return None
-    life.cache.dependencies.refresh()
-    life.cache.queue_access.refresh()
+    cluster.cache.dependencies.refresh()
+    cluster.cache.queue_access.refresh()
     if job.denial or job.awaited is not None:  # both come first; the awaited jobs may be what fills the quota
         return None
     short = shortfall(
@@ -119,30 +125,30 @@ def _over_quota(life: Life, key: str, created: set[str]) -> Prediction | None:
     return Prediction(False, False, len(job.tasks), [], [], Reason(QUOTA, f"{short} for its pods")) if short else None
 
 
-def _outcome(life: Life, key: str) -> Prediction:
+def _outcome(cluster: SimulatedCluster, key: str) -> Prediction:
     """The outcome of one job. It starts only if a pod has a node, also where its minimum is 0 or unknown."""
-    job = life.cache.cluster_state.jobs[key]
+    job = cluster.cache.cluster_state.jobs[key]
     runs = bool(job.tasks) and not job.pending and not any(task.assumed for task in job.tasks.values())
-    found = outcome(life, key)
+    found = outcome(cluster, key)
     if job.scale_up is not None and job.scale_up.awaits:
-        return _without_new_nodes(life, job, job.scale_up)
+        return _without_new_nodes(cluster, job, job.scale_up)
     if found.starts and found.nodes:
         return replace(found, why=Reason("exists", "its pods have their nodes already")) if runs else found
-    why = found.why or reason(life.scheduler.diagnoser.diagnose(job))
+    why = found.why or reason(cluster.scheduler.diagnoser.diagnose(job))
     if not job.tasks:
         why = Reason("no pods", "it has no pods" + (f": {why.sentence}" if why else ""))
     return replace(found, starts=False, why=why)
 
 
-def _without_new_nodes(life: Life, job: Job, state: ScaleUp) -> Prediction:
+def _without_new_nodes(cluster: SimulatedCluster, job: Job, state: ScaleUp) -> Prediction:
     """The outcome of a job that would wait for nodes, with what it would evict if the autoscaler refused them."""
-    state.fail("a trial buys no nodes", life.cache.steady())
-    life.cache.accounting.touch(job)
-    life.cache.cluster_state.changes += 1
-    found, why = outcome(life, job.key), messages.WOULD_ASK()
+    state.fail("a trial buys no nodes", cluster.cache.steady())
+    cluster.cache.accounting.touch(job)
+    cluster.cache.cluster_state.changes += 1
+    found, why = outcome(cluster, job.key), messages.WOULD_ASK()
     victims = ", ".join(f"{counted(pods, 'pod')} of {name}" for name, pods in found.evicts)
     sentence = why.sentence + (f"; if none come, it evicts {victims}" if victims else "")
-    if not victims and state.pods > 1 and life.scheduler.configuration.may_evict:
+    if not victims and state.pods > 1 and cluster.scheduler.configuration.may_evict:
         sentence += "; if only some come, it may evict other jobs for the rest"
     return replace(found, starts=False, nodes=[], domain="", why=Reason(why.stage, sentence))
 
@@ -150,14 +156,16 @@ def _without_new_nodes(life: Life, job: Job, state: ScaleUp) -> Prediction:
 # ------------------------------------------------------------------ other rules
 
 
-def _other_rules(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> Callable[[Life], None]:
+def _other_rules(
+    cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]
+) -> Callable[[SimulatedCluster], None]:
     """What puts the other rules into force. UnusableError if they cannot be."""
     if "configuration" in args:
         try:
             configuration = as_meant(args["configuration"], scheduler.registry)
         except ValueError as error:
             raise UnusableError(str(error)) from None
-        return lambda life: life.scheduler.configure(configuration)
+        return lambda cluster: cluster.scheduler.configure(configuration)
     queue = cache.cluster_state.queues.get(args["queue"])
     if queue is None:
         raise UnusableError(f"there is no queue {args['queue']}")
@@ -182,7 +190,7 @@ def _other_rules(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str,
     except ManifestError as error:
         raise UnusableError(f"queue {args['queue']}: {error}") from None
     _check_is_read(cache, scheduler, field, name)
-    return lambda life: life.happen(upserts([replace(queue.obj, spec=changed)]))
+    return lambda cluster: cluster.apply_events(upserts([replace(queue.obj, spec=changed)]))
 
 
 def _check_is_read(cache: SchedulerCache, scheduler: Scheduler, field: str, resource: str) -> None:
@@ -201,13 +209,13 @@ def ignored_fields(scheduler: Scheduler) -> dict[str, str]:
     return {field: f"the configuration lacks plugin {' or '.join(readers)}" for field, readers in unread.items()}
 
 
-def _compared(life: Life, change: Callable[[Life], None]) -> Compared:
+def _compared(cluster: SimulatedCluster, change: Callable[[SimulatedCluster], None]) -> Compared:
     """The next sessions under the rules of today and under the others, each in a branch of its own."""
     until = time.monotonic() + LIMIT_S
     found = []
     for make in (_nothing, change):
         try:
-            found.append(Branch(partial(_course, life, make)).answer(until - time.monotonic()))
+            found.append(Branch(partial(_course, cluster, make)).answer(until - time.monotonic()))
         except TookTooLongError:
             raise UnusableError(f"these sessions take longer than {LIMIT_S:.0f} s") from None
     today, then = found
@@ -220,39 +228,39 @@ def _compared(life: Life, change: Callable[[Life], None]) -> Compared:
             for name, held in then["queues"].items()
             if today["queues"].get(name) != held
         },
-        starts=sorted(shown(key, life.hidden) for key in set(then["started"]) - set(today["started"])),
-        waits=sorted(shown(key, life.hidden) for key in set(today["started"]) - set(then["started"])),
+        starts=sorted(shown(key, cluster.hidden) for key in set(then["started"]) - set(today["started"])),
+        waits=sorted(shown(key, cluster.hidden) for key in set(today["started"]) - set(then["started"])),
         needs_autoscaler=today["has_bought"] or then["has_bought"],
     )
 
 
-def _nothing(_: Life) -> None:
+def _nothing(_: SimulatedCluster) -> None:
     """The rules of today."""
 
 
-def _course(life: Life, change: Callable[[Life], None]) -> dict[str, Any]:
-    cluster_state = life.cache.cluster_state
+def _course(cluster: SimulatedCluster, change: Callable[[SimulatedCluster], None]) -> dict[str, Any]:
+    cluster_state = cluster.cache.cluster_state
     waiting = [
         job.key
         for job in cluster_state.attached.values()
         if not readiness.holding(job.counts) and not is_under_way(job)
     ]
-    change(life)
-    life.simulate_autoscaler()
-    bound = life.cache.binder.sent
+    change(cluster)
+    cluster.simulate_autoscaler()
+    bound = cluster.cache.binder.sent
     for _ in range(SESSIONS):
-        life.session()
+        cluster.session()
     started = [
         called(cluster_state.jobs[key])
         for key in waiting
         if key in cluster_state.jobs and is_under_way(cluster_state.jobs[key])
     ]
     return {
-        "placed": life.cache.binder.sent - bound,
-        "evicted": Counter(life.evicted).total(),
+        "placed": cluster.cache.binder.sent - bound,
+        "evicted": Counter(cluster.evicted).total(),
         "queues": _held(cluster_state),
         "started": started,
-        "has_bought": life.has_bought_nodes(),
+        "has_bought": cluster.has_bought_nodes(),
     }
 
 

@@ -34,8 +34,8 @@ from vcsched.daemon.trials.ahead import ahead_of
 from vcsched.daemon.trials.arrays import Arrays
 from vcsched.daemon.trials.branch import Branch, TookTooLongError, report
 from vcsched.daemon.trials.deferred import add_deferred_pods
-from vcsched.daemon.trials.life import Life, upserts
 from vcsched.daemon.trials.run_times import RunTimes, age_s
+from vcsched.daemon.trials.simulated_cluster import SimulatedCluster, upserts
 from vcsched.eviction.release.partial_gangs import recovers_in_s
 from vcsched.kube.objects import Pod
 from vcsched.kube.workloads.references import scoped_uid
@@ -120,17 +120,17 @@ def _estimate(cache: SchedulerCache, scheduler: Scheduler, job: Job, args: Mappi
         return replace(present, needs_autoscaler=True)
     if incomplete(cache, job) is not None:  # a simulation creates no pods
         return present
-    life, until = Life(cache, scheduler), time.monotonic() + COURSE_S + RANGE_S
+    cluster, until = SimulatedCluster(cache, scheduler), time.monotonic() + COURSE_S + RANGE_S
 
     def simulated(pace: float, horizon_s: float = math.inf) -> dict[str, Any]:
-        future = partial(Future, life, pace, args.get("deadlines", {}))
+        future = partial(Future, cluster, pace, args.get("deadlines", {}))
         quick = course_of(partial(future, merges_tasks=True), horizon_s)
         if quick["too_early"] and (exact := course_of(future, horizon_s))["stopped_at"] is None:
             return exact
         return quick
 
     def course_of(future: Callable[[], Future], horizon_s: float) -> dict[str, Any]:
-        course, reached = Branch(lambda: _course(life, job.key, future(), horizon_s)), [0]
+        course, reached = Branch(lambda: _course(cluster, job.key, future(), horizon_s)), [0]
         try:
             return dict(course.answer(min(COURSE_S, until - time.monotonic()), reached.append))
         except TookTooLongError:
@@ -170,7 +170,7 @@ def _estimate(cache: SchedulerCache, scheduler: Scheduler, job: Job, args: Mappi
         stopped_at_seconds=expected["stopped_at"],
         domain=expected["domain"],
         within_seconds=within_s,
-        ahead=ahead_of(life, job),
+        ahead=ahead_of(cluster, job),
         needs_autoscaler=expected["needs_autoscaler"],
     )
 
@@ -205,9 +205,9 @@ def _step_after(passed_s: float) -> float:
     return passed_s + max(STEP_S, STEP * passed_s)
 
 
-def _course(life: Life, key: str, future: Future, horizon_s: float) -> dict[str, Any]:
+def _course(cluster: SimulatedCluster, key: str, future: Future, horizon_s: float) -> dict[str, Any]:
     """Let pods end and sessions run until the job has started, and report how far the clock has got."""
-    job = life.cache.cluster_state.jobs[key]
+    job = cluster.cache.cluster_state.jobs[key]
     in_queue = job.queue.jobs.values() if job.queue is not None else ()
     before = {each: readiness.ready(each.counts) for each in in_queue if each is not job and not is_under_way(each)}
     why = None
@@ -217,15 +217,15 @@ def _course(life: Life, key: str, future: Future, horizon_s: float) -> dict[str,
         elif is_under_way(job):
             grown = [each for each, ready in before.items() if readiness.ready(each.counts) > ready]
             ahead = sum(each.has_started() and each not in future.expired for each in grown)
-            found = {"seconds": round(passed), "ahead": ahead, "domain": domain_of(life.scheduler, job)}
-            if life.has_bought_nodes():  # their domains are unknown
+            found = {"seconds": round(passed), "ahead": ahead, "domain": domain_of(cluster.scheduler, job)}
+            if cluster.has_bought_nodes():  # their domains are unknown
                 found |= {"needs_autoscaler": True, "domain": ""}
             return _UNKNOWN | future.basis() | found | {"timer": future.is_at_timer, "too_early": future.has_merged}
         if why is not None or passed > horizon_s:
             break
         report(round(passed))
-    found = {"needs_autoscaler": why is None and is_short_of_nodes(life.cache, job)}
-    return _UNKNOWN | future.basis() | found | {"why": why or reason(life.scheduler.diagnoser.diagnose(job))}
+    found = {"needs_autoscaler": why is None and is_short_of_nodes(cluster.cache, job)}
+    return _UNKNOWN | future.basis() | found | {"why": why or reason(cluster.scheduler.diagnoser.diagnose(job))}
 
 
 class Future:
@@ -238,18 +238,18 @@ class Future:
 
     def __init__(
         self,
-        life: Life,
+        cluster: SimulatedCluster,
         pace: float,
         deadlines: Mapping[str, float],
         *,
         uses_learned: bool = True,
         merges_tasks: bool = False,
     ) -> None:
-        cache = life.cache
+        cache = cluster.cache
         self.ended = self.known = 0
         self.has_guessed = self.is_at_timer = self.has_merged = False
         self.expired: set[Job] = set()
-        self._life, self._pace, self._deadlines, self._uses_learned = life, pace, deadlines, uses_learned
+        self._cluster, self._pace, self._deadlines, self._uses_learned = cluster, pace, deadlines, uses_learned
         self._began, steady = cache.clock(), cache.steady()
         self._passed = 0.0
         self._is_large = sum(task.status in ON_NODES for task in cache.cluster_state.tasks.values()) >= MANY_PODS
@@ -263,7 +263,7 @@ class Future:
         ends = [hold.until for hold in cache.withheld.table().holds if not hold.rows and hold.until < math.inf]
         self._hold_ends_s = sorted(end - self._began for end in ends)  # of the admitted jobs that lack pods now
         cache.clock, cache.steady = lambda: self._began + self._passed, lambda: steady + self._passed
-        life.simulate_autoscaler()
+        cluster.simulate_autoscaler()
 
     def basis(self) -> dict[str, Any]:
         """Return what the simulation so far depends on."""
@@ -271,7 +271,7 @@ class Future:
 
     def has_stated_ends(self) -> bool:
         """Return whether a timer runs, or any pod is terminating, or has a stated run time or a deadline."""
-        state = self._life.cache.cluster_state
+        state = self._cluster.cache.cluster_state
         return self._next_timer() < math.inf or any(
             task.status == RELEASING or state.lengths.said_s(task) or self._deadline(task)
             for task in state.tasks.values()
@@ -279,7 +279,7 @@ class Future:
 
     def sessions(self) -> Iterator[float]:
         """Let pods end and sessions run, until no pod is left to end. Yield the seconds passed after each session."""
-        life, tasks = self._life, self._life.cache.cluster_state.tasks
+        cluster, tasks = self._cluster, self._cluster.cache.cluster_state.tasks
         for task in tasks.values():
             if task.status in ON_NODES:
                 self._plan_end(task)
@@ -298,13 +298,13 @@ class Future:
             self.is_at_timer, self.has_merged = self._passed == timer, len(next_tasks) > 1
             yield from self._decide()
             if next_tasks:  # the Job controller takes a second, in which a session sees what has become free
-                life.happen(upserts(next_tasks))
+                cluster.apply_events(upserts(next_tasks))
                 yield from self._decide()
 
     def _next_timer(self) -> float:
         """Return the seconds passed when a node next reopens, a broken gang is due, or a hold or deferral ends; else
         infinity."""
-        cache = self._life.cache
+        cache = self._cluster.cache
         reopens_s = cache.cluster_state.health.reopens_in_s(cache.clock(), cache.steady())
         # A hold ends with one session, and the next one admits.
         held_s = next((end - self._passed for end in self._hold_ends_s if end - self._passed > -1), math.inf)
@@ -321,14 +321,14 @@ class Future:
                 next_tasks.append(following)
                 if not self._merges_tasks:
                     break
-        self._life.happen(upserts(ended))
-        if self._life.cache.dependencies.waiting:
+        self._cluster.apply_events(upserts(ended))
+        if self._cluster.cache.dependencies.waiting:
             self._complete_workloads(ended, next_tasks)
         return next_tasks
 
     def _complete_workloads(self, ended: list[Pod], next_tasks: list[Pod]) -> None:
         """Release the jobs that wait for a workload whose last pod is among `ended`."""
-        cache, going_on = self._life.cache, {pod.metadata.owner_references for pod in next_tasks}
+        cache, going_on = self._cluster.cache, {pod.metadata.owner_references for pod in next_tasks}
         last = [pod for pod in ended if pod.metadata.owner_references not in going_on]
         for job in {cache.cluster_state.tasks[pod.metadata.uid].job for pod in last}:
             if job is not None and job.has_started() and all(each.status in TERMINATED for each in job.tasks.values()):
@@ -336,16 +336,16 @@ class Future:
 
     def _decide(self) -> Iterator[float]:
         """Run a session, and further ones while they evict pods. Yield the seconds passed after each."""
-        life = self._life
+        cluster = self._cluster
         for _ in range(EVICTING_SESSIONS):
-            evicted = life.evicted.total()
-            life.session()
+            evicted = cluster.evicted.total()
+            cluster.session()
             yield self._passed
-            for task in life.start_bound_pods():
+            for task in cluster.start_bound_pods():
                 for each in [task, *self._stalled.pop(task.job_key, ())]:
                     self._plan_end(each)
-            is_unsettled = life.cache.autoscaler.is_on and not self._ends and life.cache.cluster_state.untried
-            if life.evicted.total() == evicted and not is_unsettled:  # a capability may just have changed hands
+            is_unsettled = cluster.cache.autoscaler.is_on and not self._ends and cluster.cache.cluster_state.untried
+            if cluster.evicted.total() == evicted and not is_unsettled:  # a capability may just have changed hands
                 return
 
     def _next_to_end(self) -> Iterator[Pod]:
@@ -355,7 +355,7 @@ class Future:
         before, seen = self.ended, set()
         while self._ends and self._ends[0][0] <= last:
             at, uid, is_known = heapq.heappop(self._ends)
-            task = self._life.cache.cluster_state.tasks.get(uid)
+            task = self._cluster.cache.cluster_state.tasks.get(uid)
             if task is None or uid in seen:
                 continue
             seen.add(uid)
@@ -375,7 +375,7 @@ class Future:
                 yield replace(task.pod, status=replace(task.pod.status, phase="Failed"))
 
     def _plan_end(self, task: Task) -> None:
-        now, lengths = self._began + self._passed, self._life.cache.cluster_state.lengths
+        now, lengths = self._began + self._passed, self._cluster.cache.cluster_state.lengths
         if task.status == RELEASING:
             heapq.heappush(self._ends, (self._passed + GRACE_S, task.uid, True))
             return
@@ -401,7 +401,7 @@ class Future:
     def _deadline(self, task: Task) -> float | None:
         """Return the unix time at which the Job of a pod is stopped, if it has a deadline."""
         for owner in task.pod.metadata.owner_references:
-            watched = self._life.cache.derived.workloads.owner(task.namespace, owner.uid)
+            watched = self._cluster.cache.derived.workloads.owner(task.namespace, owner.uid)
             listed = self._deadlines.get(scoped_uid(task.namespace, owner.uid))
             if deadline := watched.deadline if watched is not None else listed:
                 return deadline

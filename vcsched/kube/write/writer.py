@@ -25,9 +25,9 @@ from vcsched.kube.settings import Patience
 from vcsched.kube.write.apply import Applier, WriteResult
 from vcsched.kube.write.events import Recorder
 from vcsched.kube.write.failures import Failures
+from vcsched.kube.write.input_batcher import InputBatcher
 from vcsched.kube.write.lanes import Lanes, PendingWrite
 from vcsched.kube.write.parallelism import Parallelism
-from vcsched.kube.write.turns import Turns
 
 log = logging.getLogger(__name__)
 
@@ -64,7 +64,7 @@ class Writer:
         self._quiet.set()
         self._loop = asyncio.get_running_loop()
         self._woken = False
-        self.turns = Turns()
+        self.turns = InputBatcher()
         recorder.on_ready = self._start
 
     @property

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from vcsched.model.waiting import codes
 
 if TYPE_CHECKING:
-    from vcsched.model.waiting.notes import Said, Why
+    from vcsched.model.waiting.notes import LastReport, Why
 
 
 class Diagnosis:
@@ -51,7 +51,7 @@ class Diagnosis:
         """A value that changes when the PodGroup has to be told again although `key` is the same."""
         return self.causes[0].context if self.causes else ""
 
-    def repeats(self, said: Said) -> bool:
+    def repeats(self, said: LastReport) -> bool:
         """Return whether this has been reported already, apart from its numbers."""
         return said.obstacle == self.key and said.context == self.context
 

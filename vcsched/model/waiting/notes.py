@@ -96,7 +96,7 @@ class Invalid(NamedTuple):
     message: str
 
 
-class Said:
+class LastReport:
     """The key, context, code and sentence last reported for a job (empty before the first report), and when.
 
     `other` is a different obstacle that has held `since` then and is not reported yet. `doubts` maps the uid of a pod
@@ -117,7 +117,7 @@ class Said:
         self.doubts: dict[str, float] = {}
 
 
-class Told(NamedTuple):
+class PodReport(NamedTuple):
     """A diagnosis as pods get it: the `brief` text for their conditions, its key, and the `sentence` for events."""
 
     brief: str = ""
@@ -126,7 +126,7 @@ class Told(NamedTuple):
 
 
 @dataclass(slots=True)
-class Mark:
+class WrittenCondition:
     """The condition last written to a pod. `text` is the whole message; `obstacle` is None if another process wrote
     it."""
 

@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.model.queue import Queue
     from vcsched.model.task import Task
-    from vcsched.plugins.capacity.books import Books
+    from vcsched.plugins.capacity.amounts import QueueAmounts
     from vcsched.plugins.capacity.limits import QueueBounds
     from vcsched.queues.tree import Tree
 
@@ -67,7 +67,7 @@ class DeviceQuota:
                 most[column] = np.where(most[column, root[0]] == 0, capability[column], most[column])
         return limits._replace(most=most, capability=capability)
 
-    def excess(self, ssn: Session, books: Books, queue: Queue, task: Task) -> Why | None:
+    def excess(self, ssn: Session, books: QueueAmounts, queue: Queue, task: Task) -> Why | None:
         """Return why a pod's claims, or those that its queue shares with others, break a limit in a way that its
         request does not show, or None."""
         for row in books.ways.get(queue.name, ()) if ssn.cluster.divided_charges else ():

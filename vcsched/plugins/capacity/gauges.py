@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
-from vcsched.plugins.capacity.books import shares
+from vcsched.plugins.capacity.amounts import shares
 from vcsched.shares.gauges import QueueNumbers
 
 if TYPE_CHECKING:

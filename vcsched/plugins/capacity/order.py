@@ -11,7 +11,7 @@ from vcsched.framework.plugin import compare
 
 if TYPE_CHECKING:
     from vcsched.model.queue import Queue
-    from vcsched.plugins.capacity.books import Books
+    from vcsched.plugins.capacity.amounts import QueueAmounts
     from vcsched.queues.tree import Children, Path
 
 
@@ -23,7 +23,7 @@ class QueueOrder:
     """Higher priority, then the smaller share; in a tree, the shares of the first ancestors in which the queues
     differ are compared."""
 
-    def __init__(self, books: Books) -> None:
+    def __init__(self, books: QueueAmounts) -> None:
         self._books = books
         self._paths = books.tree.paths
         self._below = books.tree.below

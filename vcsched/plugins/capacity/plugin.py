@@ -24,16 +24,16 @@ from vcsched.model.queue import ROOT
 from vcsched.model.task import Request
 from vcsched.model.waiting import codes
 from vcsched.model.waiting.notes import Why
-from vcsched.plugins.capacity.books import Books, LimitCells
+from vcsched.plugins.capacity.amounts import LimitCells, QueueAmounts
 from vcsched.plugins.capacity.devices import DeviceQuota
 from vcsched.plugins.capacity.gauges import numbers_of
+from vcsched.plugins.capacity.limit_reasons import LimitReasons
 from vcsched.plugins.capacity.limits import QueueBounds, flat_limits, requested_below, tree_limits, with_parts
 from vcsched.plugins.capacity.order import QueueOrder
 from vcsched.plugins.capacity.retry_hints import RetryHints
 from vcsched.plugins.capacity.sums import TreeUsage
 from vcsched.plugins.capacity.tree_queue import TreeQueue
 from vcsched.plugins.capacity.victims import Reclaim
-from vcsched.plugins.capacity.whys import Whys
 from vcsched.queues.demand import Needs, needs_of, request_of, total_of
 from vcsched.queues.reasons import (
     closed,
@@ -73,7 +73,7 @@ class Capacity(Plugin):
     _parts: FloatArray  # see `with_parts`
     _tolerance: FloatArray
     _limit_cells: LimitCells
-    _books: Books
+    _books: QueueAmounts
     _reclaim: Reclaim
     _held: TreeUsage | None  # None: without a hierarchy the queue table has it
 
@@ -105,12 +105,14 @@ class Capacity(Plugin):
         if self._held is not None:
             self._held.begin(ssn)
         self._share_out(ssn)
-        books = self._books = Books(ssn, self._tree, self._held, self._limits, self._limit_cells, self._tolerance)
+        books = self._books = QueueAmounts(
+            ssn, self._tree, self._held, self._limits, self._limit_cells, self._tolerance
+        )
         if books.ledger is not None:
             ssn.ledgers.add(self, books.ledger)
         if self._stopped:
             books.ways = {}
-        self._whys = Whys(ssn, books)
+        self._reasons = LimitReasons(ssn, books)
         self._hints.begin(ssn, books, is_stopped=bool(self._stopped))
         self._register(ssn, books)
 
@@ -118,7 +120,7 @@ class Capacity(Plugin):
         """Write the gauges of queues, each with the amounts of its descendants."""
         self._gauges.leave(ssn, numbers_of(ssn, self._tree, self._limits, self._tolerance))
 
-    def _register(self, ssn: Session, books: Books) -> None:
+    def _register(self, ssn: Session, books: QueueAmounts) -> None:
         order = QueueOrder(books)
         reclaim = self._reclaim = Reclaim(ssn, books, self._level, self._parts, self._crowding)
         if not ssn.limits.is_hierarchical:
@@ -288,8 +290,8 @@ class Capacity(Plugin):
         if task.job is None:
             return ""
         needs = needs_of(task.job)
-        row, found = self._whys.first_excess(queue, needs.limited())
-        why = self._whys.no_more(queue, row, found, needs) if found else None
+        row, found = self._reasons.first_excess(queue, needs.limited())
+        why = self._reasons.of_excess(queue, row, found, needs) if found else None
         why = why or self._devices.excess(self._ssn, self._books, queue, task)
         return why or self._guarantees.why(queue, task.job) or ""
 
@@ -369,7 +371,7 @@ class Capacity(Plugin):
         books = self._books
         if books.admits(queue.name, [(self._column.get(name), amount) for name, amount in job.min_resources.items()]):
             return PERMIT
-        row, found = self._whys.first_excess(queue, job.min_resources, claimed=True)
+        row, found = self._reasons.first_excess(queue, job.min_resources, claimed=True)
         self._ssn.retry_on_hint(job, self._hints.of_job(row, found[0]) if found else None)
         why = partial(self._why_not_admitted, queue, row, found, needs_of(job)) if found else None
         self._ssn.refusals.of_amounts(job, why, listed(_TEXT, "insufficient", found))
@@ -377,7 +379,7 @@ class Capacity(Plugin):
 
     def _why_not_admitted(self, queue: Queue, row: int, found: list[Excess], needs: Needs) -> Why | None:
         """Explain a refused admission: by a capability, by others' guarantees, or by the size of the cluster."""
-        why, excess = self._whys.no_more(queue, row, found, needs), dearest(found)
+        why, excess = self._reasons.of_excess(queue, row, found, needs), dearest(found)
         if why is None and excess.name in self._column and excess.limit >= self._ssn.total[self._column[excess.name]]:
             return held_for_admitted()
         return why

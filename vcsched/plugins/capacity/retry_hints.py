@@ -13,15 +13,15 @@ if TYPE_CHECKING:
     from vcsched.model.amounts.limits import Excess
     from vcsched.model.queue import Queue
     from vcsched.model.task import Task
-    from vcsched.plugins.capacity.books import Books
+    from vcsched.plugins.capacity.amounts import QueueAmounts
 
 
 class RetryHints:
     """Outlives sessions, since what it gives is asked for in later ones; `begin` tells it their books."""
 
-    _books: Books
+    _books: QueueAmounts
 
-    def begin(self, ssn: Session, books: Books, *, is_stopped: bool) -> None:
+    def begin(self, ssn: Session, books: QueueAmounts, *, is_stopped: bool) -> None:
         """A session opens. `is_stopped`: one fault stops the jobs of all queues."""
         self._books = books
         self._cluster = ssn.cluster

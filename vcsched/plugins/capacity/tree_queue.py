@@ -15,7 +15,7 @@ from vcsched.model.queue import rows_of
 
 if TYPE_CHECKING:
     from vcsched.model.queue import Queue
-    from vcsched.plugins.capacity.books import Books
+    from vcsched.plugins.capacity.amounts import QueueAmounts
 
 Entry = tuple[Any, ...]
 """What a queue is sorted by, the queue, and whether it stands for the queues below it."""
@@ -29,7 +29,7 @@ class TreeQueue:
     """Only the queue that was popped last may be pushed. Queues that may have no jobs, since they are faulty or have
     queues below them, come last."""
 
-    def __init__(self, books: Books, root: Queue | None, waiting: Collection[Queue]) -> None:
+    def __init__(self, books: QueueAmounts, root: Queue | None, waiting: Collection[Queue]) -> None:
         self._books = books
         self._tree = books.tree
         self._waiting = rows_of(waiting)

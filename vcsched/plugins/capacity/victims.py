@@ -15,7 +15,7 @@ from vcsched.eviction.victims.candidates import as_things_stand
 from vcsched.framework.plugin import PERMIT, REJECT
 from vcsched.framework.rule_points import Limit
 from vcsched.model.queue import ROOT
-from vcsched.shares.contested_types import Rivals
+from vcsched.shares.contested_types import ContestedTypes
 
 if TYPE_CHECKING:
     from vcsched.columns.table import FloatArray
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.model.queue import Queue
     from vcsched.model.task import Request, Task
-    from vcsched.plugins.capacity.books import Books
+    from vcsched.plugins.capacity.amounts import QueueAmounts
     from vcsched.shares.crowding import Crowding
 
 Victims = tuple[Sequence["Task"], int]
@@ -34,10 +34,10 @@ class Reclaim:
     """Judges candidates in one session. `level` is the number of ancestors that are considered. `parts` are those
     of `limits.with_parts`: what a queue holds beyond its part of a GPU type goes to one that stays within its own."""
 
-    def __init__(self, ssn: Session, books: Books, level: int, parts: FloatArray, crowding: Crowding) -> None:
+    def __init__(self, ssn: Session, books: QueueAmounts, level: int, parts: FloatArray, crowding: Crowding) -> None:
         self._ssn, self._parts, self._crowding = ssn, parts, crowding
         self._has_parts = parts is not books.limits.deserved
-        self._books, self._rivals = books, Rivals(ssn)
+        self._books, self._rivals = books, ContestedTypes(ssn)
         self._level = level if books.tree.levels else 0
         root = books.tree.paths.get(ROOT)
         self._root = root[0] if root else -1

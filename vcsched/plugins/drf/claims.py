@@ -16,7 +16,7 @@ from vcsched.columns.table import cells
 from vcsched.framework.plugin import Ledger, Op
 from vcsched.framework.rule_points import Spares, VictimPolicyTraits
 from vcsched.model.amounts.algebra import tolerance
-from vcsched.shares.contested_types import Rivals
+from vcsched.shares.contested_types import ContestedTypes
 from vcsched.shares.surplus import Surplus
 
 if TYPE_CHECKING:
@@ -43,7 +43,7 @@ class Claims(Ledger):
             (),
             lambda queue: queue.is_open(stateless_is_closed),
             asked_for=True,
-            rivals=Rivals(ssn),
+            rivals=ContestedTypes(ssn),
             contested=parts.contested,
         )
         self._by_priority: dict[int, list[tuple[int, list[int]]]] = {}  # row of a queue -> rows of its jobs

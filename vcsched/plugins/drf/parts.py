@@ -18,7 +18,7 @@ import numpy as np
 from vcsched.columns.space import PODS
 from vcsched.model.amounts.algebra import tolerance
 from vcsched.plugins.drf.smallest import Smallest
-from vcsched.shares.request_peaks import Requests
+from vcsched.shares.request_peaks import RequestPeaks
 from vcsched.shares.totals import left_by_others
 
 if TYPE_CHECKING:
@@ -41,7 +41,7 @@ class Parts:
         self.contested: list[int] = []  # columns of which queues request more than there is
         self._hierarchy: Hierarchy | None = None
         self._made_of: tuple[FloatArray, ...] = ()
-        self._requests = Requests()
+        self._requests = RequestPeaks()
         self.smallest = Smallest()
 
     def begin(self, ssn: Session, hierarchy: Hierarchy) -> None:

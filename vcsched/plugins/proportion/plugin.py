@@ -37,12 +37,12 @@ from vcsched.queues.reasons import (
     over_share,
 )
 from vcsched.shares.charge_filter import ChargeFilter
-from vcsched.shares.contested_types import Rivals
+from vcsched.shares.contested_types import ContestedTypes
 from vcsched.shares.crowding import Crowding
 from vcsched.shares.divided_charges import excess_by_divided_charges
 from vcsched.shares.gauges import QueueGauges
 from vcsched.shares.guarantees import Guarantees
-from vcsched.shares.request_peaks import Requests
+from vcsched.shares.request_peaks import RequestPeaks
 from vcsched.shares.surplus import Surplus
 from vcsched.shares.totals import left_by_others, usable_total
 from vcsched.shares.type_filter import TypeFilter, unlimited_types
@@ -80,7 +80,7 @@ class Proportion(Plugin):
         self._inputs: tuple[np.ndarray, ...] = ()
         self._total: FloatArray = np.zeros(0)
         self._asked: FloatArray = np.zeros(0)  # what queues request, including pods that cannot start
-        self._requests, self._charges = Requests(), Requests()
+        self._requests, self._charges = RequestPeaks(), RequestPeaks()
         self._ahead: tuple[FloatArray, FloatArray, FloatArray] | None = None  # most requested, deserved, allowance
         self._with_demand: dict[int, tuple[FloatArray, list[bool]]] = {}  # by queue row; ends with `_inputs`
         self._own: FloatArray | None = None  # see `own`; ends with `_inputs`
@@ -124,7 +124,7 @@ class Proportion(Plugin):
         terms = list(zip(self._charged, self._deserved, least, strict=True))
         most = self._bounds[0], self._lasting_bound
         protects = ssn.eviction_policy.protects
-        rivals = Rivals(ssn) if protects and not ssn.compat.shares_are_limits else None
+        rivals = ContestedTypes(ssn) if protects and not ssn.compat.shares_are_limits else None
         surplus = Surplus(
             self._charged,
             terms,

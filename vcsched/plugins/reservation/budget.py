@@ -27,14 +27,14 @@ if TYPE_CHECKING:
     from vcsched.plugins.reservation.plan import Plan
     from vcsched.plugins.reservation.table import ReservationTable
 
-FEW: Final = 0.02
+FURTHER_FRACTION: Final = 0.02
 """The fraction of all nodes that may be reserved after adding a further reservation."""
-MOST: Final = 0.5
+FIRST_FRACTION: Final = 0.5
 """The same after adding a queue's first reservation, where no plugin says which queues borrow."""
-MANY: Final = 0.25
+LARGE_PLAN_FRACTION: Final = 0.25
 """A plan is large if it has this fraction of the nodes that its job can use."""
-OWED: Final = 8
-"""The number of reservations within its own share that a queue may have, unless `FEW` of the nodes are more."""
+MAX_OWNER_RESERVATIONS: Final = 8
+"""How many reservations within its own share a queue may have, unless `FURTHER_FRACTION` of the nodes are more."""
 
 
 def most_nodes(ssn: Session, table: ReservationTable, job: Job, rank: Rank) -> float:
@@ -45,7 +45,7 @@ def most_nodes(ssn: Session, table: ReservationTable, job: Job, rank: Rank) -> f
         return 0.0
     if rank.is_owed:
         count = sum([kept.rank.is_owed for kept in _ahead_of(job, rank, table.in_queue(job.queue))])
-        return inf if count < max(OWED, FEW * len(ssn.nodes)) else 0.0
+        return inf if count < max(MAX_OWNER_RESERVATIONS, FURTHER_FRACTION * len(ssn.nodes)) else 0.0
     rivals = _ahead_of(job, rank, [kept for kept in table.all.values() if not kept.rank.is_owed])
     if rivals:
         usable = _usable_nodes(ssn, job)
@@ -56,7 +56,7 @@ def most_nodes(ssn: Session, table: ReservationTable, job: Job, rank: Rank) -> f
     are_all_owners = not ssn.queue_shares.allow_borrowing or ssn.compat.fixed_reservations
     is_first = are_all_owners and not any(kept.queue is job.queue for kept in alike)
     reserved = sum([max(1, len(kept.rows)) for kept in (alike if rank.is_gang else rivals)])
-    return (MOST if is_first else FEW) * len(ssn.nodes) - reserved
+    return (FIRST_FRACTION if is_first else FURTHER_FRACTION) * len(ssn.nodes) - reserved
 
 
 def _is_rival(kept: ActiveReservation, job: Job, usable: BoolArray) -> bool:
@@ -64,18 +64,18 @@ def _is_rival(kept: ActiveReservation, job: Job, usable: BoolArray) -> bool:
 
 
 def takes_many(ssn: Session, job: Job, plan: Plan) -> bool:
-    """Return whether a plan has `MANY` of the nodes that its job can use."""
+    """Return whether a plan has `LARGE_PLAN_FRACTION` of the nodes that its job can use."""
     return len(plan.parts) >= _many_nodes(ssn, job)
 
 
 def is_too_distant(ssn: Session, job: Job, plan: Plan, horizon_s: float) -> bool:
-    """Return whether a plan starts beyond a horizon, which grows in proportion below `MANY` of the nodes."""
+    """Return whether a plan starts beyond a horizon, which grows in proportion for plans that are not large."""
     wait_s = plan.at - ssn.now
     return wait_s > horizon_s and wait_s * len(plan.parts) > horizon_s * _many_nodes(ssn, job)
 
 
 def _many_nodes(ssn: Session, job: Job) -> float:
-    return MANY * int(_usable_nodes(ssn, job).sum())
+    return LARGE_PLAN_FRACTION * int(_usable_nodes(ssn, job).sum())
 
 
 def _ahead_of(job: Job, rank: Rank, among: Iterable[ActiveReservation]) -> list[ActiveReservation]:

@@ -15,7 +15,7 @@ import numpy as np
 from vcsched.model import readiness
 from vcsched.model.queue import ROOT
 from vcsched.model.work import min_runtime_s
-from vcsched.plugins.reservation.turns import Turns
+from vcsched.plugins.reservation.borrower_windows import BorrowerWindows
 from vcsched.queues.demand import main_resource, tasks_to_start
 from vcsched.shares.borrowing import is_own, reclaims
 
@@ -95,7 +95,7 @@ class Ranking:
 
     def __init__(self, starving_s: float) -> None:
         self._starving_s = starving_s
-        self.turns = Turns(starving_s)
+        self.turns = BorrowerWindows(starving_s)
 
     def begin(self, ssn: Session) -> None:
         """Start a session."""

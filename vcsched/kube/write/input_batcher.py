@@ -18,7 +18,7 @@ _FIRST_S = 0.02  # what an answer is thought to take before the first one; a ser
 _STEPS = 4  # passes of the loop until what gathered has been read, understood and answered
 
 
-class Turns:
+class InputBatcher:
     """`under_way` is told how many writes there are, `answered` how long one request took; `run` is a task."""
 
     def __init__(self) -> None:

@@ -44,7 +44,7 @@ class LimitCells(NamedTuple):
         return cls(most, deserved, guarantee, limits.named.tolist(), limits.nothing.tolist())
 
 
-class Books:
+class QueueAmounts:
     """`held`, `claims`, `most`, `deserved` and `guarantee` are cells [column][row]; a claim is what admitted jobs
     lack of their minimum, less what jobs hold beyond theirs. The amounts of a queue include those of its descendants.
 
@@ -182,7 +182,7 @@ class Books:
 
 
 def shares(held: FloatArray, limits: QueueBounds, tolerance: FloatArray) -> FloatArray:
-    """float64[rows]: the share of every queue; see `Books.share`."""
+    """float64[rows]: the share of every queue; see `QueueAmounts.share`."""
     parts = np.zeros_like(held)
     np.divide(held, limits.deserved, out=parts, where=limits.deserved >= tolerance[:, None])
     most: FloatArray = np.where(limits.nothing, 1.0, parts.max(axis=0))

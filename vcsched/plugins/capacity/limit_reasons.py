@@ -18,13 +18,13 @@ if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.model.queue import Queue
     from vcsched.model.waiting.notes import Why
-    from vcsched.plugins.capacity.books import Books
+    from vcsched.plugins.capacity.amounts import QueueAmounts
 
 
-class Whys:
+class LimitReasons:
     """Those of one session."""
 
-    def __init__(self, ssn: Session, books: Books) -> None:
+    def __init__(self, ssn: Session, books: QueueAmounts) -> None:
         self._books = books
         self._column = ssn.space.index
         self._capability = ssn.limits.stated
@@ -50,7 +50,7 @@ class Whys:
                 return row, found
         return queue.row, []
 
-    def no_more(self, queue: Queue, row: int, found: list[Excess], needs: Needs) -> Why | None:
+    def of_excess(self, queue: Queue, row: int, found: list[Excess], needs: Needs) -> Why | None:
         """Its capability, or what others below the same parent are guaranteed."""
         if capped := self._capped(row, found):
             return over_limit(self._called(queue, row), capped, needs)

@@ -6,8 +6,8 @@ import asyncio
 
 import pytest
 
-from vcsched.kube.write import turns
-from vcsched.kube.write.turns import MANY, Turns
+from vcsched.kube.write import input_batcher
+from vcsched.kube.write.input_batcher import MANY, InputBatcher
 
 
 @pytest.mark.parametrize(("answer_s", "rest_s"), [(0.0, 0.0), (0.02, 0.005), (30.0, 0.05)])
@@ -15,7 +15,7 @@ def test_a_turn_is_short_against_an_answer(monkeypatch: pytest.MonkeyPatch, answ
     rests: list[float] = []
 
     async def gather() -> None:
-        made = Turns()
+        made = InputBatcher()
         running = asyncio.create_task(made.run())
         made.under_way(MANY - 1)
         for _ in range(200):
@@ -34,7 +34,7 @@ def test_a_turn_is_short_against_an_answer(monkeypatch: pytest.MonkeyPatch, answ
         running.cancel()
 
     with monkeypatch.context() as patched:
-        patched.setattr(turns, "time", _Time(rests))
+        patched.setattr(input_batcher, "time", _Time(rests))
         asyncio.run(gather())
     assert rests[0] == pytest.approx(rest_s, rel=0.01, abs=1e-6)
 
@@ -43,7 +43,7 @@ def test_the_loop_rests_though_the_server_has_never_answered(monkeypatch: pytest
     rests: list[float] = []
 
     async def wait() -> None:
-        made = Turns()
+        made = InputBatcher()
         made.under_way(MANY)
         running = asyncio.create_task(made.run())
         while not rests:
@@ -51,7 +51,7 @@ def test_the_loop_rests_though_the_server_has_never_answered(monkeypatch: pytest
         running.cancel()
 
     with monkeypatch.context() as patched:
-        patched.setattr(turns, "time", _Time(rests))
+        patched.setattr(input_batcher, "time", _Time(rests))
         asyncio.run(wait())
     assert rests[0] > 0.001
 

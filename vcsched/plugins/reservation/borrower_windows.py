@@ -28,7 +28,7 @@ RUNTIME: Final = "1h"
 """The minimum run time of a job that starts in its turn and has none."""
 
 
-class Turns:
+class BorrowerWindows:
     """The turns of all queues. They outlast a reload. After a restart, each queue can have a new turn at once."""
 
     _ssn: Session
@@ -39,7 +39,7 @@ class Turns:
         # By queue name and `Rank.is_gang`, so that a backlog of single pods does not use up the turns of gangs.
         self._next_at: dict[tuple[str, bool], float] = {}
 
-    def take_over(self, earlier: Turns) -> None:
+    def take_over(self, earlier: BorrowerWindows) -> None:
         """Continue the turns and pauses of the previous configuration."""
         self._until, self._next_at = earlier._until, earlier._next_at
 

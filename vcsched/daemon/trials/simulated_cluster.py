@@ -37,7 +37,7 @@ if TYPE_CHECKING:
 _BUYING_SESSIONS = 8  # the most at one moment
 
 
-class Life:
+class SimulatedCluster:
     """To be used in a branch only: the cache is cut off from the API server for good."""
 
     def __init__(self, cache: SchedulerCache, scheduler: Scheduler, hidden: Container[str] = ()) -> None:
@@ -79,7 +79,7 @@ class Life:
     def has_bought_nodes(self) -> bool:
         return self._autoscaler is not None and self._autoscaler.has_bought
 
-    def happen(self, news: Iterable[Inbound]) -> None:
+    def apply_events(self, news: Iterable[Inbound]) -> None:
         """Take in events."""
         for message in news:
             self._link.put(message)
@@ -93,7 +93,7 @@ class Life:
             self._session()
             if self._autoscaler is None or not self._autoscaler.is_busy():
                 return
-            self.happen(upserts(self._autoscaler.objects))
+            self.apply_events(upserts(self._autoscaler.objects))
 
     def _session(self) -> None:
         self.scheduler.search_budget = SearchBudget(inf)  # an answer must not depend on whose turn it is
@@ -107,7 +107,7 @@ class Life:
                 self._binds.append(message)
             if number := getattr(message, "no", 0):
                 news.append(Wrote(number, True, 200))
-        self.happen(news)
+        self.apply_events(news)
 
     def start_bound_pods(self) -> list[Task]:
         """Let the pods run that were bound since the last call, and return them. Until then they have no start time and
@@ -117,7 +117,7 @@ class Life:
         later = self.cache.placeholders.come_true()
         binds += [Bind(no=0, namespace=t.namespace, name=t.name, uid=t.uid, node=t.node_name) for t in later]
         if binds:
-            self.happen(upserts([_running(tasks[bind.uid].pod, bind, now) for bind in binds]))
+            self.apply_events(upserts([_running(tasks[bind.uid].pod, bind, now) for bind in binds]))
         started = [tasks[bind.uid] for bind in binds]
         for task in started:
             if task.job is not None and task.job.has_started():

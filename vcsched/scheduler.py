@@ -200,14 +200,13 @@ class Scheduler:
         self._health_reporter.refresh(self.metrics)
         plugins: list[tuple[Opening, Plugin]] = [self._health_rules] if health.is_active else []
         plugins += self.plugins
+        last_tier = len(self.configuration.tiers)
         if self._protected_share.is_needed(self.cache.cluster_state):
-            plugins.append(
-                (Opening(ProtectedShare.name, len(self.configuration.tiers), _always), self._protected_share)
-            )
+            plugins.append((Opening(ProtectedShare.name, last_tier, _always), self._protected_share))
         if self._pod_limit.is_needed(self.cache.cluster_state.limits):
-            plugins.append((Opening(PodLimit.name, len(self.configuration.tiers), _always), self._pod_limit))
+            plugins.append((Opening(PodLimit.name, last_tier, _always), self._pod_limit))
         if self.cache.autoscaler.detect() or self._autoscaling.was_on:
-            plugins.append((Opening(Autoscaling.name, len(self.configuration.tiers), _always), self._autoscaling))
+            plugins.append((Opening(Autoscaling.name, last_tier, _always), self._autoscaling))
         ssn = Session(
             self.cache,
             self.configuration,

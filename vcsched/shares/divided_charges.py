@@ -30,12 +30,8 @@ def excess_by_divided_charges(
         if amount > 0 and most < ssn.total[column]:
             rest = _paid_by_others(ssn, task, name, is_inside)
             if rest and held[column][row] + rest + amount > most:
-                facts = {
-                    "limit": human(name, most),
-                    "used": human(name, held[column][row]),
-                    "shared": human(name, rest),
-                }
-                return messages.OVER_WITH_SHARED(queue=owner, resource=name, **facts)
+                allowed, used, shared = [human(name, each) for each in (most, held[column][row], rest)]
+                return messages.OVER_WITH_SHARED(queue=owner, resource=name, limit=allowed, used=used, shared=shared)
     return None
 
 

@@ -60,16 +60,13 @@ class QueueGauges:
             self._overused.pop(queues[row][0], None)
         if numbers.weight is not None:
             for row in self._changed("weight", numbers.weight[None, :], fresh):
-                if row in queues:
-                    metrics.set_weight(queues[row][0], float(numbers.weight[row]))
+                metrics.set_weight(queues[row][0], float(numbers.weight[row]))
         for row in self._changed("share", numbers.share[None, :], fresh):
-            if row in queues:
-                metrics.set_share(queues[row][0], float(numbers.share[row]))
+            metrics.set_share(queues[row][0], float(numbers.share[row]))
         for family, amounts in numbers.families.items():
             for row in self._changed(family, amounts, fresh):
-                if row in queues:
-                    cpu, memory, scalars = _parts(resources, amounts[:, row])
-                    metrics.set_amounts(family, queues[row][0], cpu, memory, scalars)
+                cpu, memory, scalars = _parts(resources, amounts[:, row])
+                metrics.set_amounts(family, queues[row][0], cpu, memory, scalars)
         for name, _ in queues.values():
             is_overused = numbers.overused.get(name)
             if is_overused is not None and self._overused.get(name) != is_overused:
@@ -77,12 +74,12 @@ class QueueGauges:
                 self._overused[name] = is_overused
 
     def _changed(self, what: str, now: FloatArray, fresh: set[int]) -> list[int]:
-        """Return the rows in `fresh` and those in which `now` (float64[any, rows]) differs from the last values."""
+        """Return the rows of the queues that are `fresh`, or whose values in `now` (float64[any, rows]) are new."""
         before = self._shown.get(what)
         self._shown[what] = now
         if before is None or before.shape != now.shape:
-            return list(range(now.shape[1]))
-        return sorted({*np.flatnonzero((before != now).any(axis=0)).tolist(), *fresh})
+            return [row for row in range(now.shape[1]) if row in self._owner]
+        return sorted({*np.flatnonzero((before != now).any(axis=0)).tolist(), *fresh}.intersection(self._owner))
 
 
 def _parts(resources: list[str], amounts: FloatArray) -> tuple[float, float, Amounts]:

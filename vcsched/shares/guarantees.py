@@ -21,10 +21,7 @@ from vcsched.model.amounts.limits import Excess
 from vcsched.model.waiting.blocked import RetryHint
 from vcsched.model.waiting.notes import Why
 from vcsched.queues.demand import needs_of
-from vcsched.queues.reasons import (
-    dearest,
-    guaranteed_away,
-)
+from vcsched.queues.reasons import dearest, guaranteed_away
 from vcsched.shares.reserved_idle import ReservedIdle
 from vcsched.shares.totals import left_by_others
 

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.model.protection import is_waived
 from vcsched.model.status import EVICTABLE
+from vcsched.shares.borrowing import reclaims
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator
@@ -40,13 +41,13 @@ def could_evict_for(ssn: Session, tasks: list[Task], together: Task, is_within: 
 
 def _victims(ssn: Session, tasks: list[Task], together: Task) -> Iterator[list[Task]]:
     """Yield the pods that the plugins allow as victims, job by job."""
-    job, actions = tasks[0].job, ssn.configuration.actions
+    job = tasks[0].job
     if job is None or job.queue is None:
         return
     if ssn.configuration.preempts and job.priority > min(ssn.cluster_state.priorities.counts):
         for pods in _evictable(job, [other for other in job.queue.jobs.values() if other.priority < job.priority]):
             yield ssn.preemptable(tasks[0], pods)
-    if ("reclaim" in actions or "gangreclaim" in actions) and ssn.preemptive(job.queue, tasks):
+    if reclaims(ssn) and ssn.preemptive(job.queue, tasks):
         for limit in ssn.reclaimable.limits(job.queue, together):
             others = [queue for queue in limit.queues if queue is not job.queue and queue.reclaimable]
             for pods in _evictable(job, [other for queue in others for other in queue.jobs.values()]):

@@ -72,7 +72,7 @@ class Account:
     def wanted(self, tasks: list[Task]) -> Amounts:
         """Return what pods request, by column and once more by pool."""
         wanted: Amounts = {}
-        wanted.update(_total(tasks).items())
+        wanted.update(total_of([task.request for task in tasks]).items())
         for task in tasks:
             if task in self.pools:
                 awaited = [pool for pool in self.awaited if task.node is not None and pool.nodes[task.node.row]]
@@ -99,7 +99,7 @@ class Accounts(Ledger):
         """Return what placed pods request, with their CPUs and memory once more `beside` the types of their nodes."""
         held = account.wanted(tasks)
         for gpu_type, gpus in self.gpus.items():
-            if there := _total([task for task in tasks if task.node is not None and gpus[task.node.row]]):
+            if there := total_of([task.request for task in tasks if task.node is not None and gpus[task.node.row]]):
                 held |= {beside(gpu_type, column): there[column] for column in (CPU, MEMORY) if column in there}
         return held
 
@@ -177,10 +177,6 @@ def beside(gpu_type: int, column: int) -> int:
 
 def placed_among(tasks: Iterable[Task]) -> list[Task]:
     return [task for task in tasks if task.status != PENDING]
-
-
-def _total(tasks: list[Task]) -> dict[int, float]:
-    return total_of([task.request for task in tasks])
 
 
 def add_amounts(total: Amounts, amounts: Amounts, sign: float) -> None:

@@ -73,10 +73,10 @@ class QueueAmounts:
         else:
             self.held, self.claims = held.cells, held.claims
         self._shares: list[float] = []  # of all queues, as they were when the session opened
-        self._standing: dict[int, Children] = {}  # queues with children, where their shares stay so until it ends
+        self.frozen: dict[int, Children] = {}  # queues with children, where their shares stay so until it ends
         if held is not None and ssn.compat.inner_shares_stand:
             self._shares = shares(held.amounts, limits, tolerance).tolist()
-            self._standing = tree.below
+            self.frozen = tree.below
         self.most, self.deserved, self.guarantee, self.named, self.nothing = limit_cells
         self.least: list[float] = tolerance.tolist()
         self._types = ssn.type_columns
@@ -89,7 +89,7 @@ class QueueAmounts:
         nothing. In a tree few of those asked for have changed since somebody last asked."""
         if self.ledger is None:
             return self._share(row)
-        if self._standing and row in self._standing:
+        if self.frozen and row in self.frozen:
             return self._shares[row]
         share = self.ledger.shares[row]
         if share == UNKNOWN:
@@ -105,11 +105,6 @@ class QueueAmounts:
             if due >= self.least[column] and (part := self.held[column][row] / due) > share:
                 share = part
         return share
-
-    @property
-    def has_standing(self) -> bool:
-        """Whether shares of queues with children stay as they are until the session ends."""
-        return bool(self._standing)
 
     # ------------------------------------------------------------------ room
 

@@ -8,11 +8,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.model.amounts.limits import Excess, excesses
 from vcsched.queues.demand import Needs
-from vcsched.queues.reasons import (
-    dearest,
-    guaranteed_away,
-    over_limit,
-)
+from vcsched.queues.reasons import dearest, guaranteed_away, over_limit
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
@@ -52,15 +48,12 @@ class LimitReasons:
 
     def of_excess(self, queue: Queue, row: int, found: list[Excess], needs: Needs) -> Why | None:
         """Its capability, or what others below the same parent are guaranteed."""
-        if capped := self._capped(row, found):
+        if capped := [e for e in found if e.limit == self._capability[self._column[e.name], row]]:
             return over_limit(self._called(queue, row), capped, needs)
         excess = dearest(found)
         guarantee = self._books.guarantee[self._column[excess.name]]
         others = {name: guarantee[other] for name, other in self._books.tree.siblings(row).items()}
         return guaranteed_away(self._called(queue, row), excess, needs, others)
-
-    def _capped(self, row: int, found: list[Excess]) -> list[Excess]:
-        return [e for e in found if e.limit == self._capability[self._column[e.name], row]]
 
     def _called(self, queue: Queue, row: int) -> str:
         """`alice`, or `team (above alice)`."""

@@ -28,7 +28,7 @@ class QueueOrder:
         self._paths = books.tree.paths
         self._below = books.tree.below
         # by the parents of two queues which of these comes first, where that stands until the session ends
-        self._apart: dict[Path, int] | None = {} if books.has_standing else None
+        self._apart: dict[Path, int] | None = {} if books.frozen else None
         self._places: dict[int, Place] = {}  # of the queues above others, by row
         self._are_sorted: bool | None = None  # not known before somebody asks
 

@@ -35,11 +35,7 @@ from vcsched.plugins.capacity.sums import TreeUsage
 from vcsched.plugins.capacity.tree_queue import TreeQueue
 from vcsched.plugins.capacity.victims import Reclaim
 from vcsched.queues.demand import Needs, needs_of, request_of, total_of
-from vcsched.queues.reasons import (
-    closed,
-    dearest,
-    held_for_admitted,
-)
+from vcsched.queues.reasons import closed, dearest, held_for_admitted
 from vcsched.queues.tree import Tree
 from vcsched.shares.charge_filter import ChargeFilter
 from vcsched.shares.crowding import Crowding

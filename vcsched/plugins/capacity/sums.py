@@ -37,9 +37,7 @@ class TreeUsage(Ledger):
         self._paths = [tree.paths.get(tree.name_of.get(row, ""), ()) for row in range(table.n)]
         self._sums = tree.sums(np.concatenate((table.charged, table.inqueue, table.elastic))[:, : table.n])
         block = np.zeros((2 * width + 1, table.n), order="F")  # the cells of a queue lie together
-        self.shares: memoryview[float] = cells(
-            block[0]
-        )  # as `QueueAmounts` found them; UNKNOWN when it holds something else
+        self.shares: memoryview[float] = cells(block[0])  # cached by `QueueAmounts`; UNKNOWN if outdated
         self.amounts: FloatArray = block[1 : 1 + width]
         self.cells: Cells = [cells(column) for column in self.amounts]
         self.claims: Cells = [cells(column) for column in block[1 + width :]]

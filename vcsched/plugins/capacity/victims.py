@@ -111,9 +111,7 @@ class Reclaim:
         if queue.name not in self._books.tree.paths:
             return False
         rest = self._books.copy_of(row)
-        if not self._keeps_guarantee(request, row, rest):
-            return False
-        return self._has_surplus(request, row, rest)
+        return self._keeps_guarantee(request, row, rest) and self._has_surplus(request, row, rest)
 
     def owes(self, queue: Queue, request: Request) -> bool:
         """Whether a queue could lose such a pod if it held one more. That the other asks for some of the same is known:

@@ -28,14 +28,7 @@ from vcsched.plugins.proportion.deserved import admission_limits, divide
 from vcsched.plugins.proportion.gauges import numbers_of
 from vcsched.plugins.proportion.restarts import beside_restarts, without_gaps
 from vcsched.queues.demand import Needs, needs_of, total_of
-from vcsched.queues.reasons import (
-    closed,
-    dearest,
-    guaranteed_away,
-    held_for_admitted,
-    over_limit,
-    over_share,
-)
+from vcsched.queues.reasons import closed, dearest, guaranteed_away, held_for_admitted, over_limit, over_share
 from vcsched.shares.charge_filter import ChargeFilter
 from vcsched.shares.contested_types import ContestedTypes
 from vcsched.shares.crowding import Crowding
@@ -433,16 +426,13 @@ class Proportion(Plugin):
 
     def _why_no_more(self, queue: Queue, found: list[Excess], needs: Needs) -> Why | None:
         """Of the most that a queue may use: its capability, or what others are guaranteed."""
-        if capped := self._capped(queue, found):
+        capability, column = self._ssn.limits.stated, self._column
+        if capped := [e for e in found if e.name in column and e.limit == capability[column[e.name], queue.row]]:
             return over_limit(queue.name, capped, needs)
         excess = dearest(found)
-        guarantee = self._ssn.queue_table.guarantee[self._column[excess.name]]
+        guarantee = self._ssn.queue_table.guarantee[column[excess.name]]
         others = {other.name: float(guarantee[other.row]) for other in self._ssn.queues.values()}
         return guaranteed_away(queue.name, excess, needs, others)
-
-    def _capped(self, queue: Queue, found: list[Excess]) -> list[Excess]:
-        capability, column = self._ssn.limits.stated, self._column
-        return [e for e in found if e.name in column and e.limit == capability[column[e.name], queue.row]]
 
     # ------------------------------------------------------------------ admission
 

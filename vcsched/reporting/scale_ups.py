@@ -58,7 +58,9 @@ def omit_absent_nodes(found: Diagnosis, cache: SchedulerCache, job: Job) -> None
     if unfit is not None and is_limited and cache.autoscaler.may_buy_for(job):
         found.causes.remove(unfit)
         if unfit.message is messages.NO_MATCH or unfit.message not in _OF_ABSENT_NODES:
-            found.notes.append(messages.NEEDS_OTHER_NODES(misfit=unfit.sentence.removesuffix(messages.NEVER)))
+            wording = None if unfit.message is None else messages.WITHOUT_VERDICT.get(unfit.message)
+            misfit = unfit.sentence if wording is None else wording.format_map(unfit.facts)
+            found.notes.append(messages.NEEDS_OTHER_NODES(misfit=misfit))
 
 
 def _of_size(state: ScaleUp) -> str:

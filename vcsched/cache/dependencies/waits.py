@@ -365,10 +365,9 @@ def _is_generated(job: Job) -> bool:
 
 
 def _as_cause(job: Job, why: Why) -> str:
-    """Return the reason of a job as it is told to another."""
-    name = kind_and_name(job)[1]
-    said = why.sentence.replace("this job's", f"{name}'s")
-    return name + said.removeprefix("it") if said.startswith("it ") else f"{name}: {said}"
+    """Return a job's obstacle as it is worded for the jobs that wait behind that job."""
+    name, wording = kind_and_name(job)[1], None if why.message is None else messages.AS_CAUSE.get(why.message)
+    return f"{name}: {why.sentence}" if wording is None else wording.format(name=name, **why.facts)
 
 
 def _summary(obstacles: list[Why], has_deadline: bool) -> Why:

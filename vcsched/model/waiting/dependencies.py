@@ -8,17 +8,27 @@ from vcsched.kube.keys import AFTER
 from vcsched.model.waiting.codes import DEPENDENCY, INVALID
 from vcsched.model.waiting.notes import Message
 
-_OR_CHANGE: Final = f"or change this job's annotation {AFTER}"
+AS_CAUSE: Final[dict[Message, str]] = {}
+"""How an obstacle of the job `{name}` is worded for the jobs behind it. The default is `{name}: ` and the sentence."""
+
+
+def _stuck_on(problem: str, *, suggests_change: bool = True) -> Message:
+    """Return the message for a dependency with a problem, and add its wording for other jobs to `AS_CAUSE`."""
+
+    def wording(who: str, whose: str) -> str:
+        change = f", or change {whose} annotation {AFTER}" if suggests_change else ""
+        return who + " waits for {job}, " + problem + change
+
+    message = Message(DEPENDENCY, wording("it", "this job's"))
+    AS_CAUSE[message] = wording("{name}", "{name}'s")
+    return message
+
 
 WAITS: Final = Message(DEPENDENCY, "it waits for {job} to {end}{others}", "it waits for other jobs")
-UNSUCCESSFUL: Final = Message(DEPENDENCY, "it waits for {job}, which {fate}; {remedy} again, " + _OR_CHANGE)
-MISSING: Final = Message(
-    DEPENDENCY, "it waits for {job}, which does not exist in its namespace; submit that, " + _OR_CHANGE
-)
-AMBIGUOUS: Final = Message(DEPENDENCY, "it waits for {job}, which may be {choices}; write one of them in " + AFTER)
-UNWATCHED: Final = Message(
-    DEPENDENCY, "it waits for {job}, whose end the scheduler cannot see; check its --gangs-from, " + _OR_CHANGE
-)
+UNSUCCESSFUL: Final = _stuck_on("which {fate}; {remedy} again")
+MISSING: Final = _stuck_on("which does not exist in its namespace; submit that")
+AMBIGUOUS: Final = _stuck_on("which may be {choices}; write one of them in " + AFTER, suggests_change=False)
+UNWATCHED: Final = _stuck_on("whose end the scheduler cannot see; check its --gangs-from")
 CIRCULAR: Final = Message(DEPENDENCY, "its dependencies are circular: {cycle}; change one annotation " + AFTER)
 BEHIND: Final = Message(DEPENDENCY, "it waits for {job}, which cannot start: {cause}")
 MALFORMED: Final = Message(INVALID, "annotation " + AFTER + ": {flaw}")

@@ -64,7 +64,17 @@ AWAITS_OPERATOR: Final = Message(
 
 # ---------------------------------------------------------------- nodes, even when they are empty
 
-NEVER: Final = ": it can never start as it is"
+WITHOUT_VERDICT: Final[dict[Message, str]] = {}
+"""The wording of a `_never` message without its verdict, for a job that new nodes may still help."""
+
+
+def _never(misfit: str) -> Message:
+    """Return a message that ends with the verdict that the job can never start."""
+    message = Message(codes.UNFIT, misfit + ": it can never start as it is")
+    WITHOUT_VERDICT[message] = misfit
+    return message
+
+
 NO_NODE: Final = Message(codes.UNFIT, "there is no node")
 NOT_OFFERED: Final = Message(codes.UNFIT, "no node offers {resources}; add one that does")
 NO_MATCH: Final = Message(codes.UNFIT, "no node matches its {rule}")
@@ -77,15 +87,13 @@ NEEDS_CLOSED_NODES: Final = Message(
     "it needs nodes that are unavailable to it",
     "it needs nodes that are set aside or due for maintenance",
 )
-TOO_LARGE: Final = Message(
-    codes.UNFIT, "pod {pod} asks {resource} {needs}; the largest node{usable} has {most}" + NEVER
-)
-TOO_LARGE_TOGETHER: Final = Message(codes.UNFIT, "pod {pod} asks {needs}; no node{usable} has all of it" + NEVER)
+TOO_LARGE: Final = _never("pod {pod} asks {resource} {needs}; the largest node{usable} has {most}")
+TOO_LARGE_TOGETHER: Final = _never("pod {pod} asks {needs}; no node{usable} has all of it")
 TOO_LARGE_BESIDE_DAEMONS: Final = Message(
     codes.UNFIT,
     "pod {pod} asks {resource} {needs}; DaemonSet pods leave at most {most} on a node that it can use: ask for less",
 )
-LATER_PODS_UNFIT: Final = Message(codes.UNFIT, "{obstacle}" + NEVER)
+LATER_PODS_UNFIT: Final = _never("{obstacle}")
 _TOO_FEW: Final = "the nodes that it can use are too few even when empty{others}: {advice}"
 TOO_FEW_NODES: Final = Message(
     codes.UNFIT,

@@ -11,12 +11,13 @@ from __future__ import annotations
 from collections import Counter
 from typing import TYPE_CHECKING, Final
 
+from vcsched.kube.workloads.references import controller_uid
 from vcsched.model import readiness
 from vcsched.model.status import SUCCEEDED
 
 if TYPE_CHECKING:
     from vcsched.cache.sums.accounting import Accounting
-    from vcsched.kube.objects import ObjectMeta, Workload
+    from vcsched.kube.objects import Workload
     from vcsched.model.job import Job
     from vcsched.model.task import Task
 
@@ -81,7 +82,7 @@ class History:
         if gone <= 0 or _is_whole_run(job):
             return
         task = next(iter(job.tasks.values()), None)
-        job.collected_owner = _owner(job.obj.metadata) if task is None else _run_of(job, task)
+        job.collected_owner = controller_uid(job.obj.metadata) if task is None else _run_of(job, task)
         job.restored = max(job.restored, gone)
         for number in range(gone):
             self._accounting.count_collected(job, _restored_name(number), "" if task is None else task.role)
@@ -118,13 +119,9 @@ def _is_whole_run(job: Job) -> bool:
 
 def _run_of(job: Job, task: Task) -> str:
     """What the pods of one run have in common. Those of a derived gang may have several owners."""
-    return job.key if job.derived is not None else _owner(task.pod.metadata)
+    return job.key if job.derived is not None else controller_uid(task.pod.metadata)
 
 
 def _most_needed(job: Job) -> int:
     """Return how many succeeded pods the minima of a job can need."""
     return max(job.min_available, sum([(p.min_sub_groups or 0) * (p.sub_group_size or 1) for p in job.policies]))
-
-
-def _owner(meta: ObjectMeta) -> str:
-    return next((owner.uid for owner in meta.owner_references if owner.controller), "")

@@ -15,6 +15,7 @@ from vcsched.eviction.search.cover import Amounts, cheapest_cover, minus
 from vcsched.eviction.victims import gangs
 from vcsched.kube.keys import SPARK_ROLE
 from vcsched.model.work import MINUTE_S, dominant_share, minute_of, saved_minute, saved_together
+from vcsched.queues.demand import total_with_pods
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterable
@@ -99,11 +100,7 @@ class Pricing:
         for key, tasks in of_gangs.items():
             if key not in self._gangs:
                 self._gangs[key] = self.of([tasks[0], *gangs.others(tasks[0])])
-            amounts = {}
-            for task in tasks:
-                for column, amount in task.request.items:
-                    amounts[column] = amounts.get(column, 0.0) + amount
-            units.append(PricedUnit(tasks, amounts, *self._gangs[key]))
+            units.append(PricedUnit(tasks, total_with_pods(tasks), *self._gangs[key]))
         return units
 
     def _request(self, request: Request) -> tuple[Amounts, float]:

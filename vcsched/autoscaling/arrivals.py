@@ -82,8 +82,8 @@ class Arrivals:
                 exhausted.add(kind)
             elif had < state.pods:
                 ssn.reconsider(job)  # it starts now, or learns that these nodes do not suit it
-                for claimant in scale_ups.give_way(job):
-                    self._ceded[claimant] = *self._ceded.get(claimant, ()), job
+                for preemptor in scale_ups.give_way(job):
+                    self._ceded[preemptor] = *self._ceded.get(preemptor, ()), job
                     self._before.pop(job, None)  # its own hold keeps it from starting
 
     def _take(self, job: Job, demand: Demand, purpose: str, free: FloatArray, main: Request | None = None) -> int:

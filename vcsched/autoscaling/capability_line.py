@@ -73,7 +73,7 @@ class CapabilityLine:
         for job, state in awaiting.items():
             self._hold(job, state)
         if self._held or ssn.cluster_state.replacing:
-            ssn.allocatable.add(plugin, self._fits, why=self._why_not, hint=self._hint, alike=self._standing)
+            ssn.allocatable.add(plugin, self._fits, why=self._why_not, hint=self._hint, alike=self._min_priority)
 
     def close(self) -> None:
         """End the holds. Retry hints outlive the session, and the next one may have no autoscaler."""
@@ -83,7 +83,7 @@ class CapabilityLine:
         """Return whether the holds leave a job too little."""
         if (state := job.scale_up) is None or state.task is None:
             return False
-        priority = self._standing(state.task)
+        priority = self._min_priority(state.task)
         return any(amount > self._left(job.queue_name, priority, column) for column, amount in state.amounts)
 
     def _call_next(self) -> None:
@@ -117,7 +117,7 @@ class CapabilityLine:
                     held = self._held.setdefault((capability.queue, column), {})
                     held[priority] = held.get(priority, 0.0) + sign * amount
 
-    def _standing(self, task: Task) -> float:
+    def _min_priority(self, task: Task) -> float:
         """Return the lowest priority of the holds that count for a pod. None does if its job has its turn."""
         job = task.job
         if job is None or job.partially_bound or nominated_node_name(task):
@@ -144,7 +144,7 @@ class CapabilityLine:
 
     def _hint(self, queue: Queue, task: Task) -> RetryHint | None:
         """Return what a pod lacks, or None if the holds leave it enough."""
-        priority = self._standing(task)
+        priority = self._min_priority(task)
         for column, amount in task.request.items:
             if amount > max(0.0, self._left(queue.name, priority, column)):
                 left = partial(self._left, queue.name, priority, column)

@@ -52,8 +52,8 @@ def new_turns(states: dict[Job, ScaleUp], at_maximum: list[Task], steady: float)
     for form, task in {task.form: task for task in denied.values()}.items():
         if any(compete(task, full) and rule_of(full.form).matches(form.spec.node_selector, "") for full in at_maximum):
             hopeless.add(form)
-    hopeful = [job for job, task in denied.items() if task.form not in hopeless]
-    return [*hopeful, *refused] if hopeful and refused else []
+    promising = [job for job, task in denied.items() if task.form not in hopeless]
+    return [*promising, *refused] if promising and refused else []
 
 
 def could_use(task: Task | None, labels: dict[str, list[str]]) -> bool:

@@ -32,7 +32,7 @@ from vcsched.autoscaling.pauses import (
 )
 from vcsched.autoscaling.room import Room, Rooms, leaving_slots
 from vcsched.autoscaling.shortfall import Shortfall, requests_to_keep
-from vcsched.autoscaling.spare_nodes import SpareNodes, claimants_of
+from vcsched.autoscaling.spare_nodes import SpareNodes, preemptors_of
 from vcsched.kube.keys import CLUSTER_AUTOSCALER
 from vcsched.kube.printable import printable
 from vcsched.model import readiness
@@ -76,7 +76,7 @@ class ScaleUps:
         self._giving_way: list[Job] = []  # the gangs that do not start in this session
         self._rooms = Rooms()
         self.line = CapabilityLine(self._rooms, self.could_grow_for)
-        self._look_at = -inf
+        self._check_at = -inf
         self._version: object = None  # of the nodes and pools at the last look
         self._at_maximum: list[Task] = []  # one refused pod of each form whose pool is full
         self._has_stopped = False  # some job was refused or denied since the last look
@@ -85,7 +85,7 @@ class ScaleUps:
     def begin(self, ssn: Session) -> None:
         """Start a session, and have the jobs judged in it that are due."""
         self._ssn = ssn
-        if self._look_at == -inf:
+        if self._check_at == -inf:
             for job in list(ssn.cluster_state.pending_jobs().values()):
                 self._restore(job)
         for job in ssn.cluster_state.departed.values():
@@ -94,10 +94,10 @@ class ScaleUps:
             if (gang := self._giving_way.pop()) in self._states:
                 ssn.reconsider(gang)
         before, self._version = self._version, (ssn.cluster_state.node_log.position, ssn.cache.autoscaler.found)
-        is_due = ssn.steady >= self._look_at or (self._has_stopped and not ssn.cache.options.is_live)
+        is_due = ssn.steady >= self._check_at or (self._has_stopped and not ssn.cache.options.is_live)
         if is_due or before != self._version:
-            self._look_at = ssn.steady + LOOK_S
-            self._look()
+            self._check_at = ssn.steady + LOOK_S
+            self._check_jobs()
         self.gangs = [
             (job, state) for job, state in self.awaiting.items() if state.is_confirmed and keeps_arrivals(job)
         ]
@@ -123,16 +123,16 @@ class ScaleUps:
         """Return the jobs that may use a gang's nodes in the session in which the last one has become ready. If there
         are any, the gang starts one session later, unless they have taken some."""
         ssn, states = self._ssn, self._states
-        if claimants := claimants_of(ssn, gang, states):
+        if preemptors := preemptors_of(ssn, gang, states):
             self._giving_way.append(gang)
             states[gang].has_given_way, states[gang].contested_at = True, -inf
             spare = SpareNodes(ssn, states, self._giving_way)
-            for job in claimants:
+            for job in preemptors:
                 if states[job].cause:
                     spare.offer(job, states[job])
                 ssn.reconsider(job)
             ssn.wake_in(0.0)
-        return claimants
+        return preemptors
 
     def could_grow_for(self, job: Job) -> bool:
         """Return whether neither a job nor one that wants the same nodes has been refused."""
@@ -185,7 +185,7 @@ class ScaleUps:
 
     # ------------------------------------------------------------------ jobs that have not changed
 
-    def _look(self) -> None:
+    def _check_jobs(self) -> None:
         ssn, autoscaler = self._ssn, self._ssn.cache.autoscaler
         autoscaler.expire_answers()
         changed = [pool.labels for pool in autoscaler.found.pools if self._pools and pool not in self._pools]
@@ -303,7 +303,7 @@ class ScaleUps:
         if not helps or state.is_denied:
             state.rest()
             return []
-        self._go_on(job, state, shortfall, room, is_held=found.code == codes.HELD)
+        self._update_attempt(job, state, shortfall, room, is_held=found.code == codes.HELD)
         if not state.asks:
             return []
         for name in job.reserved.nodes[:1] if job.reserved is not None and not state.is_open else ():
@@ -315,7 +315,7 @@ class ScaleUps:
         allowed = [task for task in shortfall.tasks if denied is None or task.uid not in denied.pods]
         return shortfall.requests(allowed, state.domain, state.refused_domains)
 
-    def _go_on(self, job: Job, state: ScaleUp, shortfall: Shortfall, room: Room, *, is_held: bool) -> None:
+    def _update_attempt(self, job: Job, state: ScaleUp, shortfall: Shortfall, room: Room, *, is_held: bool) -> None:
         """Begin, follow or end the attempt of a job that nodes would help, and set whether it asks."""
         ssn = self._ssn
         state.has_pool = state.has_pool or room.has_pool
@@ -368,7 +368,7 @@ class ScaleUps:
             log.info("job %s has not got its nodes: %s", job.key, printable(cause))
         state.fail(cause, self._ssn.steady, was_refused=was_refused, empty_nodes=room.empty_nodes())
         follow_pause(self._ssn, job, state, room)
-        self._look_at = self._ssn.steady  # before it may evict
+        self._check_at = self._ssn.steady  # before it may evict
 
     def _begin(self, job: Job, state: ScaleUp) -> None:
         ssn = self._ssn

@@ -47,17 +47,17 @@ class SpareNodes:
         )
 
 
-def claimants_of(ssn: Session, gang: Job, states: dict[Job, ScaleUp]) -> list[Job]:
+def preemptors_of(ssn: Session, gang: Job, states: dict[Job, ScaleUp]) -> list[Job]:
     """Return the jobs that might evict a gang as soon as it starts. Call it when all its nodes are ready, so that the
     shares include them. An autoscaler that cannot serve them all may have refused the pods of any."""
     if gang.partially_bound or not ssn.configuration.may_evict:
         return []
     own, refused = states[gang], [job for job, state in states.items() if _is_refused(state)]
-    claimants = _outranking(ssn, gang, refused, states)
-    if own.has_pending_refusal or own.has_given_way or any(states[job].has_pool for job in claimants):
-        hopeful = [job for job, state in states.items() if state.awaits and not _is_refused(state)]
-        claimants += _outranking(ssn, gang, hopeful, states)
-    return claimants
+    preemptors = _outranking(ssn, gang, refused, states)
+    if own.has_pending_refusal or own.has_given_way or any(states[job].has_pool for job in preemptors):
+        awaiting = [job for job, state in states.items() if state.awaits and not _is_refused(state)]
+        preemptors += _outranking(ssn, gang, awaiting, states)
+    return preemptors
 
 
 def _is_refused(state: ScaleUp) -> bool:

@@ -36,7 +36,7 @@ class Refusals:
         self.node_limits: list[Callable[[Ask, Nodes, Verdict], None]] = []  # the job filters that enforce queue limits
         self._unmet: dict[str, Why] = {}  # by Volcano's text
         self._refused: dict[str, Job] = {}
-        self._whys: dict[str, Callable[[], Why | str | None]] = {}  # by job key: the refusing plugin's explanation
+        self._explainers: dict[str, Callable[[], Why | str | None]] = {}  # by job key, from the refusing plugin
 
     def of_job(self, job: Job, stage: str, sentence: str, text: str = "") -> None:
         """Record that a job was refused before any node was examined. `text` is Volcano's message for this case, if it
@@ -72,7 +72,7 @@ class Refusals:
         refusal.text = text
         self.record(job, refusal)
         if why is not None:
-            self._whys[job.key] = why
+            self._explainers[job.key] = why
 
     def by_queue_gate(self, task: Task) -> None:
         """Record that a task fits its queue but carries the queue allocation gate."""
@@ -108,7 +108,7 @@ class Refusals:
             self.fits.pop(uid, None)
         job.fit_errors, job.refusal = {}, None
         self._refused.pop(job.key, None)
-        self._whys.pop(job.key, None)
+        self._explainers.pop(job.key, None)
 
     def conclude(self) -> None:
         """Ask the plugins to explain each refusal, and store their answer in `Job.refusal`."""
@@ -126,11 +126,11 @@ class Refusals:
             return
         if self.node_limits:
             self._find_limited_nodes(job)
-        said: Why | str | None = self._ssn.limited.of_plugins(job, needs_of(job)) if self._ssn.limited else None
-        if said is None and refusal is not None and (why := self._whys.get(job.key)) is not None:
-            said = why()
-        if said:
-            job.refusal = said if isinstance(said, Why) else Why(codes.LIMIT, str(said))
+        answer: Why | str | None = self._ssn.limited.of_plugins(job, needs_of(job)) if self._ssn.limited else None
+        if answer is None and refusal is not None and (why := self._explainers.get(job.key)) is not None:
+            answer = why()
+        if answer:
+            job.refusal = answer if isinstance(answer, Why) else Why(codes.LIMIT, str(answer))
             job.refusal.text = refusal.text if refusal is not None else ""
 
     def _find_limited_nodes(self, job: Job) -> None:

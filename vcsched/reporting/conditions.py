@@ -33,21 +33,21 @@ def write_status(ssn: Session, job: Job, phase: str, found: Listed, why: Diagnos
     only if `told` is set.
     """
     assert job.obj is not None
-    said = job.conditions_sent
+    ours = job.conditions_sent
     for condition in found:
         if condition.type != REASON_UNSCHEDULABLE:
-            said = _with_news(ssn, job, said, condition)
+            ours = _with_condition(ssn, job, ours, condition)
     if told:
-        said = _with_news(ssn, job, said, _unschedulable(ssn, job, found, why))
+        ours = _with_condition(ssn, job, ours, _unschedulable(ssn, job, found, why))
     shown = job.obj.status
     last = shown if job.status_sent is None else job.status_sent
     running, succeeded, failed = job.counts[RUNNING], job.counts[SUCCEEDED], job.counts[FAILED]
     has_same_counts = running == last.running and succeeded == last.succeeded and failed == last.failed
-    if said is job.conditions_sent and has_same_counts and phase == last.phase:
+    if ours is job.conditions_sent and has_same_counts and phase == last.phase:
         return False
-    conditions = _merged(shown.conditions, said)
+    conditions = _merged(shown.conditions, ours)
     status = PodGroupStatus(phase=phase, conditions=conditions, running=running, succeeded=succeeded, failed=failed)
-    ssn.cache.status_writer.job_status(job, status, said)
+    ssn.cache.status_writer.job_status(job, status, ours)
     return True
 
 
@@ -72,37 +72,37 @@ def _is_victim(job: Job) -> bool:
 
 def says_scheduled(job: Job) -> bool:
     """Return whether the job has a PodGroup whose `Scheduled` condition is True."""
-    said = _standing(job, REASON_SCHEDULED) if job.obj is not None else None
-    return said is not None and said.status == "True"
+    ours = _current(job, REASON_SCHEDULED) if job.obj is not None else None
+    return ours is not None and ours.status == "True"
 
 
 def _unschedulable(ssn: Session, job: Job, found: Listed, why: Diagnosis) -> PodGroupCondition:
     """Build the `Unschedulable` condition: Volcano's message, followed by the sentence of `why`. The gang plugin sets
     none for a group without pods or queue, so the message may be built here."""
-    said = next((each for each in found if each.type == REASON_UNSCHEDULABLE), None)
+    ours = next((each for each in found if each.type == REASON_UNSCHEDULABLE), None)
     whole = ssn.compat.whole_texts
-    text = said.message if said is not None and whole else texts.gang_message(job.counts[PENDING], job, whole=whole)
-    reason = said.reason if said is not None else why.reason
+    text = ours.message if ours is not None and whole else texts.gang_message(job.counts[PENDING], job, whole=whole)
+    reason = ours.reason if ours is not None else why.reason
     if job.invalid is not None:
         reason = job.invalid.reason
     return ssn.conditions.make(REASON_UNSCHEDULABLE, "True", reason, joined(text, why.sentence))
 
 
-def _with_news(ssn: Session, job: Job, said: Listed, new: PodGroupCondition) -> Listed:
-    """Return `said` plus a condition, unless the PodGroup has that condition already. A True `Scheduled` or
+def _with_condition(ssn: Session, job: Job, ours: Listed, new: PodGroupCondition) -> Listed:
+    """Return `ours` plus a condition, unless the PodGroup has that condition already. A True `Scheduled` or
     `Unschedulable` turns the other one False."""
-    old = _standing(job, new.type)
+    old = _current(job, new.type)
     if old is not None and old.status == new.status and old.reason == new.reason and old.message == new.message:
-        return said
+        return ours
     if new.type == REASON_SCHEDULED:
         job.verdict = None  # also where pods beyond the minimum still wait
-    other = _standing(job, _OTHER[new.type]) if new.type in _OTHER and new.status == "True" else None
+    other = _current(job, _OTHER[new.type]) if new.type in _OTHER and new.status == "True" else None
     if other is not None and other.status == "True":
-        return _merged(said, (ssn.conditions.make(other.type, "False", new.type, ""), new))
-    return _merged(said, (new,))
+        return _merged(ours, (ssn.conditions.make(other.type, "False", new.type, ""), new))
+    return _merged(ours, (new,))
 
 
-def _standing(job: Job, kind: str) -> PodGroupCondition | None:
+def _current(job: Job, kind: str) -> PodGroupCondition | None:
     """Return the job's condition of a type: the one last sent, or else the one in the API."""
     assert job.obj is not None
     sent = _last(job.conditions_sent, kind)

@@ -25,38 +25,38 @@ class HealthReporter:
 
     def __init__(self, cache: SchedulerCache) -> None:
         self._cache = cache
-        self._told: dict[str, set[str]] = {}
+        self._reported: dict[str, set[str]] = {}
 
     def refresh(self, metrics: Metrics) -> None:
         cache, health = self._cache, self._cache.cluster_state.health
         for name in health.unread:
-            self._tell_losses(name)
+            self._report_losses(name)
         marked = health.marked
         for node, before in health.refresh(cache.clock(), cache.steady()):
             cache.accounting.touch_nodes([node.row])
             if node.health.is_set_aside and not before.is_set_aside:
-                self._tell(node, "Warning", REASON_NODE_SET_ASIDE, health.fault_of(node, cache.steady()))
+                self._emit(node, "Warning", REASON_NODE_SET_ASIDE, health.fault_of(node, cache.steady()))
             elif before.is_set_aside and not (node.health.is_set_aside or outage_of(node)):
-                self._tell(node, "Normal", REASON_NODE_RETURNED, "no longer set aside")
+                self._emit(node, "Normal", REASON_NODE_RETURNED, "no longer set aside")
             elif node.health.fault not in ("", PODS_FAIL, before.fault) and not closure_of(node):
                 limit = "predicate.SetAsidePercentage allows no more nodes to be set aside"
-                self._tell(node, "Warning", REASON_NODE_TRIED_LAST, f"{health.fault_of(node, cache.steady())}; {limit}")
+                self._emit(node, "Warning", REASON_NODE_TRIED_LAST, f"{health.fault_of(node, cache.steady())}; {limit}")
         if health.marked is not marked:
             faulty = [node.health.is_set_aside for node in health.marked.values() if node.health.fault]
             metrics.set_bad_nodes(faulty.count(True), faulty.count(False))
 
-    def _tell(self, node: Node, kind: str, reason: str, state: str) -> None:
+    def _emit(self, node: Node, kind: str, reason: str, state: str) -> None:
         about, message = Reference("Node", "", node.name, node.obj.metadata.uid), f"node {node.name} is {state}"
         log.info("%s", message)
         self._cache.outbox.send(Event(about=about, type=kind, reason=reason, message=message))
 
-    def _tell_losses(self, name: str) -> None:
-        state, told = self._cache.cluster_state, self._told.pop(name, set())
+    def _report_losses(self, name: str) -> None:
+        state, reported = self._cache.cluster_state, self._reported.pop(name, set())
         node = state.nodes_by_name.get(name)
         if node is None or not node.tasks or not (losses := losses_of(state, node)):
             return
-        self._told[name] = set(losses)
-        for loss in sorted(losses.keys() - told):
+        self._reported[name] = set(losses)
+        for loss in sorted(losses.keys() - reported):
             for job, task in {task.job: task for task in losses[loss] if task.job is not None}.items():
                 about, message = reference_of(job), warning(loss, task)
                 self._cache.outbox.send(Event(about=about, type="Warning", reason=REASON_DEVICE_LOST, message=message))

@@ -38,16 +38,16 @@ class Reminders:
         self._due: list[tuple[float, int, str, LastReport]] = []
         self._numbers = count()
 
-    def add(self, when: float, job: Job, said: LastReport) -> None:
-        heappush(self._due, (when, next(self._numbers), job.key, said))
+    def add(self, when: float, job: Job, last: LastReport) -> None:
+        heappush(self._due, (when, next(self._numbers), job.key, last))
 
     def collect(self, ssn: Session) -> None:
         """Mark the jobs whose reminder is due, unless a newer report has replaced it. They are also retried, so that
         the reported numbers are current."""
         while self._due and self._due[0][0] <= ssn.steady:
-            _, _, key, said = heappop(self._due)
+            _, _, key, last = heappop(self._due)
             job = ssn.cluster_state.jobs.get(key)
-            if job is not None and job.verdict is said:
+            if job is not None and job.verdict is last:
                 ssn.touched[key] = job
                 ssn.cluster_state.untried[job] = None
 
@@ -55,15 +55,15 @@ class Reminders:
 def is_due(ssn: Session, job: Job, found: Diagnosis, *, is_setback: bool = False) -> bool:
     """Return whether a job's reason should be reported now, and if so record that it was. `is_setback` says that its
     PodGroup still shows Scheduled, which makes even an earlier obstacle news."""
-    said, now = job.verdict, ssn.steady
+    last, now = job.verdict, ssn.steady
     asks = job.scale_up is not None and found.nodes_help
-    if said is None:
-        said = job.verdict = LastReport("", now)
-    if found.repeats(said) and not is_setback:
-        said.other = ""
-        if now - said.at < REPEAT_S:
+    if last is None:
+        last = job.verdict = LastReport("", now)
+    if found.repeats(last) and not is_setback:
+        last.other = ""
+        if now - last.at < REPEAT_S:
             return False
-    elif not (said.asks != asks or has_lasted(ssn, job, said, found, is_setback=is_setback)):
+    elif not (last.asks != asks or has_lasted(ssn, job, last, found, is_setback=is_setback)):
         return False
     job.verdict = LastReport(found.key, now, found.code, found.sentence, found.context)
     job.verdict.asks = asks
@@ -71,34 +71,34 @@ def is_due(ssn: Session, job: Job, found: Diagnosis, *, is_setback: bool = False
     return True
 
 
-def has_lasted(ssn: Session, job: Job, said: LastReport, found: Diagnosis, *, is_setback: bool = False) -> bool:
+def has_lasted(ssn: Session, job: Job, last: LastReport, found: Diagnosis, *, is_setback: bool = False) -> bool:
     """Return whether a reason that differs from the reported one has lasted long enough. If it is new, set a reminder
     for that time."""
-    holds_s = INCOMPLETE_S if found.code == codes.INCOMPLETE else HOLDS_S if said.obstacle else 0.0
+    holds_s = INCOMPLETE_S if found.code == codes.INCOMPLETE else HOLDS_S if last.obstacle else 0.0
     if is_setback or (found.causes and found.causes[0].message is messages.PODS_OVER_QUOTA):
         holds_s = min(holds_s, HOLDS_S)
-    if said.other != (key := found.key):
-        said.other, said.since = key, ssn.steady
+    if last.other != (key := found.key):
+        last.other, last.since = key, ssn.steady
         if holds_s:
-            ssn.reminders.add(ssn.steady + holds_s, job, said)
-    return ssn.steady - said.since >= holds_s
+            ssn.reminders.add(ssn.steady + holds_s, job, last)
+    return ssn.steady - last.since >= holds_s
 
 
 def is_doubtful(ssn: Session, task: Task, reason: str) -> bool:
     """Return whether to delay a change of a pod's reason, which autoscalers read. A pod that was reported as
     schedulable keeps that reason until it has not fitted for `HOLDS_S`, and no pod changes to that reason."""
     marked: WrittenCondition | None = task.marked
-    said = task.job.verdict if task.job is not None else None
-    if said is None or marked is None or marked.reason == reason:
-        if said is not None and said.doubts:
-            said.doubts.pop(task.uid, None)
+    last = task.job.verdict if task.job is not None else None
+    if last is None or marked is None or marked.reason == reason:
+        if last is not None and last.doubts:
+            last.doubts.pop(task.uid, None)
         return False
     if marked.reason != REASON_SCHEDULABLE:
         return reason == REASON_SCHEDULABLE
-    since = said.doubts.setdefault(task.uid, ssn.steady)
+    since = last.doubts.setdefault(task.uid, ssn.steady)
     if ssn.steady - since >= HOLDS_S:
-        del said.doubts[task.uid]
+        del last.doubts[task.uid]
         return False
     if since == ssn.steady:
-        ssn.reminders.add(since + HOLDS_S, task.job, said)  # type: ignore[arg-type]
+        ssn.reminders.add(since + HOLDS_S, task.job, last)  # type: ignore[arg-type]
     return True

@@ -110,17 +110,17 @@ class Diagnoser:
             found = Diagnosis([*limits, messages.NEEDS_CLOSED_NODES() if would_suffice(demand) else lasting])
         else:
             short = finding.shortage
-            found = Diagnosis(self._passing_causes(demand, limits, short, fit))
+            found = Diagnosis(self._temporary_causes(demand, limits, short, fit))
         self._add_context(found, demand, task)
         if any(cause.stage in NODES_MAY_HELP for cause in found.causes):
             found.notes += closed_nodes(self._state, demand)
         if short is not None and not (is_brief or limits):
-            found.notes += self._whereabouts(demand, str(short.facts["resource"]))
+            found.notes += self._shortage_notes(demand, str(short.facts["resource"]))
         if job.deferral is not None and job.deferral.holds(self._cache.clock()):
             found.notes.append(job.deferral.note)
         return found
 
-    def _whereabouts(self, demand: JobDemand, name: str) -> list[Why]:
+    def _shortage_notes(self, demand: JobDemand, name: str) -> list[Why]:
         """Return notes on where the rest of a short resource is: on nodes that are down, or with other queues."""
         queue, notes = demand.job.queue, []
         if count := self.supply.down(demand, name):
@@ -151,7 +151,7 @@ class Diagnoser:
             return limits or [refusal]
         return [*limits, refusal] if refusal.stage in (codes.LIMIT, codes.QUOTA) else limits
 
-    def _passing_causes(
+    def _temporary_causes(
         self, demand: JobDemand, limits: list[Why], short: Why | None, fit: FitRecord | None
     ) -> list[Why]:
         """Return the causes of a job that would fit its nodes if they were empty."""

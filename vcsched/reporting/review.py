@@ -59,7 +59,7 @@ class Review:
         earned = JOBS_PER_S * (ssn.steady - self._batch_at)
         self._batch_at, self._next_at = ssn.steady, ssn.steady + HOLDS_S
         self._credit = min(float(BURST), self._credit + earned)
-        self._enlist(ssn)
+        self._schedule_reviews(ssn)
         for key in list(islice(chain(self._urgent, self._after_node), BATCH)):
             if self._changed_codes(ssn, key) is not None:
                 self._next_at = ssn.steady
@@ -82,7 +82,7 @@ class Review:
             has_capability = bool(ssn.limits.over(job.queue_name))
             self._jobs.add(key, signature_of(job, job.verdict.code, has_capability=has_capability), self._version)
 
-    def _enlist(self, ssn: Session) -> None:
+    def _schedule_reviews(self, ssn: Session) -> None:
         """Give each group a turn after any change, and make all jobs urgent after that of a node."""
         if self._batch_version != self._version:
             self._batch_version, self._holds = self._version, _holds(ssn) if self._jobs.groups else []

@@ -37,7 +37,7 @@ _MOST_RETRIED = 1_000  # jobs of one queue whose pods start to ask for nodes in 
 def write_statuses(ssn: Session) -> None:
     """Write the phases, conditions and events of the jobs that changed in this session."""
     if ssn.cache.options.is_silent:
-        _keep(ssn)
+        _update_silently(ssn)
         return
     ssn.refusals.conclude()
     ssn.diagnoser.borrowers = Borrowers(ssn)
@@ -78,7 +78,7 @@ def _mark_again(ssn: Session, key: str) -> None:
     _mark_pods(ssn, job, ssn.diagnoser.diagnose(job))
 
 
-def _keep(ssn: Session) -> None:
+def _update_silently(ssn: Session) -> None:
     """Update only what later sessions depend on, the phases of jobs and the nominated nodes of pods. This is for a
     scheduler that reports nothing, as in a replay."""
     for job in list(ssn.touched.values()):
@@ -122,7 +122,7 @@ def _write_job(ssn: Session, job: Job) -> None:
     elif has_object:
         written = write_status(ssn, job, phase, found, why, told=told and unready)
     if unready and told and (has_object or whole):
-        _tell(ssn, job, why)
+        _record_events(ssn, job, why)
     elif written and phase not in WAITING and not unready:
         ssn.event(job, "Normal", REASON_SCHEDULED, "pod group is ready")
         if not waiting:  # the review and the reminders of further pods depend on the verdict
@@ -153,7 +153,7 @@ def _is_left_over(ssn: Session, job: Job) -> bool:
     return has_ended_owner(ssn.cache, job.obj.metadata)
 
 
-def _tell(ssn: Session, job: Job, why: Diagnosis) -> None:
+def _record_events(ssn: Session, job: Job, why: Diagnosis) -> None:
     """Record an event that says why a PodGroup waits. Under `wholeTexts`, also record Volcano's second event."""
     whole = ssn.compat.whole_texts
     text = texts.gang_message(job.counts[PENDING], job, whole=whole)

@@ -109,7 +109,7 @@ class ProtectedShare(Plugin):
             ssn.limited.add(self, self.limited)
             ssn.ledgers.add(self, self._accounts)
             if reclaims(ssn):
-                ssn.node_order.add(self, vector=self.score, reads="job", version=self._company)
+                ssn.node_order.add(self, vector=self.score, reads="job", version=self._protected_rows)
             if ssn.type_columns.typed:
                 refuse_types(self, ssn, OVER_TYPE_SHARE, self._full_types, has_types)
             if any(key < 0 and most < inf for each in accounts.values() for key, most in each.share.amounts.items()):
@@ -343,7 +343,7 @@ class ProtectedShare(Plugin):
 
     # ------------------------------------------------------------------ packing
 
-    def _company(self, ask: Ask) -> frozenset[int]:
+    def _protected_rows(self, ask: Ask) -> frozenset[int]:
         """Return the rows of the nodes with protected pods, for a protected pod that requests GPUs."""
         if not self.counts(ask.task) or not any(is_gpu(name) for name in ask.task.request.by_name):
             return frozenset()
@@ -351,7 +351,7 @@ class ProtectedShare(Plugin):
 
     def score(self, ask: Ask, nodes: Nodes) -> Any:
         """Keep protected pods together, so that reclaim can empty the other nodes."""
-        rows = self._company(ask)
+        rows = self._protected_rows(ask)
         if isinstance(nodes, OneNode):
             return _TOGETHER if nodes.row in rows else 0.0
         points = np.zeros(self._ssn.node_table.n)

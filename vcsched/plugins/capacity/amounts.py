@@ -72,10 +72,10 @@ class QueueAmounts:
             self.claims: Cells = [memoryview(column) for column in table.inqueue - table.elastic]
         else:
             self.held, self.claims = held.cells, held.claims
-        self._shares: list[float] = []  # of all queues, as they were when the session opened
+        self._opening_shares: list[float] = []  # of all queues, as they were when the session opened
         self.frozen: dict[int, Children] = {}  # queues with children, where their shares stay so until it ends
         if held is not None and ssn.compat.inner_shares_stand:
-            self._shares = shares(held.amounts, limits, tolerance).tolist()
+            self._opening_shares = shares(held.amounts, limits, tolerance).tolist()
             self.frozen = tree.below
         self.most, self.deserved, self.guarantee, self.named, self.nothing = limit_cells
         self.least: list[float] = tolerance.tolist()
@@ -90,7 +90,7 @@ class QueueAmounts:
         if self.ledger is None:
             return self._share(row)
         if self.frozen and row in self.frozen:
-            return self._shares[row]
+            return self._opening_shares[row]
         share = self.ledger.shares[row]
         if share == UNKNOWN:
             share = self.ledger.shares[row] = self._share(row)

@@ -67,23 +67,23 @@ class DeviceQuota:
                 most[column] = np.where(most[column, root[0]] == 0, capability[column], most[column])
         return limits._replace(most=most, capability=capability)
 
-    def excess(self, ssn: Session, books: QueueAmounts, queue: Queue, task: Task) -> Why | None:
+    def excess(self, ssn: Session, usage: QueueAmounts, queue: Queue, task: Task) -> Why | None:
         """Return why a pod's claims, or those that its queue shares with others, break a limit in a way that its
         request does not show, or None."""
-        for row in books.ways.get(queue.name, ()) if ssn.cluster.divided_charges else ():
-            owner, is_inside = books.tree.name_of[row], partial(_is_inside, books.tree, row)
-            if (why := excess_by_divided_charges(ssn, task, owner, is_inside, books.held, books.most)) is not None:
+        for row in usage.ways.get(queue.name, ()) if ssn.cluster.divided_charges else ():
+            owner, is_inside = usage.tree.name_of[row], partial(_is_inside, usage.tree, row)
+            if (why := excess_by_divided_charges(ssn, task, owner, is_inside, usage.held, usage.most)) is not None:
                 return why
         if not self._quotas or task.devices is None:
             return None
         written = [name for claim in task.devices.claims if claim.spec is not None for name in claim.spec.written]
-        for row in books.tree.ways.get(queue.name, ()):
-            quota, owner = self._quotas.get(row, {}), books.tree.name_of[row]
+        for row in usage.tree.ways.get(queue.name, ()):
+            quota, owner = self._quotas.get(row, {}), usage.tree.name_of[row]
             for name in [name for name in written if self._is_limited(quota, name)]:
                 if name not in quota:
                     return messages.CLASS_NOT_ALLOWED(queue=owner, deviceClass=amounts.class_of(name), resource=name)
                 is_in_no_request = ssn.compat.charges_requests and not ssn.total[ssn.space.index[name]]
-                if is_in_no_request and (claimed := _claimed(ssn, books.tree, row, task, name)) > quota[name]:
+                if is_in_no_request and (claimed := _claimed(ssn, usage.tree, row, task, name)) > quota[name]:
                     limit, total = amounts.text(quota[name]), amounts.text(claimed)
                     return messages.OVER_DEVICE_LIMIT(queue=owner, resource=name, limit=limit, total=total)
         return None

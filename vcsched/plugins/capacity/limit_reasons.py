@@ -20,8 +20,8 @@ if TYPE_CHECKING:
 class LimitReasons:
     """Those of one session."""
 
-    def __init__(self, ssn: Session, books: QueueAmounts) -> None:
-        self._books = books
+    def __init__(self, ssn: Session, amounts: QueueAmounts) -> None:
+        self._amounts = amounts
         self._column = ssn.space.index
         self._capability = ssn.limits.stated
 
@@ -30,17 +30,17 @@ class LimitReasons:
     ) -> tuple[int, list[Excess]]:
         """The first queue on the way to the root that has an excess, as a row, and the excess. `claimed`: what admitted
         jobs still lack counts, too."""
-        column, books = self._column, self._books
+        column, amounts = self._column, self._amounts
 
         def taken(row: int, name: str) -> float:
             c = column[name]
-            return books.held[c][row] + (books.claims[c][row] if claimed else 0.0)
+            return amounts.held[c][row] + (amounts.claims[c][row] if claimed else 0.0)
 
         def most(row: int, name: str) -> float:
-            return books.most[column[name]][row]
+            return amounts.most[column[name]][row]
 
         asked = {name: amount for name, amount in asked.items() if name in column}
-        for row in books.ways.get(queue.name, ()):
+        for row in amounts.ways.get(queue.name, ()):
             found = excesses(asked, partial(taken, row), partial(most, row))
             if found:
                 return row, found
@@ -49,12 +49,12 @@ class LimitReasons:
     def of_excess(self, queue: Queue, row: int, found: list[Excess], needs: Needs) -> Why | None:
         """Its capability, or what others below the same parent are guaranteed."""
         if capped := [e for e in found if e.limit == self._capability[self._column[e.name], row]]:
-            return over_limit(self._called(queue, row), capped, needs)
+            return over_limit(self._title(queue, row), capped, needs)
         excess = dearest(found)
-        guarantee = self._books.guarantee[self._column[excess.name]]
-        others = {name: guarantee[other] for name, other in self._books.tree.siblings(row).items()}
-        return guaranteed_away(self._called(queue, row), excess, needs, others)
+        guarantee = self._amounts.guarantee[self._column[excess.name]]
+        others = {name: guarantee[other] for name, other in self._amounts.tree.siblings(row).items()}
+        return guaranteed_away(self._title(queue, row), excess, needs, others)
 
-    def _called(self, queue: Queue, row: int) -> str:
+    def _title(self, queue: Queue, row: int) -> str:
         """`alice`, or `team (above alice)`."""
-        return queue.name if row == queue.row else f"{self._books.tree.name_of[row]} (above {queue.name})"
+        return queue.name if row == queue.row else f"{self._amounts.tree.name_of[row]} (above {queue.name})"

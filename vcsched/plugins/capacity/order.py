@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from vcsched.queues.tree import Children, Path
 
 
-Place = tuple[float, ...]
+ShareKey = tuple[float, ...]
 """What the shares of a queue and those above it come to, from the root down."""
 
 
@@ -23,14 +23,14 @@ class QueueOrder:
     """Higher priority, then the smaller share; in a tree, the shares of the first ancestors in which the queues
     differ are compared."""
 
-    def __init__(self, books: QueueAmounts) -> None:
-        self._books = books
-        self._paths = books.tree.paths
-        self._below = books.tree.below
+    def __init__(self, amounts: QueueAmounts) -> None:
+        self._amounts = amounts
+        self._paths = amounts.tree.paths
+        self._below = amounts.tree.below
         # by the parents of two queues which of these comes first, where that stands until the session ends
-        self._apart: dict[Path, int] | None = {} if books.frozen else None
-        self._places: dict[int, Place] = {}  # of the queues above others, by row
-        self._are_sorted: bool | None = None  # not known before somebody asks
+        self._by_parents: dict[Path, int] | None = {} if amounts.frozen else None
+        self._ancestor_keys: dict[int, ShareKey] = {}  # of the queues above others, by row
+        self._is_sortable: bool | None = None  # not known before somebody asks
 
     def first(self, a: Queue, b: Queue) -> int:
         """Queues without a hierarchy."""
@@ -52,13 +52,13 @@ class QueueOrder:
         parents = here[-2], there[-2]
         if parents[0] == parents[1]:
             return self._by_share(a.row, b.row)
-        if self._apart is None:
+        if self._by_parents is None:
             return self._by_first_difference(here, there)
-        answer = self._apart.get(parents)
+        answer = self._by_parents.get(parents)
         if answer is None:
             answer = self._by_first_difference(here, there)
             if here[-2] not in there and there[-2] not in here:
-                self._apart[parents] = answer
+                self._by_parents[parents] = answer
         return answer
 
     def _by_first_difference(self, here: Path, there: Path) -> int:
@@ -69,7 +69,7 @@ class QueueOrder:
 
     def key(self, queue: Queue) -> tuple[int, float, bool]:
         """Sorts queues alone."""
-        return -queue.priority, self._books.share(queue.row), self._books.nothing[queue.row]
+        return -queue.priority, self._amounts.share(queue.row), self._amounts.nothing[queue.row]
 
     # ------------------------------------------------------------------ sorted
 
@@ -85,58 +85,58 @@ class QueueOrder:
     def key_of_victims(self, preemptor: Queue, victims: Collection[Queue]) -> Callable[[Queue], Any] | None:
         """Sorts queues that lose victims to this one: the last comes first. None where comparing them is the only
         way."""
-        if preemptor.name not in self._paths or not (self._can_sort() or self._are_apart(victims)):
+        if preemptor.name not in self._paths or not (self._can_sort() or self._can_sort_some(victims)):
             return None
         own = self._paths[preemptor.name]
-        return lambda queue: (_common(self._paths[queue.name], own), self._key_in_tree(queue))
+        return lambda queue: (_common_ancestors(self._paths[queue.name], own), self._key_in_tree(queue))
 
     def _can_sort(self) -> bool:
         """Whether shares of queues with children stand, and none of these equals a sibling. Otherwise three queues may
         come before each other in a ring: those below equal ones go by their age, and by shares among themselves."""
-        if self._are_sorted is None:
-            tree = self._books.tree
-            self._are_sorted = (
-                self._apart is not None and not tree.faults and all(map(self._differ, tree.below.values()))
+        if self._is_sortable is None:
+            tree = self._amounts.tree
+            self._is_sortable = (
+                self._by_parents is not None and not tree.faults and all(map(self._have_no_ties, tree.below.values()))
             )
-        return self._are_sorted
+        return self._is_sortable
 
-    def _are_apart(self, queues: Collection[Queue]) -> bool:
+    def _can_sort_some(self, queues: Collection[Queue]) -> bool:
         """The same of these queues alone, as things stand: none of them is below one whose share equals a sibling's."""
-        if self._apart is None:
+        if self._by_parents is None:
             return False
         first: dict[tuple[int, float, bool], int] = {}
         for queue in queues:
             path = self._paths.get(queue.name, ())
             for above, row in pairwise(path):
-                other = first.setdefault((above, *self._part(row)), row)
+                other = first.setdefault((above, *self._share_of(row)), row)
                 if other != row and (row in self._below or other in self._below):
                     return False
             if not path:
                 return False
         return True
 
-    def _differ(self, children: Children) -> bool:
+    def _have_no_ties(self, children: Children) -> bool:
         """Whether each of them that has children will differ from all others until the session ends."""
-        parts, nothing = {self._part(queue.row) for queue in children.inner}, self._books.nothing
+        parts, nothing = {self._share_of(queue.row) for queue in children.inner}, self._amounts.nothing
         if len(parts) < len(children.inner):
             return False
-        return not parts or all(nothing[leaf.row] and self._part(leaf.row) not in parts for leaf in children.leaves)
+        return not parts or all(nothing[leaf.row] and self._share_of(leaf.row) not in parts for leaf in children.leaves)
 
-    def _key_in_tree(self, queue: Queue) -> tuple[int, bool, Place, int, float, str]:
+    def _key_in_tree(self, queue: Queue) -> tuple[int, bool, ShareKey, int, float, str]:
         """Equal to `first_in_tree`, then the older one."""
-        own: Place = self._part(queue.row)
+        own: ShareKey = self._share_of(queue.row)
         is_inner = queue.row in self._below
         if is_inner:
             return -queue.priority, is_inner, own, queue.borrowed_at, queue.created, queue.name
         path = self._paths[queue.name]
         parent = path[-2] if len(path) > 1 else -1
-        above = self._places.get(parent)
+        above = self._ancestor_keys.get(parent)
         if above is None:
-            above = self._places[parent] = tuple([each for row in path[:-1] for each in self._part(row)])
+            above = self._ancestor_keys[parent] = tuple([each for row in path[:-1] for each in self._share_of(row)])
         return -queue.priority, is_inner, above + own, queue.borrowed_at, queue.created, queue.name
 
-    def _part(self, row: int) -> tuple[float, bool]:
-        return self._books.share(row), self._books.nothing[row]
+    def _share_of(self, row: int) -> tuple[float, bool]:
+        return self._amounts.share(row), self._amounts.nothing[row]
 
     # ------------------------------------------------------------------ victims
 
@@ -146,17 +146,17 @@ class QueueOrder:
         near, far, own = (self._paths.get(queue.name) for queue in (left, right, preemptor))
         if near is None or far is None or own is None:
             return 0
-        return compare(_common(far, own), _common(near, own)) or -self.first_in_tree(left, right)
+        return compare(_common_ancestors(far, own), _common_ancestors(near, own)) or -self.first_in_tree(left, right)
 
     def _by_share(self, a: int, b: int) -> int:
-        books = self._books
-        share, other = books.share(a), books.share(b)
+        amounts = self._amounts
+        share, other = amounts.share(a), amounts.share(b)
         if share != other:
             return -1 if share < other else 1
-        return compare(books.nothing[a], books.nothing[b])
+        return compare(amounts.nothing[a], amounts.nothing[b])
 
 
-def _common(a: Path, b: Path) -> int:
+def _common_ancestors(a: Path, b: Path) -> int:
     """How many ancestors two queues share."""
     count, most = 0, min(len(a), len(b)) - 1
     while count < most and a[count] == b[count]:

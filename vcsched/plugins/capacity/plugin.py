@@ -64,7 +64,7 @@ class Capacity(Plugin):
 
     _ssn: Session
     _tree: Tree
-    _written: QueueBounds
+    _unscaled: QueueBounds
     _limits: QueueBounds
     _parts: FloatArray  # see `with_parts`
     _tolerance: FloatArray
@@ -80,10 +80,10 @@ class Capacity(Plugin):
         if self._level < 0:
             self._level = args.unusable(_LEVEL, self._level, "0 or more", 0)
         self._devices = DeviceQuota(args)
-        self._grown_for: object = None  # what the tree was made from
-        self._seen: object = None  # what the limits were computed from
+        self._tree_version: object = None  # what the tree was made from
+        self._limits_version: object = None  # what the limits were computed from
         self._left: list[float] | None = None  # what they were cut to
-        self._told: frozenset[str] = frozenset()
+        self._logged_faults: frozenset[str] = frozenset()
         self._guarantees = Guarantees()
         self._crowding = Crowding()
         self._gauges = QueueGauges()
@@ -94,35 +94,35 @@ class Capacity(Plugin):
         self._ssn = ssn
         self._stateless_is_closed = ssn.compat.stateless_queue_closed
         self._column = ssn.space.index
-        self._renew(ssn)
+        self._update_limits(ssn)
         self._guarantees.begin(ssn)
         self._crowding.begin(ssn, self._pool_weights)
-        self._stopped = self._fault_of_all(ssn) if ssn.compat.queue_fault_blocks_all else ""
+        self._global_fault = self._fault_of_all(ssn) if ssn.compat.queue_fault_blocks_all else ""
         if self._held is not None:
             self._held.begin(ssn)
-        self._share_out(ssn)
-        books = self._books = QueueAmounts(
+        self._scale_deserved(ssn)
+        amounts = self._books = QueueAmounts(
             ssn, self._tree, self._held, self._limits, self._limit_cells, self._tolerance
         )
-        if books.ledger is not None:
-            ssn.ledgers.add(self, books.ledger)
-        if self._stopped:
-            books.ways = {}
-        self._reasons = LimitReasons(ssn, books)
-        self._hints.begin(ssn, books, is_stopped=bool(self._stopped))
-        self._register(ssn, books)
+        if amounts.ledger is not None:
+            ssn.ledgers.add(self, amounts.ledger)
+        if self._global_fault:
+            amounts.ways = {}
+        self._reasons = LimitReasons(ssn, amounts)
+        self._hints.begin(ssn, amounts, is_stopped=bool(self._global_fault))
+        self._register(ssn, amounts)
 
     def close(self, ssn: Session) -> None:
         """Write the gauges of queues, each with the amounts of its descendants."""
         self._gauges.leave(ssn, numbers_of(ssn, self._tree, self._limits, self._tolerance))
 
-    def _register(self, ssn: Session, books: QueueAmounts) -> None:
-        order = QueueOrder(books)
-        reclaim = self._reclaim = Reclaim(ssn, books, self._level, self._parts, self._crowding)
+    def _register(self, ssn: Session, amounts: QueueAmounts) -> None:
+        order = QueueOrder(amounts)
+        reclaim = self._reclaim = Reclaim(ssn, amounts, self._level, self._parts, self._crowding)
         if not ssn.limits.is_hierarchical:
             ssn.queue_order.add(self, order.first, key=order.key)
-        elif not self._stopped:
-            tree_queue = partial(TreeQueue, books, ssn.queues.get(ROOT))
+        elif not self._global_fault:
+            tree_queue = partial(TreeQueue, amounts, ssn.queues.get(ROOT))
             waiting = order.waiting if ssn.compat.inner_shares_stand else tree_queue
             ssn.queue_order.add(self, order.first_in_tree, waiting=waiting)
             ssn.victim_queue_order.add(self, order.closer_first, key=order.key_of_victims)
@@ -137,7 +137,7 @@ class Capacity(Plugin):
         )
         # with levels of ancestors it depends on what the two queues share
         traits = VictimPolicyTraits.of_shares(
-            spares, None if self._level else TakesBack(self.claims, reclaim.owes, books.lacks)
+            spares, None if self._level else TakesBack(self.claims, reclaim.owes, amounts.lacks)
         )
         ssn.reclaimable.add(self, reclaim.victims, traits)
         of_gangs = VictimPolicyTraits(judges_each=True, judges_alike=True, counts_gone=True)
@@ -147,39 +147,39 @@ class Capacity(Plugin):
 
     # ------------------------------------------------------------------ tree and limits
 
-    def _renew(self, ssn: Session) -> None:
+    def _update_limits(self, ssn: Session) -> None:
         """Compute tree and limits again, if something they depend on has changed."""
         table, queues, is_tree = ssn.queue_table, ssn.queues, ssn.limits.is_hierarchical
-        grown_for = (table.n, ssn.space.version, ssn.cluster.global_version)
+        tree_version = (table.n, ssn.space.version, ssn.cluster.global_version)
         ssn.usable.refresh()
         lost = np.where(table.guarantee[:, : table.n].any(axis=1), ssn.usable.out_of_service, 0.0)
-        seen = ([*ssn.total.tolist(), *lost.tolist()], grown_for)
-        if seen == self._seen:
+        version = ([*ssn.total.tolist(), *lost.tolist()], tree_version)
+        if version == self._limits_version:
             return
-        self._seen, self._left = seen, None
+        self._limits_version, self._left = version, None
         self._tolerance = np.array([tolerance(name) for name in ssn.space.names])
-        if grown_for != self._grown_for:
-            self._grown_for = grown_for
+        if tree_version != self._tree_version:
+            self._tree_version = tree_version
             self._tree = ssn.limits.tree()
             self._held = TreeUsage(ssn, self._tree) if self._tree.levels else None
         if is_tree:
-            self._written = tree_limits(ssn, self._tree, queues.values(), self._tolerance)
+            self._unscaled = tree_limits(ssn, self._tree, queues.values(), self._tolerance)
         else:
-            self._written = flat_limits(ssn, queues.values(), self._tolerance)
-        self._written = self._devices.device_limits(ssn, self._tree, self._written)
+            self._unscaled = flat_limits(ssn, queues.values(), self._tolerance)
+        self._unscaled = self._devices.device_limits(ssn, self._tree, self._unscaled)
         if not ssn.compat.shares_are_limits:
             is_sound = np.isin(np.arange(table.n), [path[-1] for path in self._tree.paths.values()])
-            self._guarantees.set_amounts(np.where(is_sound, self._written.guarantee, 0.0))
-            self._guarantees.set_tree(self._tree.levels, self._tree.paths, self._written.most)
-        told = frozenset(self._tree.faults.values())
-        for sentence in sorted(told - self._told):
+            self._guarantees.set_amounts(np.where(is_sound, self._unscaled.guarantee, 0.0))
+            self._guarantees.set_tree(self._tree.levels, self._tree.paths, self._unscaled.most)
+        faults = frozenset(self._tree.faults.values())
+        for sentence in sorted(faults - self._logged_faults):
             log.warning("plugin capacity: %s; the jobs of the queues concerned wait", sentence)
-        self._told = told
+        self._logged_faults = faults
 
-    def _share_out(self, ssn: Session) -> None:
+    def _scale_deserved(self, ssn: Session) -> None:
         """Cut what queues deserve to what outages and other schedulers leave. A resource is cut only if they request
         more than that within what they deserve: until then, borrowers bear the loss."""
-        levels, deserved = self._tree.levels, self._written.deserved
+        levels, deserved = self._tree.levels, self._unscaled.deserved
         top = levels[0][0] if levels else np.flatnonzero(ssn.queue_table.alive[: ssn.queue_table.n])
         left = np.array(left_by_others(ssn, self._held.of_all() if self._held is not None else None))
         is_short = left < np.minimum(ssn.total, deserved[:, top].sum(axis=1))
@@ -188,7 +188,7 @@ class Capacity(Plugin):
         left = np.where(is_short, left, ssn.total)
         if left.tolist() == self._left:
             return
-        self._left, cut = left.tolist(), self._written.within(left, ssn.total, top)
+        self._left, cut = left.tolist(), self._unscaled.within(left, ssn.total, top)
         self._limits = cut._replace(deserved=np.minimum(ssn.type_columns.with_sums(cut.deserved), deserved))
         self.deserved = self._parts = with_parts(ssn, self._tree, self._limits)
         self._limit_cells = LimitCells.of(self._limits)
@@ -212,10 +212,10 @@ class Capacity(Plugin):
         for row in self._tree.below:
             queue = ssn.queues[self._tree.name_of[row]]
             if queue.jobs:
-                return self._inner(queue)
+                return self._parent_fault(queue)
         return ""
 
-    def _inner(self, queue: Queue) -> str:
+    def _parent_fault(self, queue: Queue) -> str:
         inner, leaves = self._tree.below[queue.row]
         below = sorted(child.name for child in leaves or inner)
         shown = ", ".join(below[:3]) + (", …" if len(below) > 3 else "")
@@ -225,9 +225,9 @@ class Capacity(Plugin):
         """Why no job of this queue can be scheduled; "" if they can."""
         if queue.name in self._books.ways:
             return ""
-        if self._stopped:
-            return self._stopped
-        return self._tree.faults.get(queue.name) or self._inner(queue)
+        if self._global_fault:
+            return self._global_fault
+        return self._tree.faults.get(queue.name) or self._parent_fault(queue)
 
     def _is_open(self, queue: Queue) -> bool:
         return queue.is_open(self._stateless_is_closed)
@@ -320,10 +320,10 @@ class Capacity(Plugin):
     def _is_entitled(self, queue: Queue, wanted: dict[int, float]) -> bool:
         if not self._is_open(queue) or queue.name not in self._books.ways:
             return False
-        books, row = self._books, queue.row
-        if any(books.held[c][row] + amount > books.most[c][row] for c, amount in wanted.items()):
+        amounts, row = self._books, queue.row
+        if any(amounts.held[c][row] + amount > amounts.most[c][row] for c, amount in wanted.items()):
             return False
-        return any(books.may_reclaim(each, wanted) for each in self._deserving(queue))
+        return any(amounts.may_reclaim(each, wanted) for each in self._deserving(queue))
 
     def wants(self, queue: Queue) -> bool:
         """Whether the queue may reclaim room for any task at all."""
@@ -339,11 +339,11 @@ class Capacity(Plugin):
         """Whether a queue deserves what it holds now, in what such a pod asks: it could reclaim the room of one."""
         if not self._is_open(home) or home.name not in self._books.ways:
             return False
-        books, row = self._books, home.row
+        amounts, row = self._books, home.row
         wanted = total_of([victim.as_pending()])
-        if any(books.held[column][row] > books.most[column][row] for column in wanted):
+        if any(amounts.held[column][row] > amounts.most[column][row] for column in wanted):
             return False
-        return books.may_reclaim(row, wanted, are_held=True)
+        return amounts.may_reclaim(row, wanted, are_held=True)
 
     # ------------------------------------------------------------------ admission
 
@@ -364,8 +364,8 @@ class Capacity(Plugin):
             return PERMIT
         if not self._type_filter.admits(job):
             return REJECT
-        books = self._books
-        if books.admits(queue.name, [(self._column.get(name), amount) for name, amount in job.min_resources.items()]):
+        amounts = self._books
+        if amounts.admits(queue.name, [(self._column.get(name), amount) for name, amount in job.min_resources.items()]):
             return PERMIT
         row, found = self._reasons.first_excess(queue, job.min_resources, claimed=True)
         self._ssn.retry_on_hint(job, self._hints.of_job(row, found[0]) if found else None)

@@ -19,21 +19,21 @@ if TYPE_CHECKING:
 class RetryHints:
     """Outlives sessions, since what it gives is asked for in later ones; `begin` tells it their books."""
 
-    _books: QueueAmounts
+    _amounts: QueueAmounts
 
-    def begin(self, ssn: Session, books: QueueAmounts, *, is_stopped: bool) -> None:
+    def begin(self, ssn: Session, amounts: QueueAmounts, *, is_stopped: bool) -> None:
         """A session opens. `is_stopped`: one fault stops the jobs of all queues."""
-        self._books = books
+        self._amounts = amounts
         self._cluster = ssn.cluster
         self._column = ssn.space.index
         self._is_stopped = is_stopped
 
     def of_task(self, queue: Queue, task: Task) -> RetryHint | None:
         """Of the resource, and where on the way up, that refuses a task; None if none does."""
-        books = self._books
-        for row in books.ways.get(queue.name, ()):
+        amounts = self._amounts
+        for row in amounts.ways.get(queue.name, ()):
             for column, amount in task.request.items:
-                if amount > 0 and column != PODS and books.held[column][row] + amount > books.most[column][row]:
+                if amount > 0 and column != PODS and amounts.held[column][row] + amount > amounts.most[column][row]:
                     return RetryHint(partial(self._free, row, column), amount, ("free", row, column))
         return None
 
@@ -50,7 +50,7 @@ class RetryHints:
         return STANDS
 
     def _free(self, row: int, column: int) -> float:
-        return self._books.most[column][row] - self._books.held[column][row]
+        return self._amounts.most[column][row] - self._amounts.held[column][row]
 
     def _unclaimed(self, row: int, column: int) -> float:
-        return self._free(row, column) - self._books.claims[column][row]
+        return self._free(row, column) - self._amounts.claims[column][row]

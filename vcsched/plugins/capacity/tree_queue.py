@@ -29,16 +29,16 @@ class TreeQueue:
     """Only the queue that was popped last may be pushed. Queues that may have no jobs, since they are faulty or have
     queues below them, come last."""
 
-    def __init__(self, books: QueueAmounts, root: Queue | None, waiting: Collection[Queue]) -> None:
-        self._books = books
-        self._tree = books.tree
+    def __init__(self, amounts: QueueAmounts, root: Queue | None, waiting: Collection[Queue]) -> None:
+        self._amounts = amounts
+        self._tree = amounts.tree
         self._waiting = rows_of(waiting)
         self._branches: dict[int, list[Entry]] = {}  # heaps of children, by row
         top = [self._entry(queue) for queue in self._tree.queues_at(self._waiting & self._tree.jobless_rows)]
         if root is not None and self._waiting & self._tree.rows_below[root.row]:
             top.append(self._entry(root, is_branch=root.row in self._tree.below))
         heapify(top)
-        self._way = [top]
+        self._heaps = [top]
         """The heaps from the top down to where the next queue is, or the last one was."""
         self._is_found = False
 
@@ -50,7 +50,7 @@ class TreeQueue:
         return len(self) > 0
 
     def push(self, queue: Queue) -> None:
-        heappush(self._way[-1], self._entry(queue))
+        heappush(self._heaps[-1], self._entry(queue))
 
     def pop(self) -> Queue:
         """Remove and return the first queue; IndexError when empty."""
@@ -65,25 +65,25 @@ class TreeQueue:
             self._go_up()
             self._go_down()
             self._is_found = True
-        return self._way[-1]
+        return self._heaps[-1]
 
     def _go_up(self) -> None:
         """Put the ancestors of the last queue in order again."""
-        way = self._way
-        while len(way) > 1:
-            if not way.pop():
-                heappop(way[-1])
+        heaps = self._heaps
+        while len(heaps) > 1:
+            if not heaps.pop():
+                heappop(heaps[-1])
                 continue
-            queue: Queue = way[-1][0][QUEUE]
-            share: float = way[-1][0][SHARE]
-            if self._tree.has_ranks or self._books.share(queue.row) != share:
-                heapreplace(way[-1], self._entry(queue, is_branch=True))
+            queue: Queue = heaps[-1][0][QUEUE]
+            share: float = heaps[-1][0][SHARE]
+            if self._tree.has_ranks or self._amounts.share(queue.row) != share:
+                heapreplace(heaps[-1], self._entry(queue, is_branch=True))
 
     def _go_down(self) -> None:
-        way = self._way
-        while way[-1] and way[-1][0][IS_BRANCH]:
-            queue: Queue = way[-1][0][QUEUE]
-            way.append(self._branch(queue.row))
+        heaps = self._heaps
+        while heaps[-1] and heaps[-1][0][IS_BRANCH]:
+            queue: Queue = heaps[-1][0][QUEUE]
+            heaps.append(self._branch(queue.row))
 
     def _branch(self, row: int) -> list[Entry]:
         heap = self._branches.get(row)
@@ -106,10 +106,10 @@ class TreeQueue:
         return inner + [self._entry(queue) for queue in tree.queues_at(left)]
 
     def _entry(self, queue: Queue, *, is_branch: bool = False) -> Entry:
-        row, books = queue.row, self._books
+        row, amounts = queue.row, self._amounts
         priority = -queue.priority
         if is_branch and self._tree.has_ranks:
             priority = self._branch(row)[0][PRIORITY]  # the highest below
         rank = 0 if is_branch or queue not in self._tree.jobless else 1 + (queue.name in self._tree.faults)
-        share, nothing = books.share(row), books.nothing[row]
+        share, nothing = amounts.share(row), amounts.nothing[row]
         return priority, rank, share, nothing, queue.borrowed_at, queue.created, queue.name, queue, is_branch

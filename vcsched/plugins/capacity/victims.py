@@ -34,20 +34,20 @@ class Reclaim:
     """Judges candidates in one session. `level` is the number of ancestors that are considered. `parts` are those
     of `limits.with_parts`: what a queue holds beyond its part of a GPU type goes to one that stays within its own."""
 
-    def __init__(self, ssn: Session, books: QueueAmounts, level: int, parts: FloatArray, crowding: Crowding) -> None:
+    def __init__(self, ssn: Session, amounts: QueueAmounts, level: int, parts: FloatArray, crowding: Crowding) -> None:
         self._ssn, self._parts, self._crowding = ssn, parts, crowding
-        self._has_parts = parts is not books.limits.deserved
-        self._books, self._rivals = books, ContestedTypes(ssn)
-        self._level = level if books.tree.levels else 0
-        root = books.tree.paths.get(ROOT)
+        self._has_parts = parts is not amounts.limits.deserved
+        self._amounts, self._rivals = amounts, ContestedTypes(ssn)
+        self._level = level if amounts.tree.levels else 0
+        root = amounts.tree.paths.get(ROOT)
         self._root = root[0] if root else -1
 
     def victims(self, reclaimer: Task, candidates: Sequence[Task]) -> Victims:
         """The candidates that may be evicted, in the order of eviction."""
         home = reclaimer.job.queue if reclaimer.job is not None else None
-        if home is None or home.name not in self._books.ways:
+        if home is None or home.name not in self._amounts.ways:
             return (), REJECT
-        least = self._books.least
+        least = self._amounts.least
         asked = reclaimer.request.most or reclaimer.request
         wanted = {column for column, amount in asked.items if amount >= least[column] and column != PODS}
         helps: dict[Request, bool] = {}  # many pods ask for the same
@@ -62,7 +62,7 @@ class Reclaim:
         chosen: list[Task] = []
         for task in as_things_stand(self._ssn, reclaimer, helping):
             queue = task.job.queue if task.job is not None else None
-            if queue is None or queue.name not in self._books.tree.paths:
+            if queue is None or queue.name not in self._amounts.tree.paths:
                 continue
             rest = self._rest(rests, queue.row)
             if not self._keeps_guarantee(task.request, queue.row, rest):
@@ -89,13 +89,13 @@ class Reclaim:
         their queue. Whether a pod crowds a pool is left to `victims`, which is then asked too."""
         if evictor.kind == "gangpreempt":
             return candidates, PERMIT
-        if evictor.job.queue is None or evictor.job.queue.name not in self._books.ways:
+        if evictor.job.queue is None or evictor.job.queue.name not in self._amounts.ways:
             return (), REJECT
         rests: dict[int, Rest] = {}
         chosen = []
         for task in candidates:
             queue = task.job.queue if task.job is not None else None
-            if queue is None or queue.name not in self._books.tree.paths:
+            if queue is None or queue.name not in self._amounts.tree.paths:
                 continue
             row, rest = queue.row, self._rest(rests, queue.row)
             if not self._keeps_guarantee(task.request, row, rest):
@@ -108,18 +108,18 @@ class Reclaim:
     def could_spare(self, queue: Queue, request: Request) -> bool:
         """Whether anybody may take such a task from the queue as things stand."""
         row = queue.row
-        if queue.name not in self._books.tree.paths:
+        if queue.name not in self._amounts.tree.paths:
             return False
-        rest = self._books.copy_of(row)
+        rest = self._amounts.copy_of(row)
         return self._keeps_guarantee(request, row, rest) and self._has_surplus(request, row, rest)
 
     def owes(self, queue: Queue, request: Request) -> bool:
         """Whether a queue could lose such a pod if it held one more. That the other asks for some of the same is known:
         else it would not have lost any."""
-        books, row = self._books, queue.row
-        if queue.name not in books.tree.paths:
+        amounts, row = self._amounts, queue.row
+        if queue.name not in amounts.tree.paths:
             return False
-        rest = books.copy_of(row)
+        rest = amounts.copy_of(row)
         for column, amount in request.items:
             rest[column] += amount
         if not self._keeps_guarantee(request, row, rest):
@@ -128,16 +128,16 @@ class Reclaim:
 
     def under_limit(self, queue: Queue, task: Task) -> Limit | None:
         """That of the first queue on the way up that may not hold the task besides; the others may lack more."""
-        books = self._books
+        amounts = self._amounts
         short = [
             (row, column)
-            for row in books.ways.get(queue.name, ())
+            for row in amounts.ways.get(queue.name, ())
             for column, amount in task.request.items
-            if amount > 0 and column != PODS and books.held[column][row] + amount > books.most[column][row]
+            if amount > 0 and column != PODS and amounts.held[column][row] + amount > amounts.most[column][row]
         ]
         if not short:
             return None
-        first, paths = short[0][0], books.tree.paths
+        first, paths = short[0][0], amounts.tree.paths
         below = [each for each in self._ssn.queues.values() if first in paths.get(each.name, ())]
         return Limit(below, {column for _, column in short})
 
@@ -146,23 +146,23 @@ class Reclaim:
     def _rest(self, rests: dict[int, Rest], row: int) -> Rest:
         rest = rests.get(row)
         if rest is None:
-            rest = rests[row] = self._books.copy_of(row)
+            rest = rests[row] = self._amounts.copy_of(row)
         return rest
 
     def _keeps_guarantee(self, request: Request, row: int, rest: Rest) -> bool:
         """Whether the queue still has its guarantee without such a task."""
-        books = self._books
-        for column, guarantee in enumerate(books.guarantee):
+        amounts = self._amounts
+        for column, guarantee in enumerate(amounts.guarantee):
             due = guarantee[row]
             if due > 0 and column in self._rivals.columns.typed and column not in dict(request.items):
                 continue  # the guarantee of one GPU type protects no other
-            if due > 0 and due - (rest[column] - dict(request.items).get(column, 0.0)) >= books.least[column]:
+            if due > 0 and due - (rest[column] - dict(request.items).get(column, 0.0)) >= amounts.least[column]:
                 return False
         return True
 
     def _is_undeserved(self, request: Request, row: int) -> bool:
         """Whether the queue deserves none of the resources that the task requests; `pods` counts if it is deserved."""
-        deserved, least = self._books.deserved, self._books.least
+        deserved, least = self._amounts.deserved, self._amounts.least
         for column, amount in request.items:
             if amount >= least[column] and deserved[column][row] >= least[column]:
                 return False
@@ -171,13 +171,13 @@ class Reclaim:
     def _gives_way(self, reclaimer: Request, victim: Request, row: int, rest: Rest) -> bool:
         """Whether the queue holds too much for this reclaimer. If it names GPU types, only the reclaimer's count, and
         it keeps those within its amounts while it borrows another of them."""
-        rivals, books = self._rivals, self._books
+        rivals, amounts = self._rivals, self._amounts
         common = rivals.common(reclaimer, victim) if victim.types is not None else []
-        if not any(books.named[each][row] for column in common for each in rivals.columns.members(column)):
+        if not any(amounts.named[each][row] for column in common for each in rivals.columns.members(column)):
             return self._exceeds(victim, row, rest)
 
         def is_over(column: int) -> bool:
-            return rest[column] > books.deserved[column][row]
+            return rest[column] > amounts.deserved[column][row]
 
         return any(rivals.gives_way(victim, c, is_over) and not rivals.has_own_type(victim, c, is_over) for c in common)
 
@@ -185,9 +185,9 @@ class Reclaim:
         """Whether the queue exceeds its part of the reclaimer's GPU types, and `home` stays within its own."""
         if not self._has_parts:
             return False
-        rivals, parts, held = self._rivals, self._parts, self._books.held
+        rivals, parts, held = self._rivals, self._parts, self._amounts.held
         columns = [column for column in rivals.common(reclaimer.request, victim) if column in rivals.columns.typed]
-        way, most = self._books.ways[home.name], self._books.most
+        way, most = self._amounts.ways[home.name], self._amounts.most
         columns += rivals.remaining(reclaimer, victim, lambda c: min([most[c][r] - held[c][r] for r in way]))
         for column in columns:
             owed = float(parts[column, home.row]) - held[column][home.row]
@@ -215,7 +215,7 @@ class Reclaim:
 
     def _exceeds(self, request: Request, row: int, rest: Rest) -> bool:
         """Whether the queue holds more than it deserves of some resource that the task requests."""
-        deserved, named = self._books.deserved, self._books.named
+        deserved, named = self._amounts.deserved, self._amounts.named
         for column, amount in request.items:
             if amount > 0 and column != PODS and named[column][row] and rest[column] > deserved[column][row]:
                 return True
@@ -226,7 +226,7 @@ class Reclaim:
         deserves."""
         if not self._level or queue is home:
             return False
-        near = self._books.tree.near
+        near = self._amounts.tree.near
         shared = set(near(home, self._level)).intersection(near(queue, self._level))
         return bool(shared) and self._is_undeserved(reclaimer.request, home.row)
 
@@ -235,7 +235,7 @@ class Reclaim:
     ) -> list[Rest] | None:
         """What the considered ancestors still hold; None if one of them holds no more than it deserves."""
         asked: list[Rest] = []
-        tree = self._books.tree
+        tree = self._amounts.tree
         for level in range(1, self._level + 1):
             row = tree.ancestor(queue, level)
             if row is None or row == self._root or row == tree.ancestor(home, level):

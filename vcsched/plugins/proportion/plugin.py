@@ -401,7 +401,7 @@ class Proportion(Plugin):
             return ""
         needs, held = needs_of(task.job), partial(self._held, queue.row)
         if found := excesses(needs.limited(), held, partial(self._most, queue.row)):
-            return self._why_no_more(queue, found, needs) or ""
+            return self._why_at_limit(queue, found, needs) or ""
         found = excesses(
             needs.limited(), held, lambda name: held(name) + self._left(False, queue.row, self._column[name])
         )
@@ -424,7 +424,7 @@ class Proportion(Plugin):
                     return "pods of another queue were just deleted, and count for its share for up to 2 minutes"
         return ""
 
-    def _why_no_more(self, queue: Queue, found: list[Excess], needs: Needs) -> Why | None:
+    def _why_at_limit(self, queue: Queue, found: list[Excess], needs: Needs) -> Why | None:
         """Of the most that a queue may use: its capability, or what others are guaranteed."""
         capability, column = self._ssn.limits.stated, self._column
         if capped := [e for e in found if e.name in column and e.limit == capability[column[e.name], queue.row]]:
@@ -460,7 +460,7 @@ class Proportion(Plugin):
 
     def _why_not_admitted(self, queue: Queue, found: list[Excess], needs: Needs) -> Why:
         """Explain a refused admission. Without a capability or others' guarantees, the limit is the whole cluster."""
-        return self._why_no_more(queue, found, needs) or held_for_admitted()
+        return self._why_at_limit(queue, found, needs) or held_for_admitted()
 
     def admitted(self, job: Job) -> None:
         """From now on the job's minimum is reserved in its queue."""

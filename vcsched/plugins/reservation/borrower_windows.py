@@ -56,33 +56,34 @@ class BorrowerWindows:
         """Return whether it is this job's turn."""
         return job.uid in self._until
 
-    def offer(self, kept: ActiveReservation) -> None:
+    def offer(self, active: ActiveReservation) -> None:
         """Begin the turn of a starving borrower if its queue may have one, and no known end comes too late for it.
         Its pods must have waited too, so that it gets none right after an eviction."""
-        ssn, key = self._ssn, (kept.rank.queue, kept.rank.is_gang)
-        if key in self._next_at or not protection_limit_s(kept.queue, ssn.queues):
+        ssn, key = self._ssn, (active.rank.queue, active.rank.is_gang)
+        if key in self._next_at or not protection_limit_s(active.queue, ssn.queues):
             return
-        if all(task.created > ssn.now - self._starving_s for task in kept.job.pending.values()) or self._shields(kept):
+        are_pods_new = all(task.created > ssn.now - self._starving_s for task in active.job.pending.values())
+        if are_pods_new or self._shields(active):
             return
-        length_s = max(SHORTEST_S, FRACTION * (ssn.now - kept.job.created))
-        if kept.last_known_end(ssn.now) < ssn.now + length_s:
-            self._until[kept.uid], self._next_at[key] = ssn.now + length_s, ssn.now + length_s / FRACTION
+        length_s = max(SHORTEST_S, FRACTION * (ssn.now - active.job.created))
+        if active.last_known_end(ssn.now) < ssn.now + length_s:
+            self._until[active.uid], self._next_at[key] = ssn.now + length_s, ssn.now + length_s / FRACTION
 
-    def _shields(self, kept: ActiveReservation) -> bool:
+    def _shields(self, active: ActiveReservation) -> bool:
         """Return whether the job's queue runs more than its own share on the reserved nodes, where owners could no
         longer reclaim it. The reservation drains those pods without a turn."""
-        ssn, queue = self._ssn, kept.queue
+        ssn, queue = self._ssn, active.queue
         if queue is None or not ssn.queue_shares.exist:
             return False
         own: list[float] = ssn.queue_shares.own()[:, queue.row].tolist()
-        tasks = [task for name in kept.plan.parts for task in kept.leaving_from(ssn.nodes[name], ssn.now)]
+        tasks = [task for name in active.plan.parts for task in active.leaving_from(ssn.nodes[name], ssn.now)]
         held = total_of([task.request for task in tasks if task.job is not None and task.job.queue is queue])
-        main = main_resource(kept.wanted, own, ssn.type_columns)
+        main = main_resource(active.wanted, own, ssn.type_columns)
         return main is not None and held.get(main, 0.0) > own[main]
 
-    def end(self, kept: ActiveReservation) -> None:
+    def end(self, active: ActiveReservation) -> None:
         """End the turn of a job that no longer waits, if it has one."""
-        self._until.pop(kept.uid, None)
+        self._until.pop(active.uid, None)
 
     def annotations(self, task: Task) -> dict[str, str] | None:
         """Return the annotation that protects a pod which is bound in its job's turn, up to the job's minimum."""

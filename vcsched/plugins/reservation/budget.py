@@ -44,23 +44,23 @@ def most_nodes(ssn: Session, table: ReservationTable, job: Job, rank: Rank) -> f
     if not _fit_capabilities(ssn, table, job, rank):
         return 0.0
     if rank.is_owed:
-        count = sum([kept.rank.is_owed for kept in _ahead_of(job, rank, table.in_queue(job.queue))])
+        count = sum([other.rank.is_owed for other in _ahead_of(job, rank, table.in_queue(job.queue))])
         return inf if count < max(MAX_OWNER_RESERVATIONS, FURTHER_FRACTION * len(ssn.nodes)) else 0.0
-    rivals = _ahead_of(job, rank, [kept for kept in table.all.values() if not kept.rank.is_owed])
+    rivals = _ahead_of(job, rank, [other for other in table.all.values() if not other.rank.is_owed])
     if rivals:
         usable = _usable_nodes(ssn, job)
-        rivals = [kept for kept in rivals if _is_rival(kept, job, usable)]
-    alike = [kept for kept in rivals if kept.rank.is_gang == rank.is_gang]
+        rivals = [other for other in rivals if _is_rival(other, job, usable)]
+    alike = [other for other in rivals if other.rank.is_gang == rank.is_gang]
     if not alike:
         return inf
     are_all_owners = not ssn.queue_shares.allow_borrowing or ssn.compat.fixed_reservations
-    is_first = are_all_owners and not any(kept.queue is job.queue for kept in alike)
-    reserved = sum([max(1, len(kept.rows)) for kept in (alike if rank.is_gang else rivals)])
+    is_first = are_all_owners and not any(other.queue is job.queue for other in alike)
+    reserved = sum([max(1, len(other.rows)) for other in (alike if rank.is_gang else rivals)])
     return (FIRST_FRACTION if is_first else FURTHER_FRACTION) * len(ssn.nodes) - reserved
 
 
-def _is_rival(kept: ActiveReservation, job: Job, usable: BoolArray) -> bool:
-    return any(usable[row] for row in kept.rows) if kept.rows else kept.queue is job.queue
+def _is_rival(other: ActiveReservation, job: Job, usable: BoolArray) -> bool:
+    return any(usable[row] for row in other.rows) if other.rows else other.queue is job.queue
 
 
 def takes_many(ssn: Session, job: Job, plan: Plan) -> bool:
@@ -80,18 +80,18 @@ def _many_nodes(ssn: Session, job: Job) -> float:
 
 def _ahead_of(job: Job, rank: Rank, among: Iterable[ActiveReservation]) -> list[ActiveReservation]:
     """Return the reservations of other jobs that a job does not outrank."""
-    return [kept for kept in among if kept.job is not job and not outranks(rank, kept.rank)]
+    return [other for other in among if other.job is not job and not outranks(rank, other.rank)]
 
 
 def closed_to(ssn: Session, table: ReservationTable, job: Job, rank: Rank) -> set[str]:
     """Return the names of the nodes that a job's plan must leave out: those that are reserved, and those on which its
     pods would exclude a reserved gang."""
     ahead = _ahead_of(job, rank, table.all.values())
-    closed = {name for kept in ahead for name in kept.plan.parts}
+    closed = {name for other in ahead for name in other.plan.parts}
     domains: set[Domain] = set()
     for task in distinct_tasks(job):
         if (terms := wide_terms(ssn, task)) or table.has_sensitive():
-            domains.update([domain for kept in ahead for domain in kept.exclusions.closed_to(task, terms, [])])
+            domains.update([domain for other in ahead for domain in other.exclusions.closed_to(task, terms, [])])
     return closed | {name for name, node in ssn.nodes.items() if is_in(node, domains)} if domains else closed
 
 
@@ -99,8 +99,8 @@ def _fit_capabilities(ssn: Session, table: ReservationTable, job: Job, rank: Ran
     """Return whether the capabilities of a job's queue let it run at the same time as the jobs ahead of it."""
     for capability in ssn.limits.over(job.queue_name):
         members = capability.members
-        under = [kept for kept in table.all.values() if kept.rank.queue in members]
-        others = [kept.wanted for kept in _ahead_of(job, rank, under)]
+        under = [other for other in table.all.values() if other.rank.queue in members]
+        others = [other.wanted for other in _ahead_of(job, rank, under)]
         for column, amount in amounts_to_start(ssn.space, job).items() if others else ():
             if amount + sum([each.get(column, 0.0) for each in others]) > capability.most[column]:
                 return False

@@ -55,7 +55,7 @@ DEFAULT_SAMPLING = SamplingFlags()
 
 
 def _always(switch: str) -> bool:
-    """The switches of the rules that have no entry in the configuration."""
+    """Enable every extension point, for the automatic plugins, which have no entry in the configuration."""
     return True
 
 
@@ -84,7 +84,7 @@ class Scheduler:
         self.registry = registry or Registry()
         self.metrics = metrics or Metrics()
         self.rng = random.Random(seed)
-        self._ids = random.Random(seed)  # apart, so that one idle session more changes no later placement
+        self._ids = random.Random(seed)  # separate, so that an extra idle session changes no later placement
         self.sampling = sampling
         self.reminders = Reminders()
         self.queue_statuses = QueueStatuses()

@@ -34,7 +34,7 @@ NOBODY = RetryCandidates([], [], {})
 class QueueRotation:
     """Iterates over queues and their jobs: call `next_queue`, `next_job`, and then `again` to put the queue back.
 
-    It yields `jobs` and the blocked jobs of `retry_candidates`, except those in `done`.
+    The rotation yields `jobs` and the blocked jobs of `retry_candidates`, except those in `done`.
     """
 
     def __init__(
@@ -120,7 +120,7 @@ class QueueRotation:
             self._queues.push(queue)
 
     def served(self, queue: Queue) -> None:
-        """Note that the job whose turn it is has been admitted or placed."""
+        """Record that the current job was admitted or placed. If it borrows, its queue goes behind equal queues."""
         if self._borrows:
             end_turn(self._ssn, queue)
 

@@ -1,4 +1,4 @@
-"""Admission where nodes can be bought. A job must be admitted to get the pods that ask for them."""
+"""Admission on a cluster with an autoscaler. A job must be admitted to get the pods that trigger a scale-up."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 def could_get_nodes(ssn: Session, job: Job) -> bool:
     """Return whether a job that admission has refused might ask an autoscaler: its queue is open, and no capability is
-    in the way. If one is, the job is retried when that has room."""
+    in the way. A job that a capability stops is retried when enough of that capability is unused."""
     if not ssn.cache.autoscaler.is_on or job.queue is None or not job.queue.is_open(ssn.compat.stateless_queue_closed):
         return False
     if job.refusal is not None and job.refusal.stage not in OF_RESOURCES:

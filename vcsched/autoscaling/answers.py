@@ -28,9 +28,9 @@ SETTLE_S: Final = 3.0
 
 
 class Answers:
-    """The new answers to a job's pods. `refusal` is the text of one that leaves it too few nodes, or "". It dates from
-    the unix time `refused_at`, and `is_for_main` if only pods like the job's dearest were refused. `ordered_at` is the
-    unix time of the last purchase."""
+    """The autoscaler's new events about a job's pods. `refusal` is the text of an event that leaves the job too few
+    nodes, or "". `refused_at` is the unix time of the first refusal, and `ordered_at` that of the last purchase.
+    `is_for_main` is set if only pods with the request of `Shortfall.task` were refused."""
 
     def __init__(self, ssn: Session, job: Job, state: ScaleUp, shortfall: Shortfall) -> None:
         autoscaler, main = ssn.cache.autoscaler, dearest_resource(shortfall.task)
@@ -69,8 +69,8 @@ def has_silent_order(ssn: Session, state: ScaleUp) -> bool:
 
 
 def _relevant(text: str, task: Task, state: ScaleUp, pools: tuple[NodePool, ...]) -> str:
-    """Return a refusal without the NodePools that a pod could not use. Karpenter names each one that is full. If a
-    pool is known to suit the pod, the mismatches that it lists are those of other pools."""
+    """Return a refusal without the NodePools that a pod could not use; Karpenter names each one that is full. If a pool
+    is known to suit the pod, the mismatches in the refusal concern other pools and are dropped too."""
     others = {pool.name for pool in pools if not could_use(task, pool.labels)}
     causes = [cause for cause in text.split("; ") if others.isdisjoint(_POOL.findall(cause))]
     for mismatch in KARPENTER_MISMATCHES if state.has_pool else ():

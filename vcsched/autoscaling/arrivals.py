@@ -1,5 +1,5 @@
 """Holds the free slots that a gang counts on while its other nodes boot, or while one of its own is about to go. An
-autoscaler buys only what is missing beside them, and knows nothing of gangs."""
+autoscaler buys only what is missing beyond those slots, and knows nothing of gangs."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ LOSES_NODE: Final = "which is about to lose a node"
 
 
 class Demand(NamedTuple):
-    """Pods that count on free slots until a steady time, each with the value of `label` that it needs, or ""."""
+    """Pods that count on free slots `until` a steady time. `domains` has each pod's value of `label`, or ""."""
 
     domains: dict[Task, str]
     label: str
@@ -87,7 +87,7 @@ class Arrivals:
                     self._before.pop(job, None)  # its own hold keeps it from starting
 
     def _take(self, job: Job, demand: Demand, purpose: str, free: FloatArray, main: Request | None = None) -> int:
-        """Hold slots out of `free`, the newest nodes first. Returns how many pods with the `main` request have one."""
+        """Hold slots out of `free`, the newest nodes first. Return how many pods with the `main` request got a slot."""
         ssn, fitting = self._ssn, 0
         held: dict[int, FloatArray] = {}
         alike: dict[Hashable, list[Task]] = {}
@@ -139,7 +139,7 @@ class Arrivals:
         return float(sum([pods for row, pods in openings.rows.items() if not closed[row]]))
 
     def _closed(self, request: Request, count: int, ignored: tuple[Job, ...] = ()) -> BoolArray:
-        """Return by row whether the first holds leave too little for a pod."""
+        """Return by node row whether the first `count` holds leave too little for a request."""
         table = self._ssn.node_table
         held = np.zeros((table.n, self._ssn.space.width))
         for job, hold in islice(self._holds.items(), count):
@@ -159,5 +159,5 @@ def _unused(holds: dict[Job, Hold]) -> list[Hold]:
 
 
 def _stands(job: Job, hold: Hold) -> bool:
-    """Return False for the hold of a waiting gang that has been placed in this session."""
+    """Return whether a hold still applies. A waiting gang's hold ends when the gang is placed in this session."""
     return hold.purpose == LOSES_NODE or not job.is_pipelined()

@@ -47,10 +47,10 @@ class CapabilityLine:
         self._kinds: dict[Job, _Kind] = {}
         self._changes = -1
         self._is_open = False
-        self._called: set[Job] = set()  # those whose turn has come in this session
+        self._called: set[Job] = set()  # the jobs whose turn has come in this session
         self._held: dict[tuple[str, int], dict[int, float]] = {}  # by limiting queue and column, and then by priority
         self._holders: dict[Job, ScaleUp] = {}
-        self._placed = 0  # how many of the session's placed jobs have been taken out of these
+        self._placed = 0  # how many of the session's placed jobs have been taken out of `_holders`
 
     def join(self, job: Job, state: ScaleUp) -> None:
         if self._kinds.get(job) != (kind := _Kind(job.queue_name, job.priority, state.amounts)):
@@ -64,7 +64,7 @@ class CapabilityLine:
                 del self._lines[kind]
 
     def open(self, plugin: Plugin, ssn: Session, awaiting: dict[Job, ScaleUp]) -> None:
-        """Give the next jobs their turn, and register the limit that holds their amounts and those of `awaiting`."""
+        """Give the next jobs their turn, and register the limit that holds capability for them and `awaiting`."""
         self._ssn, self._held, self._called = ssn, {}, set()
         self._holders, self._placed, self._is_open = {}, 0, True
         if self._lines and self._changes != ssn.cluster_state.changes:
@@ -118,7 +118,7 @@ class CapabilityLine:
                     held[priority] = held.get(priority, 0.0) + sign * amount
 
     def _min_priority(self, task: Task) -> float:
-        """Return the lowest priority of the holds that count for a pod. None does if its job has its turn."""
+        """Return the lowest priority of the holds that count against a pod, or infinity if it ignores all holds."""
         job = task.job
         if job is None or job.partially_bound or nominated_node_name(task):
             return inf
@@ -127,7 +127,7 @@ class CapabilityLine:
         return inf if has_turn else float(job.priority)
 
     def _left(self, queue: str, priority: float, column: int) -> float:
-        """Return what the holds leave of the capabilities over a queue, or infinity if none counts."""
+        """Return what the holds leave of the capabilities over a queue, or infinity if no hold counts."""
         if priority == inf or not self._is_open:
             return inf
         placed, left = self._ssn.placed, inf
@@ -143,7 +143,7 @@ class CapabilityLine:
         return left
 
     def _hint(self, queue: Queue, task: Task) -> RetryHint | None:
-        """Return what a pod lacks, or None if the holds leave it enough."""
+        """Return a retry hint for the resource that a pod lacks, or None if the holds leave the pod enough."""
         priority = self._min_priority(task)
         for column, amount in task.request.items:
             if amount > max(0.0, self._left(queue.name, priority, column)):

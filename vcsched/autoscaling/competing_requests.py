@@ -29,7 +29,7 @@ def precedence(job: Job, state: ScaleUp) -> tuple[bool, int, float, float, str]:
 
 
 def rivals_of(state: ScaleUp, states: dict[Job, ScaleUp]) -> Iterator[tuple[Job, ScaleUp]]:
-    """Yield the other jobs that ask for nodes which this one might use."""
+    """Yield the other jobs that ask for nodes which the job with this `state` might use."""
     for other, theirs in states.items():
         if theirs is not state and (theirs.is_open or theirs.keeps_asking) and compete(state.task, theirs.task):
             yield other, theirs

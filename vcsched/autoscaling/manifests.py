@@ -1,4 +1,4 @@
-"""The specs of request pods. Of a user's pod they have only what decides on its node."""
+"""The specs of request pods. A request pod copies only those fields of a user's pod that constrain its node."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ _RESTRICTED: Final = {
 
 
 def can_be_requested(task: Task) -> bool:
-    """Return whether a request pod can stand for a pod. It has no device claims, and a new node has no known name."""
+    """Return whether a request pod can stand for a pod: not if the pod has device claims or requires named nodes."""
     terms = rule_of(task.form).terms
     return task.devices is None and (terms is None or any(not term.names for term in terms))
 

@@ -1,4 +1,4 @@
-"""What an autoscaler's pools say about a pod before it has asked. The Cluster Autoscaler describes none of its own."""
+"""What an autoscaler's pools can provide for a pod, known before the pod asks. Only Karpenter describes its pools."""
 
 from __future__ import annotations
 
@@ -39,8 +39,8 @@ class Obstacle(NamedTuple):
 
 
 def pools_for(cache: SchedulerCache, task: Task, *, guesses: bool = True) -> list[NodePool]:
-    """Return the pools that might add a node for a pod. Their instance types are unknown. If some pools show that they
-    have the pod's GPUs, it `guesses` that the others have none."""
+    """Return the pools that might add a node for a pod. Their instance types are unknown. With `guesses`, if some pools
+    show that they have the pod's GPUs, the others are assumed to have none."""
     pools = [pool for pool in cache.autoscaler.found.pools or (NodePool(),) if could_use(task, pool.labels)]
     if guesses and is_gpu(resource := dearest_resource(task)):
         pools = [pool for pool in pools if _shows_gpus(cache.cluster_state, pool, resource)] or pools
@@ -71,7 +71,7 @@ def limits_of(pool: NodePool) -> dict[str, float]:
 
 
 def times_within(limits: Mapping[str, float], size: Mapping[str, float]) -> float:
-    """Return how often a size fits into limits, which is infinity if they concern none of its resources."""
+    """Return how often a size fits into limits, or infinity if none of its resources is limited."""
     return max(0.0, min([limit // size[name] for name, limit in limits.items() if size.get(name)], default=inf))
 
 
@@ -86,7 +86,7 @@ def has_one_size(pool: NodePool) -> bool:
 
 class Ceiling:
     """How many of a job's `pods` like `task` the nodes could hold if they were empty and the pools at their limits.
-    `slots` are those of the present nodes, and `likely` assumes that new nodes are like them."""
+    `slots` counts by row for the present nodes, and `likely` adds new nodes of the sizes seen so far."""
 
     def __init__(self, cache: SchedulerCache, usable: Usable, job: Job, task: Task, pods: int) -> None:
         self._cache, self.task, self.pods, table = cache, task, pods, cache.cluster_state.nodes
@@ -109,7 +109,7 @@ class Ceiling:
         return most
 
     def _known_size(self, pool: NodePool, rows: IntArray) -> dict[str, float]:
-        """Return the size of a pool's largest node, or of its last one, unless it now lists other instance types. A
+        """Return the size of a pool's largest or last removed node, unless the pool now lists other instance types. A
         ceiling is an upper bound, whereas a trial copies the smallest node that suits, as an autoscaler would."""
         state = self._cache.cluster_state
         offered = state.nodes.alloc[state.space.index[self.resource], rows]
@@ -120,7 +120,7 @@ class Ceiling:
         return {} if node is None or (own and own not in pool.labels.get(INSTANCE_TYPE, [own])) else size_of(node)
 
     def obstacle(self) -> Obstacle:
-        """Return why `likely` is too few."""
+        """Return why the pools cannot hold all of the job's pods, given that `likely` is below `pods`."""
         others = [pool for pool in pools_for(self._cache, self.task, guesses=False) if pool not in self._pools]
         if self._with(self._pools, keeps_sizes=False) >= self.pods:
             doubt = ", with nodes of the size seen so far"
@@ -147,7 +147,7 @@ def _named(pools: list[NodePool], conjunction: str) -> str:
 
 
 def ceilings_of(cache: SchedulerCache, usable: Usable, job: Job) -> list[Ceiling]:
-    """Return one for each kind of pod that a job needs, unless it runs in a fixed pool."""
+    """Return a ceiling for each kind of pod that a job needs, except for pods that run in a pool of fixed size."""
     needed = needed_tasks(job)
     counts, kinds = Counter([task.form for task in needed]), {task.form: task for task in needed}
     scaling = [task for task in kinds.values() if cache.autoscaler.adds_nodes_for(task)]

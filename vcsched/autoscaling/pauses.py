@@ -66,8 +66,8 @@ def _freed_domain(peaks: dict[str, tuple[float, float]], room: Room, pods: int) 
 
 
 def note_size(state: ScaleUp, room: Room, answers: Answers) -> None:
-    """Record what the answers show of a pool's size. Its peak can be lower, because ordered nodes may never come, or
-    the first may be removed before the last are ready."""
+    """Record what the answers show of a pool's size. The observed peak can be lower, because ordered nodes may never
+    come, or the first may be removed before the last are ready."""
     is_answered = answers.is_for_main and (answers.has_purchase or answers.refused > 0)
     if is_answered and state.pods > 1 and (state.domain or not state.label):
         size = room.used(state.domain) + state.pods - (0 if answers.is_temporary else answers.refused)
@@ -91,8 +91,9 @@ def _could_buy(room: Room, domain: str, size: float, pods: int) -> bool:
 
 
 def keeps_reserved_nodes(ssn: Session, job: Job, state: ScaleUp, room: Room) -> bool:
-    """Return whether a reservation is worth empty nodes that no other job wants. It is if its start is near. One that
-    would end without them keeps them for one wait, and for good once the job has waited for a day."""
+    """Return whether a job's reservation justifies keeping empty nodes that no other job wants. That is so if the job
+    starts soon. A reservation that would end without those nodes keeps them for `node_wait_s`, and indefinitely once
+    the job has waited for a day."""
     if room.used("") < state.pods and (_is_recent(ssn, state) or ssn.now > job.created + DAY_S):
         return True
     soon = ssn.now + ssn.cache.options.node_wait_s

@@ -30,7 +30,7 @@ class _Rank(NamedTuple):
 
 
 class Replacements:
-    """A request lasts until the rank's replacement can ask itself, and at most for the wait for nodes."""
+    """Node requests for ranks on leaving nodes. Each lasts until a replacement pod can ask, or `node_wait_s`."""
 
     def __init__(self) -> None:
         self._ranks: dict[Job, dict[str, _Rank]] = {}  # by uid
@@ -73,6 +73,6 @@ class Replacements:
 
 
 def _needs_request(task: Task, node: Node) -> bool:
-    """Karpenter buys by itself for the unprotected pods of a node that it removes."""
+    """Return whether a pod on a leaving node needs a request. Karpenter buys for unprotected pods by itself."""
     is_moved = KARPENTER_POOL in node.labels and task.pod.metadata.annotations.get(DO_NOT_DISRUPT) != "true"
     return (task.status in HOLDING or task.status == RELEASING) and not (task.is_placeholder or is_moved)

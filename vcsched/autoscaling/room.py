@@ -22,9 +22,9 @@ if TYPE_CHECKING:
 
 
 class Room(NamedTuple):
-    """By domain, how many pods of a form the nodes take when empty and now. `newest` is when the youngest node with a
-    free slot was created, and `bought` are the autoscaler's among such nodes. It `has_pool` if a node of the
-    autoscaler suits the form, free or not."""
+    """How many pods of a form fit the nodes of each domain, when empty (`capacity`) and now (`free`). `newest` is the
+    creation time of the youngest node with a free slot, and `bought` are the autoscaler's nodes with a free slot.
+    `has_pool` is set if any node of the autoscaler suits the form, free or not."""
 
     capacity: dict[str, float]
     free: dict[str, float]
@@ -41,7 +41,7 @@ class Room(NamedTuple):
 
 
 def slots_of(ssn: Session, job: Job, task: Task, amounts: FloatArray) -> FloatArray:
-    """Return by row how many such pods fit `amounts` (float64[C, n]) on the nodes that they can use."""
+    """Return by row how many pods like `task` fit `amounts` (float64[C, n]) on the nodes that they can use."""
     state = ssn.cluster_state
     slots = ssn.usable.pools().slots(task.form, ssn.usable.groups_of(job), amounts, state.health.runs_into(task))
     slots[state.attribute(is_leaving).select(slice(state.nodes.n)).where(bool)] = 0.0
@@ -49,7 +49,7 @@ def slots_of(ssn: Session, job: Job, task: Task, amounts: FloatArray) -> FloatAr
 
 
 def leaving_slots(ssn: Session, task: Task) -> float:
-    """Return how many such pods the leaving nodes would hold. They may count against a maximum until they are gone."""
+    """Return how many pods like `task` fit the leaving nodes, which may count against a maximum until they are gone."""
     nodes = [node for node in ssn.cache.autoscaler.leaving.values() if rule_of(task.form).matches(node.labels, "")]
     return float(slots_in(ssn.node_table.alloc[:, [node.row for node in nodes]], task.form.request.items).sum())
 

@@ -65,25 +65,25 @@ _OF_PLACEMENT: Final = (*NODES_MAY_HELP, codes.SHARE, codes.LIMIT, codes.PLUGIN,
 
 
 class ScaleUps:
-    """Keeps `Job.scale_up` of the pending jobs, over sessions and reloads. `awaiting` are those that await nodes."""
+    """Maintains `Job.scale_up` of pending jobs, across sessions and reloads. `awaiting` has those that await nodes."""
 
     _ssn: Session
 
     def __init__(self) -> None:
         self._states: dict[Job, ScaleUp] = {}
         self.awaiting: dict[Job, ScaleUp] = {}
-        self.gangs: list[tuple[Job, ScaleUp]] = []  # those of them for which this session holds nodes
+        self.gangs: list[tuple[Job, ScaleUp]] = []  # the awaiting gangs for which this session holds nodes
         self._giving_way: list[Job] = []  # the gangs that do not start in this session
         self._rooms = Rooms()
         self.line = CapabilityLine(self._rooms, self.could_grow_for)
         self._check_at = -inf
-        self._version: object = None  # of the nodes and pools at the last look
+        self._version: object = None  # of the nodes and pools at the last check
         self._at_maximum: list[Task] = []  # one refused pod of each form whose pool is full
-        self._has_stopped = False  # some job was refused or denied since the last look
+        self._has_stopped = False  # some job was refused or denied since the last check
         self._pools: tuple[NodePool, ...] = ()  # as last seen
 
     def begin(self, ssn: Session) -> None:
-        """Start a session, and have the jobs judged in it that are due."""
+        """Start a session, and mark the jobs that are due, so that `judge` is called for them."""
         self._ssn = ssn
         if self._check_at == -inf:
             for job in list(ssn.cluster_state.pending_jobs().values()):
@@ -103,13 +103,13 @@ class ScaleUps:
         ]
 
     def end(self, ssn: Session) -> None:
-        """Drop everything, because the autoscaler is gone."""
+        """Drop the scale-up state of all jobs, because the autoscaler is gone."""
         self._ssn, self.gangs = ssn, []
         for job in ssn.cluster_state.jobs.values():
             self._drop(job)
 
     def may_evict(self, job: Job) -> bool:
-        """Return whether a job has no nodes to wait for."""
+        """Return whether a job may evict pods, which it may if it has no new nodes to wait for."""
         state = job.scale_up
         if state is not None and (state.may_evict or state.awaits):
             return state.may_evict
@@ -120,8 +120,8 @@ class ScaleUps:
         return bool(self._ssn.diagnoser.over_capabilities(job, needs_of(job)))
 
     def give_way(self, gang: Job) -> list[Job]:
-        """Return the jobs that may use a gang's nodes in the session in which the last one has become ready. If there
-        are any, the gang starts one session later, unless they have taken some."""
+        """Return the jobs that may use a gang's nodes in the session in which its last node becomes ready. If there are
+        such jobs, the gang starts one session later, unless they have taken some of its nodes."""
         ssn, states = self._ssn, self._states
         if preemptors := preemptors_of(ssn, gang, states):
             self._giving_way.append(gang)
@@ -135,7 +135,7 @@ class ScaleUps:
         return preemptors
 
     def could_grow_for(self, job: Job) -> bool:
-        """Return whether neither a job nor one that wants the same nodes has been refused."""
+        """Return whether the autoscaler may buy nodes for a job, and no competing pod has found its pool full."""
         task = None if job.scale_up is None else job.scale_up.task
         is_full = any(compete(task, full) for full in self._at_maximum)
         return not is_full and self._ssn.cache.autoscaler.may_buy_for(job)
@@ -155,7 +155,7 @@ class ScaleUps:
             job.scale_up.has_new_chance = True
 
     def _restore(self, job: Job) -> None:
-        """Continue what a job's pods say of the previous leader, so that its nodes are held from the first session."""
+        """Resume the previous leader's attempt from the status of a job's pods, so that its nodes are held at once."""
         message, domain = last_reported(job)
         if message is None or job.queue is None:
             return
@@ -226,8 +226,8 @@ class ScaleUps:
             self._expect(state)
 
     def _pass_turns(self) -> None:
-        """Have denied jobs judged before the refused pods that keep asking for other nodes. Those would otherwise fill
-        a capability for ever."""
+        """Have denied jobs judged before the refused jobs that keep asking for other nodes. The refused jobs would
+        otherwise fill a capability for ever."""
         self._has_stopped, touched = False, self._ssn.cluster_state.touched
         for job in new_turns(self._states, self._at_maximum, self._ssn.steady):
             touched.pop(job.key, None)
@@ -353,7 +353,7 @@ class ScaleUps:
         )
 
     def _asks(self, job: Job, state: ScaleUp) -> bool:
-        """Return whether a job asks. Its reservation would be useless if others bought the drained nodes again."""
+        """Return whether a job asks for nodes. Its reservation would be useless if others bought the drained nodes."""
         if state.is_open or state.keeps_asking:
             return True
         if job.reserved is None or state.task is None or not state.cause or state.is_unhelped or state.is_denied:
@@ -368,7 +368,7 @@ class ScaleUps:
             log.info("job %s has not got its nodes: %s", job.key, printable(cause))
         state.fail(cause, self._ssn.steady, was_refused=was_refused, empty_nodes=room.empty_nodes())
         follow_pause(self._ssn, job, state, room)
-        self._check_at = self._ssn.steady  # before it may evict
+        self._check_at = self._ssn.steady  # check all jobs before this one may evict
 
     def _begin(self, job: Job, state: ScaleUp) -> None:
         ssn = self._ssn
@@ -382,7 +382,7 @@ class ScaleUps:
         self._ssn.reconsider(job)
 
     def _follow(self, job: Job, state: ScaleUp, shortfall: Shortfall, answers: Answers, room: Room) -> None:
-        """Go on with an attempt, or end it."""
+        """Continue an open attempt with the autoscaler's new answers, or end it on a refusal or at its deadline."""
         ssn, autoscaler = self._ssn, self._ssn.cache.autoscaler
         autoscaler.note_order(answers.ordered_at)
         if answers.has_purchase and not state.is_confirmed:
@@ -411,7 +411,7 @@ class ScaleUps:
 
     def _may_be_revised(self, job: Job, state: ScaleUp, answers: Answers) -> bool:
         """Return whether a refusal does not count yet. An autoscaler divides its last nodes among pods in its own
-        order, so one says little while nodes are coming and jobs ask that would get them after this gang."""
+        order, so a refusal says little while nodes are coming and jobs ask that would get them after this gang."""
         if self._ssn.now < answers.refused_at + SETTLE_S:
             return True
         has_tried_all_domains = bool(state.refused_domains) and not state.domain
@@ -424,8 +424,8 @@ class ScaleUps:
         return answers.latest_at <= state.contested_at and self._ssn.cache.autoscaler.is_growing()
 
     def _limit_silence(self, job: Job, state: ScaleUp, task: Task, room: Room) -> None:
-        """End the wait of a job that may get no answer: its pool is fixed, or its pods seem to fit held nodes. If those
-        are held for a gang whose other nodes boot, the answer comes when that starts."""
+        """End the wait of a job that may get no answer: its pool is fixed, or its pods seem to fit held nodes. If the
+        nodes are held for a gang whose other nodes boot, the answer comes when that gang starts."""
         steady, autoscaler = self._ssn.steady, self._ssn.cache.autoscaler
         lacks_nodes = room.free.get(state.domain, 0.0) < state.pods or is_behind_arrivals(state, self.gangs)
         if lacks_nodes and (state.is_confirmed or autoscaler.adds_nodes_for(task)):

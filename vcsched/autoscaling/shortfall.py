@@ -32,8 +32,8 @@ _CHOSEN_LABELS: Final = frozenset({
 
 
 def domains_of(ssn: Session, job: Job) -> tuple[str, dict[Task, str]]:
-    """Return the label of the domain that an autoscaler can choose for a job's pods, or "". Also return for each pod
-    that it confines the domain in which the others of its part run, or "" if none do."""
+    """Return the label of the domain that an autoscaler can choose for a job's pods, or "". Also return, for each pod
+    that this label confines, the domain in which the pods of its gang part run, or "" if none runs."""
     layout = ssn.topology.layout(job)
     parts = [] if layout is None else list(layout.gang.walk())
     known = _CHOSEN_LABELS.union(ssn.cache.autoscaler.found.labels) if parts else _CHOSEN_LABELS
@@ -86,8 +86,9 @@ def _looks_empty(node: Node | None) -> bool:
 
 
 class Shortfall:
-    """The `needed` pods of a job. `task` is the largest of those with the dearest resource, and `pods` are like it.
-    `tasks` are the needed pods and some further ones. `by_type` is what they may come to take of limited GPU types."""
+    """The pods for which a job needs nodes. `needed` are its `needed_tasks`, and `tasks` adds some further pods. `task`
+    is the largest needed pod with the dearest resource, and `pods` counts those with its request. `by_type` is what
+    `tasks` may come to take of limited GPU types."""
 
     def __init__(self, ssn: Session, job: Job) -> None:
         self._ssn, self._job = ssn, job
@@ -111,7 +112,7 @@ class Shortfall:
         self.has_choice = any(self._homes.get(task) == "" for task in self.needed)
 
     def next_domain(self, room: Room, refused: set[str]) -> str:
-        """Return the domain to ask for: its own, or the one that lacks the fewest nodes. It is "" if none is known."""
+        """Return the domain to ask for: the job's own, or the one that lacks the fewest nodes; "" if none is known."""
         ssn, label = self._ssn, self.label
         if not self.has_choice:
             return self._homes.get(self.task, "")
@@ -126,8 +127,8 @@ class Shortfall:
         return max(sorted(known), key=merit, default="")
 
     def requests(self, tasks: list[Task], domain: str, refused: set[str]) -> list[NodeRequest]:
-        """Return the request pods for those pods that cannot ask themselves. While no domain is known, a single one
-        asks for a node, which then shows one."""
+        """Return the request pods for the pods that cannot ask themselves. While no domain is known, a single request
+        pod asks for any node, whose label then reveals a domain."""
         ssn, job = self._ssn, self._job
         if self.has_choice and not domain:
             elsewhere = [requirement(self.label, NOT_IN, refused)] if refused else []
@@ -139,7 +140,7 @@ class Shortfall:
         ]
 
     def conditions(self, task: Task, domain: str, number: int = 0) -> list[Requirement]:
-        """Return what its queue and topology require of the node for the pod at a position in `tasks`."""
+        """Return what the job's queue and topology require of the node for the pod at a position in `tasks`."""
         value = (self._homes[task] or domain) if task in self._homes else ""
         return self._of_queue(number) + ([Requirement(self.label, IN, (value,))] if value else [])
 

@@ -1,4 +1,4 @@
-"""At a pool's maximum, a job takes the nodes that come for another one before it evicts. That loses no work."""
+"""Lets a job at a pool's maximum take the nodes ordered for another job, which unlike an eviction loses no work."""
 
 from __future__ import annotations
 
@@ -18,8 +18,8 @@ if TYPE_CHECKING:
 
 
 class SpareNodes:
-    """The nodes on their way: for gangs that were refused the rest, and for jobs that await them. Those of the
-    `complete` gangs are all ready."""
+    """The ordered nodes that a refused job might get: those of gangs that were refused the rest of their nodes, and
+    those of jobs that await theirs. The `complete` gangs are left out, because their nodes are all ready."""
 
     def __init__(self, ssn: Session, states: dict[Job, ScaleUp], complete: Collection[Job] = ()) -> None:
         self._ssn = ssn
@@ -30,7 +30,7 @@ class SpareNodes:
         self._ordered = {(task.form, job.queue, job.priority): task for job, task in ordered}
 
     def offer(self, job: Job, state: ScaleUp) -> None:
-        """Have a refused job wait while it might get some. A series of orders must not delay it for ever."""
+        """Have a refused job wait for spare nodes. `first_deadline` keeps a series of orders from starving it."""
         is_patient = self._ssn.steady < state.first_deadline
         state.may_inherit = is_patient and any(
             gang is not state and compete(state.task, gang.task) for gang in self._refused
@@ -65,7 +65,7 @@ def _is_refused(state: ScaleUp) -> bool:
 
 
 def _outranking(ssn: Session, gang: Job, jobs: list[Job], states: dict[Job, ScaleUp]) -> list[Job]:
-    """Return those of some jobs that might use a gang's nodes, and could preempt or reclaim it."""
+    """Return the `jobs` that might use a gang's nodes, and could preempt or reclaim it."""
     tasks = {job: task for job in jobs if (task := states[job].task) is not None and not task.never_preempts}
     kinds = {task.form: task for task in tasks.values()}
     competing = {form for form, task in kinds.items() if compete(task, states[gang].task)}
@@ -79,7 +79,7 @@ def _outranking(ssn: Session, gang: Job, jobs: list[Job], states: dict[Job, Scal
 
 
 def _is_reclaimable(ssn: Session, gang: Job, states: dict[Job, ScaleUp]) -> bool:
-    """Return whether a gang would borrow beside those of its queue that start in the same session."""
+    """Return whether a gang could be reclaimed, because it would borrow together with its queue's starting jobs."""
     queue = gang.queue
     if queue is None or not ssn.queue_shares.allow_borrowing or not (queue.reclaimable and reclaims(ssn)):
         return False

@@ -1,7 +1,7 @@
 """Records why a job or task was refused in this session, for events, conditions and `vcsched explain`.
 
-Plugins can explain a refusal only while the session is open, so they are asked when it closes. `reasons` decides what
-the job is told.
+Plugins can explain a refusal only while the session is open, so they are asked when it closes. `reporting.reasons`
+decides which reason is reported.
 """
 
 from __future__ import annotations
@@ -44,7 +44,7 @@ class Refusals:
         self.record(job, Why(str(stage), str(sentence), text=text))
 
     def record(self, job: Job, why: Why) -> None:
-        """Record the obstacle of a job."""
+        """Record why a job was refused, in place of any earlier refusal."""
         job.refusal = why
         self._ssn.touched[job.key] = self._refused[job.key] = job
 
@@ -86,7 +86,7 @@ class Refusals:
             self.of_amounts(job, ssn.allocatable.speaker(job.queue, task) or ssn.overused.speaker(job.queue))
 
     def by_topology(self, job: Job, why: Why) -> None:
-        """Record that no domain takes a job."""
+        """Record that no topology domain takes a job."""
         self.record(job, why)
 
     def by_overuse(self, job: Job) -> None:
@@ -135,7 +135,7 @@ class Refusals:
 
     def _find_limited_nodes(self, job: Job) -> None:
         """Record which free nodes a job's queue may not use. The search names only the first filter that refuses a
-        node, which may be a reservation. That one's retry hint would also outlast the limit."""
+        node, which may be a reservation. Its retry hint would also outlast the queue's limit."""
         ssn, revised = self._ssn, {}
         for fit, uid in {fit: uid for uid, fit in job.fit_errors.items() if uid in job.pending}.items():
             if rows := sorted(fit.closed_to_job):

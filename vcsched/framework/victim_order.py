@@ -42,7 +42,7 @@ class VictimQueueOrder(Point[Callable[["Queue", "Queue", "Queue"], int]]):
             self._keys[plugin.name] = key
 
     def key(self, preemptor: Queue, queues: Collection[Queue]) -> Callable[[Queue], Any] | None:
-        """Return the sort key for these queues if exactly one plugin is registered and it gives one."""
+        """Return a sort key for the queues, or None unless exactly one plugin is registered and provides a key."""
         make = self._keys.get(self.registered[0].plugin) if len(self.registered) == 1 else None
         return make(preemptor, queues) if make is not None else None
 
@@ -97,7 +97,7 @@ def _queues_in_order(points: Points, home: Queue, queues: list[Queue]) -> list[Q
     key = points.victim_queue_order.key(home, queues) if len(points.queue_order.registered) == 1 else None
     if key is not None:
         return sorted(queues, key=key, reverse=True)
-    before = [0] * len(queues)  # how many others each goes before
+    before = [0] * len(queues)  # for each queue, how many others lose pods after it
     for number, queue in enumerate(queues):
         for other in range(number):
             is_first = orders.loses_first(points, queue, queues[other], home)
@@ -119,7 +119,7 @@ def one_after_the_other(points: Points, preemptor: Task, victims: Sequence[Task]
     else:
         yield ordered[0]
         place = {task.uid: number for number, task in enumerate(ordered)}
-        waiting = LiveQueue(lambda a, b: place[a.uid] < place[b.uid], victims)  # as it was before the first went
+        waiting = LiveQueue(lambda a, b: place[a.uid] < place[b.uid], victims)  # the order before any eviction
         waiting.pop()
         waiting.less = less
     while waiting:

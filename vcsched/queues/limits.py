@@ -79,7 +79,7 @@ class Limits:
         self._tree = flat({})
 
     def configure(self, configuration: Configuration) -> None:
-        """Apply a configuration."""
+        """Read from a configuration whether capabilities are enforced, form a hierarchy, and limit pods."""
         self.are_enforced = any(entry.name in ENFORCING_PLUGINS for entry in configuration.entries())
         self.is_hierarchical = configuration.is_hierarchical("capacity")
         self._limits_pods = not configuration.compatibility.ignores_pod_limits
@@ -140,7 +140,7 @@ class Limits:
         return self._lowest
 
     def pod_limits(self) -> dict[int, float]:
-        """Return, by the row of each queue that has one, its own limit on pods."""
+        """Return the limit on pods that each queue sets itself, by queue row. Queues without one are left out."""
         own = [each for name, found in self.by_queue().items() for each in found if each.queue == name]
         return {each.members[each.queue]: each.most[PODS] for each in own if each.most[PODS] < inf}
 
@@ -175,8 +175,8 @@ class Limits:
         return found
 
     def _cohorts(self, own: dict[str, Capability]) -> list[str]:
-        """Return the parents whose limit on pods covers only the queues that deserve pods, as in Kueue. `migrate` of
-        0.3.0 wrote them without a mark, but their top always deserves exactly its limit."""
+        """Return the parents whose limit on pods covers only the queues that deserve pods, as in Kueue. `vcsched
+        migrate` 0.3.0 wrote no marker on such a cohort, but its top queue always deserves exactly its limit."""
         deserved = self._table.cells.deserved[PODS]
         members = {name: queue for name, queue in self._state.queues.items() if keys.PODS in queue.obj.spec.deserved}
         limited = [name for name in members if name in own and own[name].most[PODS] < inf]

@@ -17,7 +17,6 @@ if TYPE_CHECKING:
 
 
 def closed(queue: Queue) -> Why:
-    """Explain that a queue is not open."""
     if queue.fault:
         return messages.QUEUE_NOT_READY(queue=queue.name, fault=queue.fault)
     return messages.QUEUE_NOT_OPEN(queue=queue.name, state=queue.obj.status.state or "without a state")

@@ -29,7 +29,7 @@ class QueueColumns(Generic[Amounts, Number, Count, Flag]):
 
 
 class QueueSums(Sums, QueueColumns[FloatArray, FloatArray, IntArray, BoolArray]):
-    """One row a queue."""
+    """The queue table as its readers see it, with one row for each queue."""
 
     cells: QueueColumns[Cells, memoryview[float], memoryview[int], memoryview[int]]
 
@@ -40,9 +40,9 @@ class QueueSums(Sums, QueueColumns[FloatArray, FloatArray, IntArray, BoolArray])
 
 
 class QueueTable(Table, QueueSums, columns=QueueColumns):
-    """`QueueSums`, to be written by `cache.accounting`."""
+    """The queue table with the operations that `cache.accounting` needs to write it."""
 
-    BY_ROW = True  # as jobs
+    BY_ROW = True  # like the job table
 
     def _widen(self, width: int) -> None:
         before = len(self.capability)

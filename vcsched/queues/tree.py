@@ -1,8 +1,8 @@
 """The tree of queues, and the queues that are not part of it because of an error (spec 05 §9.1).
 
-Every queue has a parent, by name, or the root where none is named. A queue whose parent does not exist, or that is
-its own ancestor, is faulty, and so are its descendants. Each has a sentence that says why, and the rest of the tree
-works as usual (`queueFaultBlocksAll`). Amounts are in `limits` and `sums`.
+Every queue has a parent, by name, or the root where none is named. A queue whose parent does not exist, or that is its
+own ancestor, is faulty, and so are its descendants. Each faulty queue has a sentence that says why, and the rest of the
+tree works as usual unless `queueFaultBlocksAll` is on. The tree holds no amounts.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ Path = tuple[int, ...]
 
 
 class Children(NamedTuple):
-    """The queues below one: those with others below them, and those without."""
+    """The children of a queue: those that have children themselves, and the leaves."""
 
     inner: list[Queue]
     leaves: set[Queue]
@@ -30,7 +30,7 @@ class Tree:
     """Queues as rows of the queue table. Faulty queues are in `faults` only.
 
     `paths` has the rows from the root to the queue, by name; without a hierarchy this is the queue alone. `ways` has
-    the same in reverse order, for queues without children, since only these may have jobs. `below` has the children of
+    the paths in reverse order, for queues without children, since only these may have jobs. `below` has the children of
     the other queues, by row.
     """
 
@@ -39,29 +39,29 @@ class Tree:
         self.ways: dict[str, Path] = {}
         self.faults: dict[str, str] = {}  # queue -> why it is faulty
         self.below: dict[int, Children] = {}
-        self.rows_below: list[int] = []  # by row a bit for each queue that may have jobs, there or below
-        self.jobless: set[Queue] = set()  # that may have no jobs, since they are faulty or have queues below them
+        self.rows_below: list[int] = []  # by row: a bit mask of the rows of the leaves at or below it
+        self.jobless: set[Queue] = set()  # faulty queues and parents, which may have no jobs
         self.jobless_rows = 0
-        self.has_ranks = False  # queues differ in priority
+        self.has_ranks = False  # whether queues differ in priority
         self.name_of: dict[int, str] = {}
         self.at: dict[int, Queue] = {}  # by row, in a hierarchy
         self.levels: list[tuple[IntArray, IntArray]] = []  # top first: (rows, their parents' rows)
 
     def ancestor(self, queue: Queue, level: int) -> int | None:
-        """The row of the ancestor that is `level` steps up (1: the parent), or None if there is none."""
+        """Return the row of the ancestor that is `level` steps up (1: the parent), or None if there is none."""
         path = self.paths[queue.name]
         return path[-1 - level] if len(path) > level else None
 
     def near(self, queue: Queue, level: int) -> Path:
-        """The rows of the ancestors up to so many steps, without the root."""
+        """Return the rows of a queue's nearest `level` ancestors, without the root."""
         return self.paths[queue.name][1:-1][-level:] if level else ()
 
     def sums(self, own: FloatArray) -> TreeSums:
-        """What each queue has together with its descendants; a faulty one stands alone."""
+        """Return each queue's `own` amounts summed with those of its descendants. A faulty queue stands alone."""
         return TreeSums({row: self.paths.get(name, (row,)) for row, name in self.name_of.items()}, own)
 
     def queues_at(self, rows: int) -> list[Queue]:
-        """Those of the rows whose bits are set."""
+        """Return the queues whose rows are set in a bit mask."""
         found = []
         while rows:
             row = rows.bit_length() - 1
@@ -70,13 +70,13 @@ class Tree:
         return found
 
     def siblings(self, row: int) -> dict[str, int]:
-        """Name -> row of the other queues below the same parent."""
+        """Return the rows of the other queues with the same parent, by name."""
         above = self.paths[self.name_of[row]][:-1]
         return {name: path[-1] for name, path in self.paths.items() if path[:-1] == above and path[-1] != row}
 
 
 def flat(queues: Mapping[str, Queue]) -> Tree:
-    """No hierarchy: each queue has only its own limits."""
+    """Return a tree without a hierarchy, in which each queue has only its own limits."""
     tree = Tree()
     tree.paths = {queue.name: (queue.row,) for queue in queues.values()}
     tree.ways = dict(tree.paths)
@@ -85,7 +85,7 @@ def flat(queues: Mapping[str, Queue]) -> Tree:
 
 
 def grow(queues: Mapping[str, Queue]) -> Tree:
-    """The tree that `spec.parent` of the queues describes."""
+    """Return the tree that `spec.parent` of the queues describes."""
     tree = Tree()
     tree.name_of = {queue.row: queue.name for queue in queues.values()}
     tree.at = {queue.row: queue for queue in queues.values()}

@@ -25,8 +25,8 @@ NAMED: Final = 2
 
 
 class Borrowers:
-    """The queues that exceed the shares of one session. It can be asked until a queue or the set of resources changes.
-    The borrowers of each resource are cached."""
+    """The queues that exceed the shares of one session. The object is valid until a queue or the set of resources
+    changes. The borrowers of each resource are cached."""
 
     def __init__(self, ssn: Session) -> None:
         self._state, self._shares, self._reclaims = ssn.cluster_state, ssn.queue_shares, reclaims(ssn)
@@ -40,7 +40,7 @@ class Borrowers:
         return self._owing(queue, name, amount) or {}
 
     def _owing(self, queue: Queue, name: str, amount: float) -> dict[Queue, float] | None:
-        """Return the same, but None unless the queue's share covers the amount."""
+        """Return the borrowed amounts by queue, or None unless the share of `queue` covers the amount."""
         state, shares = self._state, self._shares_of(name)
         if shares is None:
             return None

@@ -1,4 +1,4 @@
-"""Whether a job would exceed a capability, and whether raising that would start it."""
+"""Whether a job would exceed a capability, and whether raising the capability would start the job."""
 
 from __future__ import annotations
 
@@ -44,8 +44,8 @@ def _withheld(cache: SchedulerCache, job: Job, capability: Capability, name: str
 
 def would_get_a_raise(cache: SchedulerCache, demand: JobDemand, capability: Capability) -> bool:
     """Return whether a job that fits the free amounts is sure to start with a higher capability: no other job waits
-    under that capability, amounts alone decide where its pods fit, and they are neither guaranteed to other queues nor
-    held for admitted jobs."""
+    under that capability, amounts alone decide where its pods fit, and those amounts are neither guaranteed to other
+    queues nor held for admitted jobs."""
     state, job = cache.cluster_state, demand.job
     for name in capability.members:
         if any(other is not job and other.is_waiting() for other in reversed(state.queues[name].jobs.values())):

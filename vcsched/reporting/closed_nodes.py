@@ -31,7 +31,7 @@ def closed_nodes(state: ClusterState, demand: JobDemand) -> list[Why]:
 
 
 def would_suffice(demand: JobDemand) -> bool:
-    """Return whether the job has too few nodes only as long as the closed ones are closed."""
+    """Return whether a job would have enough nodes if those set aside or due for maintenance were open to it."""
     job = demand.job
     placed = [] if job.has_started() else [task.request for task in job.tasks.values() if task.node is not None]
     closed = [0 if kind.reach.closed is None else kind.reach.closed.slots for kind in demand.kinds]

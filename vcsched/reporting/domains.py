@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 
 def in_best_domain(state: ClusterState, need: DomainNeed | None, slots: Slots) -> tuple[str, Slots]:
-    """Return the label of the allowed domain with the most slots, and its slots. Without a need, all count."""
+    """Return the label of the allowed domain with the most slots, and its slots. Without a `need`, all nodes count."""
     if need is None:
         return "", slots
     tree, inside = state.domains.tree(need.tree), np.zeros(len(slots.by_row))

@@ -18,7 +18,7 @@ _CACHED: Final = 1_000
 
 
 class Finding:
-    """The first of three obstacles that a demand meets, if any; the others are None."""
+    """The first obstacle that a demand meets: a misfit, too few nodes, or a shortage. The other two are None."""
 
     def __init__(self, supply: Supply, demand: JobDemand) -> None:
         self.misfit = misfit(supply, demand)
@@ -52,7 +52,7 @@ class Findings:
 
     def _signature(self, job: Job) -> Hashable | None:
         """Return all that `Supply.demand_of` and a shortage read of a job. It is None if the job has placed pods or
-        answers of node filters, which are its own."""
+        results of node filters, which no other job shares."""
         if job.fit_errors or not job.is_all_pending():
             return None
         minimum = (*(job.min_resources or {}).items(), *(job.min_types or {})) if job.pending_phase else ()

@@ -21,7 +21,7 @@ log = logging.getLogger(__name__)
 
 
 class HealthReporter:
-    """Remembers, by node name, the losses of devices that jobs have been told."""
+    """Reports changes of node health. It remembers by node name which device losses it has reported to jobs."""
 
     def __init__(self, cache: SchedulerCache) -> None:
         self._cache = cache

@@ -28,8 +28,9 @@ if TYPE_CHECKING:
 
 
 class Cap:
-    """The capability of one queue. `rows` are the table rows of the queue and its descendants. `granted` has what the
-    `Unschedulable` pods of each job request, and `asked` is the sum. `denied` are the jobs with pods beyond that."""
+    """The node requests under one capability. `rows` are the table rows of the queues that it covers. `granted` has
+    what the `Unschedulable` pods of each job request, and `asked` is the sum. `denied` are the jobs with pods beyond
+    it."""
 
     def __init__(self, capability: Capability) -> None:
         self.name = capability.queue
@@ -46,7 +47,7 @@ class Cap:
         return left
 
     def promised(self, ssn: Session, task: Task) -> FloatArray:
-        """Return, by resource, what a pod must leave to the reserved and the broken gangs that do not ask yet."""
+        """Return, by resource, what a pod must leave to reserved and partially bound gangs that do not ask yet."""
         amounts = np.zeros(len(self.most))
         for column, amount in () if ssn.reserved_in is None else ssn.reserved_in(self.members, task)[0].items():
             amounts[column] += amount
@@ -145,7 +146,7 @@ class NodeRequests:
         return left or [0.0] * ssn.space.width
 
     def withdraw(self, job: Job) -> None:
-        """Leave to other jobs what this one was allowed to ask for."""
+        """Release what a job was allowed to ask for, so that other jobs may ask."""
         self._release(job.key)
 
     def caps_that_changed(self, ssn: Session) -> list[Cap]:

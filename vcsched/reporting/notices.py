@@ -2,7 +2,7 @@
 
 A job's first obstacle is reported at once, and a different one after it has lasted some seconds. The numbers in a
 reason change all the time, so new numbers alone are reported rarely, and on the PodGroup only. `Diagnosis.key` decides
-what counts as the same obstacle. Whether pods ask an autoscaler changes at once, because it acts within seconds.
+what counts as the same obstacle. A change in whether pods ask for nodes is never delayed: autoscalers act in seconds.
 """
 
 from __future__ import annotations
@@ -54,7 +54,7 @@ class Reminders:
 
 def is_due(ssn: Session, job: Job, found: Diagnosis, *, is_setback: bool = False) -> bool:
     """Return whether a job's reason should be reported now, and if so record that it was. `is_setback` says that its
-    PodGroup still shows Scheduled, which makes even an earlier obstacle news."""
+    PodGroup still shows Scheduled, so that even a known obstacle is reported again."""
     last, now = job.verdict, ssn.steady
     asks = job.scale_up is not None and found.nodes_help
     if last is None:

@@ -53,7 +53,7 @@ class ProtectedBorrowers:
         return notes
 
     def on_nodes(self, home: Queue, owing: dict[Queue, float], kinds: Sequence[PodKind]) -> list[Why]:
-        """Return a note if some pods would fit their nodes without the borrowers, but for others' protected pods."""
+        """Return a note if only other queues' protected pods keep some pods off nodes that reclaim could free."""
         for kind in kinds:
             key = home, tuple(owing), kind.nodes, kind.task.request, kind.count
             if key not in self._blocking:
@@ -113,13 +113,13 @@ class ProtectedBorrowers:
         return self._covered[job].get(task, "")
 
     def _slots(self, request: Request, row: int, gone: list[Task]) -> int:
-        """Return how many such pods fit a node without some of its pods."""
+        """Return how many pods with this request fit a node without the pods that are `gone`."""
         free, freed = self._state.nodes.cells.future, total_of([task.request for task in gone])
         slots = [(free[c][row] + freed.get(c, 0.0)) // amount for c, amount in total_of([request]).items()]
         return max(0, int(min(slots, default=0.0)))
 
     def _unprotected(self, queue: Queue, name: str, most: float) -> tuple[float, str]:
-        """Return how much a queue's unprotected pods hold, up to `most`, and if that is less, what protects others."""
+        """Return what a queue's unprotected pods hold, up to `most`. If that is less, also name a protection."""
         found, protection, examined = 0.0, "", 0
         for job in queue.jobs.values():
             if job.is_all_pending():

@@ -154,6 +154,6 @@ def _same(shown: Any, names: list[str], held: list[float]) -> bool:
 
 
 def rows_of_queues(ssn: Session, changed: Collection[Queue] | None) -> list[int]:
-    """Return the rows of the queues that a cursor of the queue log gave, without those that have been deleted."""
+    """Return the rows of the `changed` queues that still exist, or of all queues if `changed` is None."""
     queues = ssn.queues
     return [queue.row for queue in (queues.values() if changed is None else changed) if queues.get(queue.name) is queue]

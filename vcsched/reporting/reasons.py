@@ -47,8 +47,8 @@ _OF_FILTERS: Final = (messages.REFUSED, messages.REFUSED_OR_FULL)
 
 
 class Diagnoser:
-    """Diagnoses jobs under one configuration, when a session closes or between sessions. `borrowers` are those of the
-    last session."""
+    """Diagnoses jobs under one configuration, when a session closes or between sessions. `borrowers` has the borrowing
+    queues of the last session."""
 
     def __init__(self, cache: SchedulerCache, configuration: Configuration, usable: Usable) -> None:
         self._cache, self._state, self._compat = cache, cache.cluster_state, configuration.compatibility

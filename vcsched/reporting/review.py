@@ -29,7 +29,7 @@ BURST: Final = 5_000
 """How many jobs can become urgent through their groups. This credit returns at `JOBS_PER_S`."""
 LASTING_S: Final = 60.0
 """How long a group's new reason must last to be urgent, if its code is the same or turns from `no room` to `held`. In a
-full cluster, a whole backlog changes so whenever pods end, and soon back."""
+full cluster, a whole backlog changes in that way whenever pods end, and soon changes back."""
 
 
 class Review:
@@ -40,7 +40,7 @@ class Review:
         self._jobs = SimilarJobs()
         self._turns: OrderedDict[Hashable, None] = OrderedDict()  # the groups that may have outdated jobs
         self._urgent: dict[str, object] = {}  # an ordered set of job keys
-        self._after_node: dict[str, object] = {}  # the same for a change of a node; few of these have a new reason
+        self._after_node: dict[str, object] = {}  # the keys to review after a node change; few have a new reason
         self._credit = float(BURST)
         self._version = self._batch_version = 0  # of the cluster and its holds, now and at the last batch
         self._changes = self._nodes = -1
@@ -83,7 +83,7 @@ class Review:
             self._jobs.add(key, signature_of(job, job.verdict.code, has_capability=has_capability), self._version)
 
     def _schedule_reviews(self, ssn: Session) -> None:
-        """Give each group a turn after any change, and make all jobs urgent after that of a node."""
+        """Give each group a turn after any change, and make all jobs urgent after a change of a node."""
         if self._batch_version != self._version:
             self._batch_version, self._holds = self._version, _holds(ssn) if self._jobs.groups else []
             self._turns.update(dict.fromkeys(self._jobs.groups))

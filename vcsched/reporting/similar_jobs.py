@@ -17,8 +17,8 @@ if TYPE_CHECKING:
 
 
 class Group:
-    """`versions` has by job key the version of the cluster at the job's last diagnosis, oldest first. Each job that was
-    examined since the time `differs_since` had a new reason."""
+    """Similar waiting jobs. `versions` has by job key the cluster version at the job's last diagnosis, oldest first.
+    Each job that was examined since the time `differs_since` had a new reason."""
 
     def __init__(self) -> None:
         self.versions: OrderedDict[str, int] = OrderedDict()
@@ -47,8 +47,8 @@ class SimilarJobs:
 
 
 def signature_of(job: Job, code: str, *, has_capability: bool) -> Hashable:
-    """Return what similar jobs share: the reported code, that of their refusal, a capability, the choice of nodes, and
-    their size within a factor of two."""
+    """Return what similar jobs share: the reported code, the code of their refusal, a capability, the choice of nodes,
+    and their size within a factor of two."""
     task = next(iter(job.pending.values()), None)
     size = _magnitude(job.min_resources or {}) if task is None else task.form.compiled(_of_form)
     refusal = "" if job.refusal is None else job.refusal.stage

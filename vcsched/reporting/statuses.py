@@ -94,7 +94,7 @@ def _update_silently(ssn: Session) -> None:
 
 def _write_job(ssn: Session, job: Job) -> None:
     if job.bind_failures and job.counts[BINDING] and not job.counts[PIPELINED]:
-        return  # it was refused before: the answer is worth waiting for
+        return  # an earlier bind failed, so wait for the result of this one
     found = ssn.conditions.of(job)
     phase = job.phase
     if job.queue is not None:
@@ -132,8 +132,8 @@ def _write_job(ssn: Session, job: Job) -> None:
 
 
 def _settle_phase(ssn: Session, job: Job, found: Listed) -> str:
-    """Set and return the phase of a job. If that changes the phase of a job that allocate has refused, its minimum is
-    no longer reserved."""
+    """Set and return the phase of a job. A job that allocate has refused loses its reserved minimum when its phase
+    changes."""
     phase = phase_of(job, _is_stuck(found), ssn.compat)
     if phase in WAITING and _is_left_over(ssn, job):
         phase = "Completed"
@@ -191,7 +191,7 @@ def _mark_pods(ssn: Session, job: Job, why: Diagnosis) -> None:
             said = texts.task_reason(task, job, whole=whole)
             reason, message, nominated = said.reason, said.message, said.nominated
             if not (whole or nominated or nodes_help):
-                reason, message = why.reason, ""  # whatever the nodes say: another one would not help
+                reason, message = why.reason, ""  # whatever the filters say, a new node would not help
             elif not whole and (reason == REASON_SCHEDULABLE or task.attempt is not None):
                 reason, message = REASON_UNSCHEDULABLE, ""
             is_due = settled or (task.marked is None and why.code != codes.INCOMPLETE)

@@ -33,14 +33,14 @@ class Slots(NamedTuple):
 
 
 class UsableNodes:
-    """The nodes in `mask`, with their allocatable `sums` by resource. `sources` are the masks that it was made of."""
+    """The nodes in `mask`, with their allocatable `sums` by resource. `sources` are the masks behind `mask`."""
 
     def __init__(self, mask: BoolArray, allocatable: FloatArray, sources: object) -> None:
         self.mask = mask
         self.sources = sources  # keeps alive what the key of the cache refers to by id
         self.sums: list[float] = allocatable.sum(axis=1, where=mask).tolist()
         self._allocatable = allocatable
-        self.fit_beside_daemons: WeakSet[Form] = WeakSet()  # the forms of which that is known
+        self.fit_beside_daemons: WeakSet[Form] = WeakSet()  # the forms known to fit beside DaemonSet pods
         self.down: dict[str, int] = {}  # the results of `Supply.down`
         self.totals: dict[str, float] = {}  # the results of `Supply.total`
         self._offering: dict[int, int] = {}
@@ -52,7 +52,7 @@ class UsableNodes:
         return self._offering[column]
 
     def slots(self, amounts: FloatArray, request: Request) -> FloatArray:
-        """Return for each row how many such pods fit `amounts` (float64[C, n]); 0 outside of the set."""
+        """Return for each row how many pods with this request fit `amounts` (float64[C, n]); 0 outside of the set."""
         return np.where(self.mask, slots_in(amounts, [item for item in request.items if item[0] != PODS]), 0.0)
 
 
@@ -154,7 +154,7 @@ class Supply:
         return nodes.down.get(name, 0)
 
     def slots(self, kind: PodKind, beside: HoldScope | None = None) -> Slots:
-        """Return how many such pods fit `unused(beside)`."""
+        """Return how many pods of a kind fit `unused(beside)`."""
         key = kind.nodes, kind.task.request, beside
         if key not in self._slots:
             by_row = kind.nodes.slots(self.unused(beside), kind.task.request)

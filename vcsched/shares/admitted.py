@@ -21,15 +21,15 @@ _LONG_PAUSE_S: Final = 60.0  # the longest back-off after refused binds
 
 
 class _Expected(NamedTuple):
-    """Until when a job's missing pods are waited for. A job created again under the same name has another uid."""
+    """The deadline for a job's missing pods. `uid` tells the job from one that is recreated under its name."""
 
     uid: str
     until: float
 
 
 class AdmittedJobs:
-    """`holding` has, by key, the jobs in phase Inqueue that have not started and are not passed over, as of the end of
-    the last session. `pods_within_s` is how long missing pods are waited for."""
+    """The admitted jobs that reserve their minimum. `holding` has, by key, those in phase Inqueue that have not started
+    and are not passed over, as of the last session. `pods_within_s` is how long missing pods are awaited."""
 
     def __init__(self) -> None:
         self.pods_within_s = PODS_WITHIN_S
@@ -37,7 +37,7 @@ class AdmittedJobs:
         self._expected: dict[str, _Expected] = {}  # by job key, the earliest first
 
     def update(self, ssn: Session) -> None:
-        """Take in the jobs that changed, and pass over those whose time is up. Called when a session closes."""
+        """Read the jobs that changed, and pass over those whose time is up. Called when a session closes."""
         expected = self._expected
         for key in ssn.cluster_state.departed:
             self.holding.pop(key, None)

@@ -1,4 +1,4 @@
-"""Whether a job would borrow, that is, take its queue beyond its share."""
+"""Whether a job would borrow, that is, take its queue beyond its share, and whether reclaim is configured."""
 
 from __future__ import annotations
 

@@ -24,7 +24,7 @@ OVER_LIMIT: Final = "node(s) whose devices would exceed the limit of the queue"
 
 
 class ChargeFilter:
-    """The filter of a plugin that divides the cluster. It looks at nodes only while the limit is near."""
+    """The node filter for device charges that depend on the node. It examines nodes only while the limit is near."""
 
     _ssn: Session
 

@@ -29,15 +29,15 @@ class ContestedTypes:
         return found
 
     def common(self, reclaimer: Request, victim: Request) -> list[int]:
-        """Return the reclaimer's main devices that the victim holds. With another type it holds their resource, which
-        matters under a limit that the queues share."""
+        """Return the reclaimer's main devices that the victim holds. For a victim with another GPU type, return the
+        resource's own column, which matters under a limit that the queues share."""
         names = self._names
         found = [c if victim.get(names[c]) else self.columns.base_of(c) for c in self.main(reclaimer)]
         return [column for column in found if "/" in names[column] and victim.get(names[column])]
 
     def remaining(self, reclaimer: Task, victim: Request, headroom: Callable[[int], float]) -> list[int]:
-        """Return the victim's types that the reclaimer accepts, if its queue's `headroom` of another is too small for
-        its gang, or its guarantee of them covers the gang. It may reclaim these as if it named them."""
+        """Return the victim's types that the reclaimer may reclaim as if it named them: those that it accepts, if its
+        queue's `headroom` of another type is too small for its gang, or its guarantee of them covers the gang."""
         types, names = reclaimer.request.types, self._names
         if types is None:
             return []
@@ -54,8 +54,8 @@ class ContestedTypes:
         return cells.charged[column][queue.row] + still_needed(task).get(self.columns.base_of(column), 0.0) <= guarantee
 
     def gives_way(self, victim: Request, column: int, is_over: Callable[[int], bool]) -> bool:
-        """Return whether a pod goes for a job that is judged in this column. A pod with fewer types to choose from must
-        also exceed the share of those, or it would take its place back."""
+        """Return whether a victim yields to a job that is judged in this column. If the victim accepts fewer types, its
+        queue must also exceed the share of those types, or the victim would reclaim its place."""
         columns, base = self.columns, self.columns.base_of(column)
         own = [each for each in self.main(victim) if columns.base_of(each) == base]
         return is_over(column) and all(columns.members(column) <= columns.members(c) or is_over(c) for c in own)
@@ -67,7 +67,7 @@ class ContestedTypes:
         return bool(held) and not any(map(is_over, held)) and any(map(is_over, types))
 
     def wins(self, reclaimer: Task, victim: Request, column: int, owed: float, is_over: Callable[[int], bool]) -> bool:
-        """Return whether a pod goes for a gang whose queue is still `owed` so much of the types in this column."""
+        """Return whether a victim yields to a gang that needs at most the amount `owed` to its queue in this column."""
         if not self.gives_way(victim, column, is_over):
             return False
         return still_needed(reclaimer).get(self.columns.base_of(column), 0.0) <= owed

@@ -76,7 +76,8 @@ class _Pool:
 
 
 class Crowding:
-    """Reads no pod unless a reclaimer finds idle GPUs without CPUs or memory beside them, or selects full nodes.
+    """Finds the queues that crowd a pool. Pods are read only if a reclaimer finds idle GPUs without CPUs or memory
+    beside them, or selects full nodes.
 
     Pools are cached by GPU type or node mask, until a node or queue changes and for at most `_MAX_AGE_S`.
     """
@@ -93,7 +94,7 @@ class Crowding:
         self._concerned: dict[Job, bool] = {}
 
     def begin(self, ssn: Session, weights: Callable[[int | None], FloatArray]) -> None:
-        """Start a session. `weights` returns those of the queues, by row, in the pool of a GPU type or in any other."""
+        """Start a session. `weights` returns the queues' weights by row in a GPU type's pool, or (None) any other."""
         state, compat = ssn.cluster_state, ssn.compat
         self._ssn, self._weights, self._short, self._concerned = ssn, weights, {}, {}
         follows_volcano = compat.shares_are_limits or compat.shares_count_all or not ssn.eviction_policy.protects
@@ -160,7 +161,7 @@ class Crowding:
         return all(cells.charged[c][row] - amount >= cells.guarantee[c][row] for c, amount in lost.items())
 
     def _claimable(self, reclaimer: Task, wanted: dict[int, float], pool: _Pool) -> FloatArray | None:
-        """Return the excess of all queues in a pool; None if the reclaimer's would exceed its own part."""
+        """Return the excess of all queues in a pool; None if the reclaimer's queue would exceed its own part."""
         if (home := _queue_of(reclaimer)) is None:
             return None
         excess = pool.excess(self._ssn, self._weights(pool.gpu_type), home, wanted)
@@ -169,8 +170,8 @@ class Crowding:
     # ------------------------------------------------------------------ the pools of a pod
 
     def _shortages(self, task: Task) -> list[tuple[_Pool, int, BoolArray]]:
-        """Return a pool, a resource and the nodes that have too little of it for such pods. The answer is cached for
-        the session, so that it does not change in the middle of a dry run."""
+        """Return a pool, a resource and the nodes that have too little of it for the task. The answer is cached for the
+        session, so that it does not change in the middle of a dry run."""
         if not self.is_on or (job := task.job) is None:
             return []
         request, selected, table = task.request.as_pending(), self._selected_by(task), self._ssn.node_table
@@ -223,7 +224,7 @@ def may_have_pool(task: Task) -> bool:
 
 
 def _selects_nodes(task: Task) -> bool:
-    """Nodes that a pod names are no pool, or any user could choose whose job to evict."""
+    """Return whether a pod selects a pool. Named nodes are none, or any user could choose whose job to evict."""
     if task.request.types is not None or not (rule := rule_of(task.form)).restricts or rule.pinned is not None:
         return False
     required = [*rule.selector, *[part for term in rule.terms or () for part in term.labels]]

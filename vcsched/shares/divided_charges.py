@@ -1,6 +1,6 @@
-"""Holds a part of a queue's limit for charges that its pods divide with pods outside it, as of a shared claim.
+"""Reserves a part of a queue's limit for charges, such as a shared claim, that its pods split with outside pods.
 
-The other pods may end first. The queue is then charged for all of it, and must still be within its limit.
+The other pods may end first. The queue is then charged in full, and must still be within its limit.
 """
 
 from __future__ import annotations

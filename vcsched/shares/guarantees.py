@@ -1,4 +1,4 @@
-"""Keeps unused guarantees free. Each queue's own limit leaves them, but several queues together could still take them.
+"""Keeps unused guarantees free. Each queue's own limit spares them, but several queues together could take them.
 
 The rule is a limit that all queues share. A queue below its share therefore reclaims from the borrowers, and does not
 take the idle resources of a guarantee. If borrowers hold a part of a guarantee already, a job that evicts need not free
@@ -62,7 +62,7 @@ class Guarantees:
         self._usages: dict[int, _Usage] = {}
         self._preemptor: Job | None = None
         self._lent: dict[int, list[float]] = {}  # by column, how far each of its `_margins` was below 0
-        self._held: list[float] = []  # by column, what its queue held
+        self._held: list[float] = []  # by column, what the preemptor's queue held
 
     def set_amounts(self, amounts: FloatArray) -> None:
         """Set what is kept free, by resource and queue row."""
@@ -85,7 +85,7 @@ class Guarantees:
             self._total = ssn.cache.autoscaler.unbounded(total, but=ssn.cache.autoscaler.exhausted).tolist()
 
     def set_preemptor(self, job: Job | None) -> None:
-        """Record what is lent of the guarantees before a job evicts. None ends its search."""
+        """Record how much of the guarantees is lent out before a job evicts. None ends the job's search for victims."""
         self._preemptor, self._lent = job, {}
         if job is not None and job.queue is not None:
             self._held = self._ssn.queue_table.charged[:, job.queue.row].tolist()
@@ -93,8 +93,8 @@ class Guarantees:
                 self._lent[column] = [max(0.0, -margin) for margin in self._margins(job.queue, column, _rank(job))]
 
     def is_exchange(self, queue: Queue, task: Task, limit: Cells) -> bool:
-        """Return whether a task only replaces its victims in a queue that holds more than the guarantees leave as its
-        limit. The caller checks capabilities."""
+        """Return whether a task only replaces its victims in a queue that is above the limit which others' guarantees
+        leave it. The caller checks capabilities."""
         if not self.columns or not (task.job is self._preemptor or nominated_node_name(task)):
             return False
         for column, amount in task.request.items:
@@ -189,5 +189,5 @@ class Guarantees:
 
 
 def _rank(job: Job) -> float:
-    """Return the lowest priority of the reservations that count against a job. None do if it has one itself."""
+    """Return the lowest priority of the reservations that count against a job. None count against a reserved job."""
     return inf if job.reserved is not None else float(job.priority)

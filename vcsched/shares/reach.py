@@ -50,7 +50,7 @@ def filters_of(configuration: Configuration) -> Filters:
 
 
 class Pool(NamedTuple):
-    """What the nodes of a pool share. They take only pods that end before the unix time `closes`."""
+    """What the nodes of a pool have in common. The nodes take only pods that end before the unix time `closes`."""
 
     taints: tuple[Taint, ...] = ()
     closes: float = inf
@@ -77,12 +77,12 @@ class FormReach(NamedTuple):
 
 
 class NodePools:
-    """The nodes at one moment, grouped into pools of equal taints. A cordon counts as a taint, and so do a
-    maintenance and being set aside. `runs_into` is that of a pod's `Exposure`.
+    """The nodes at one moment, grouped into pools of equal taints. A cordon counts as a taint, and so do a maintenance
+    and being set aside. The parameter `runs_into` comes from a pod's `Exposure`.
 
     `tainted` has the rows of tainted nodes and `pool_of` their pools. `out_of_service[pool]` is set for nodes that are
-    cordoned, unhealthy or part of the control plane, as opposed to nodes dedicated to some workload.
-    `in_service` marks the rows of all other nodes.
+    cordoned, unhealthy or part of the control plane, as opposed to nodes dedicated to some workload. `in_service` marks
+    the rows of all other nodes.
     """
 
     def __init__(self, cluster_state: ClusterState, filters: Filters) -> None:

@@ -18,15 +18,15 @@ if TYPE_CHECKING:
 
 
 class ReservedIdle:
-    """The amounts of one session. Cache key: a resource column and a job. It is invalidated when one of the job's
-    nodes is in `room_log`, its pods are placed, or its reservation ends."""
+    """The idle amounts on reserved nodes in one session, cached by resource column and job. An entry is invalidated
+    when one of the job's nodes is in `room_log`, its pods are placed, or its reservation ends."""
 
     def __init__(self, ssn: Session) -> None:
         self._ssn = ssn
         self._columns: dict[int, _Column] = {}
 
     def against(self, queue: Queue, column: int, rank: float) -> float:
-        """Return the amount for the jobs of other queues whose priority is at least `rank`."""
+        """Return the idle amount reserved for the jobs of other queues whose priority is at least `rank`."""
         if column not in self._columns:
             self._columns[column] = _Column(self._ssn, column)
         return self._columns[column].against(queue, rank)

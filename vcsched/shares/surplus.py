@@ -86,7 +86,7 @@ class Surplus:
         return victims, PERMIT
 
     def could_spare(self, queue: Queue, request: Request, *, more: float = 0.0) -> bool:
-        """Return whether some job could reclaim such a pod from the queue if that held `more` further ones."""
+        """Return whether some job could reclaim a pod with this request if the queue held `more` further such pods."""
         held = [charged[queue.row] for charged in self._charged]
         for column, amount in request.items if more else ():
             held[column] += more * amount
@@ -108,22 +108,22 @@ class Surplus:
         return TakesBack(self.claims, self.owes, self.lacks)
 
     def claims(self, home: Queue, victim: Request) -> bool:
-        """Return whether a queue could reclaim for such a pod after losing one: it is open, and within `lasting` in the
-        resources by which the pod is judged."""
+        """Return whether a queue could reclaim for a pod like `victim` after losing one: it is open, and within
+        `lasting` in the resources by which the pod is judged."""
         if not self.is_open(home):
             return False
         judged = total_of([victim.as_pending()]) if self._rivals is None else self._rivals.main(victim)
         return all(self._owed(column, home.row) >= 0 for column in judged)
 
     def owes(self, queue: Queue, request: Request) -> bool:
-        """Whether a queue could lose such a pod if it held one more."""
+        """Return whether a queue could lose a pod with this request if it held one more."""
         if self._rivals is None:
             return self.could_spare(queue, request, more=1.0)
         main, row = self._rivals.main(request), queue.row
         return any(self._is_over(column, row, self._charged[column][row] + amount) for column, amount in main.items())
 
     def lacks(self, home: Queue, victim: Request) -> bool:
-        """Whether a queue would hold less than it deserves of something without such a pod."""
+        """Return whether losing the victim would leave a queue below its share of a resource of the victim's."""
         for column, amount in victim.as_pending().items:
             left = self._charged[column][home.row] - amount
             if amount > 0 and column != PODS and self._lasting[column][home.row] - left >= self._terms[column][2]:
@@ -131,9 +131,9 @@ class Surplus:
         return False
 
     def _gives_way(self, reclaimer: Task, victim: Request, held: list[float], row: int) -> bool:
-        """Return whether the queue in this row loses a pod while it has `held`. Between pods that want the same devices
-        these decide. Other resources count only if there are devices for all, and the reclaimer is owed that resource.
-        """
+        """Return whether the queue in this row loses a pod while it has `held`. If both pods want the same devices,
+        those devices decide. Another resource counts only if the devices are uncontested and the reclaimer is owed
+        it."""
         rivals = self._rivals
         common = [] if rivals is None else rivals.common(reclaimer.request, victim)
         if rivals is None or not common:

@@ -79,7 +79,7 @@ def has_types(ask: Ask) -> bool:
 
 
 class TypeFilter:
-    """The filter of a plugin that limits queues."""
+    """Enforces the limits on GPU types for `proportion` and `capacity`, at admission and as a node filter."""
 
     _ssn: Session
     _limited: set[int]

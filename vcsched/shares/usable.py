@@ -51,8 +51,8 @@ class Demand(NamedTuple):
 
 
 class Usable:
-    """Usable capacity and satisfiable demand, for the sessions of one configuration. `refresh` brings it up to date;
-    only plugins that need it call it, when they open.
+    """Usable capacity and satisfiable demand, for the sessions of one configuration. The plugins that need these values
+    call `refresh` when they open.
 
     `unusable` (float64[C]) is what is idle on tainted nodes and of no use to pending pods, and `out_of_service` the
     part of it on cordoned, unhealthy and control-plane nodes. `in_service` is the size of the cluster without those.
@@ -137,8 +137,8 @@ class Usable:
         return self.within_groups(requested)
 
     def within_groups(self, requested: FloatArray) -> FloatArray:
-        """Cut requests, by resource and queue row, to what each queue's node groups could hold and its capabilities
-        allow of its GPU types, or it holds already."""
+        """Cap requests, by resource and queue row, at what each queue's node groups could hold and its capabilities
+        allow of its GPU types, but never below what the queue holds already."""
         state = self._cluster_state
         table, types = state.queue_table, state.gpu_types.columns
         if types.typed and self._limits.by_queue():

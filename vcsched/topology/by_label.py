@@ -22,7 +22,7 @@ Requests = dict["Task", PodRequest]
 
 
 class _Unusable(Exception):
-    """The annotations cannot be followed; the text says why."""
+    """Raised if the topology annotations cannot be followed. The text says why."""
 
 
 class LabelLayouts:

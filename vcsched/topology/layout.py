@@ -24,9 +24,9 @@ _PLACED: Final = frozenset({*HOLDING, PIPELINED})
 class Constraint:
     """Some pods must share a domain of a tier up to `limit`. Tiers are tried from `first` upwards.
 
-    A preference alone has the root's tier as its limit. `label` is the node label of a required level. `by_label`
-    tells a request by annotation from one by `networkTopology`. With a `tier_name`, that selects the domains, and
-    `limit` is the highest tier among them.
+    A preference alone has the root's tier as its limit. `label` is the node label of a required level. `by_label` tells
+    a request by annotation from one by `networkTopology`. A `tier_name`, if set, selects the domains, and `limit` is
+    the highest tier among them.
     """
 
     def __init__(
@@ -50,7 +50,7 @@ class Constraint:
 
     @property
     def is_hard(self) -> bool:
-        """Whether it rules out any placement."""
+        """Whether the constraint rules out some placement, as opposed to stating a preference."""
         return self.limit < self.tree.root.tier
 
     @property
@@ -75,7 +75,7 @@ class Constraint:
         return f"{domain.tier_name or self.tree.tier_name(domain.tier) or 'HyperNode'} {domain.label}"
 
     def widest(self, domain: Domain) -> Domain | None:
-        """Return the widest allowed domain that contains this one, or None if this one is not allowed."""
+        """Return the widest allowed domain that contains `domain`, or None if `domain` itself is not allowed."""
         allowed, widest = self.allowed, None
         for ancestor in domain.upwards():
             if not allowed[ancestor.index]:
@@ -118,7 +118,7 @@ class GangPart:
     def home(self) -> Domain | None:
         """Return the lowest domain that contains the placed pods, or None without such pods or a constraint.
 
-        It is derived from the pods and never stored, so it survives a restart and follows changes of the tree.
+        The domain is derived from the pods and never stored, so it survives a restart and follows changes of the tree.
         """
         return None if self.constraint is None else self.constraint.tree.containing(self.rows())
 

@@ -48,7 +48,7 @@ class Topology:
 
     @property
     def key(self) -> TreeKey:
-        """The key of `tree`."""
+        """The key under which `tree` is cached: `HYPERNODES`, or else the configured levels."""
         return HYPERNODES if self._ssn.cluster_state.domains.hypernodes else self.levels
 
     @property
@@ -145,7 +145,7 @@ class Topology:
         return GangLayout(gang, ignored=unresolved)
 
     def _constraint(self, job: Job, asked: NetworkTopology | None, limit: int) -> Constraint:
-        """Return the constraint for a `networkTopology` with this limit. A soft one has that of its job."""
+        """Return the constraint for a `networkTopology` with this limit. A soft one inherits the job's tier name."""
         hard = job.topology if asked is not None and asked.mode == "soft" else asked
         is_by_name = hard is not None and hard.mode != "soft" and hard.highest_tier_allowed is None
         name = hard.highest_tier_name if hard is not None and is_by_name else ""
@@ -226,7 +226,7 @@ class Topology:
         job.allocated_hypernode = name
 
     def running_domain(self, sub: SubJob) -> str:
-        """Return the lowest domain above the one that a sub-job holds and the nodes that it has been given since."""
+        """Return the lowest domain that contains both the domain that a sub-job holds and its newly assigned nodes."""
         tree = self.tree
         placed = tree.containing(_rows(sub.tasks.values(), (ALLOCATED, PIPELINED)))
         return tree.common_ancestor(sub.allocated_hypernode, placed.name if placed is not None else "")

@@ -23,8 +23,8 @@ class TypeColumn(NamedTuple):
 
 
 class TypeColumns:
-    """`typed` has the column of each type, and of each set of types to which pods are confined. `of_base` has the
-    single types of each resource. Both are empty in a cluster of one type whose queues name none."""
+    """The columns of GPU types. `typed` has the column of each type, and of each set of types to which pods are
+    confined. `of_base` has each resource's single types. Both are empty with one type that no queue names."""
 
     def __init__(self, space: Space, names: Sequence[str] = ()) -> None:
         self._space = space
@@ -47,7 +47,7 @@ class TypeColumns:
 
     def narrowed(self, wanted: dict[int, float], share: Sequence[float] | None = None) -> dict[int, float]:
         """Return amounts in which each GPU counts once, in the column with the fewest types. If a queue's `share` is
-        given and has no type of a resource, it counts in that resource."""
+        given and has no type of a resource, the GPU counts in the resource's own column."""
         if not self.typed:
             return wanted
         found: dict[int, float] = {}

@@ -24,11 +24,11 @@ _RAY_SERVICE: Final = "ray.io/serve"
 
 
 def _nothing(_: Form) -> None:
-    """The part of a form that the filter reads."""
+    """Return None, because the filter reads no part of a pod's form."""
 
 
 class Autoscaling(Plugin):
-    """The scheduler puts this after the configured plugins while an autoscaler is on, and once more afterwards."""
+    """Runs after the configured plugins while an autoscaler is on, and in one more session to drop its state."""
 
     name = "autoscaling"
 

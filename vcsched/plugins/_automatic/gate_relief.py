@@ -1,7 +1,7 @@
 """Whether evictions could bring a queue within its limits for some pending pods.
 
-`preempt` and `reclaim` act only for pods without gates. So the gate of a queue has to go for a pod that they could
-serve, or priority and shares would not count for it. The actions decide later which pods are evicted.
+`preempt` and `reclaim` act only for pods without gates. So the queue gate must be removed from a pod that they could
+serve, or priority and shares would not count for that pod. The actions decide later which pods are evicted.
 """
 
 from __future__ import annotations
@@ -21,8 +21,8 @@ if TYPE_CHECKING:
 
 
 def could_evict_for(ssn: Session, tasks: list[Task], together: Task, is_within: Callable[[], bool]) -> bool:
-    """Return whether `is_within` holds without the pods that these tasks of one job may evict. `together` stands for
-    them with the sum of their requests. Nothing changes."""
+    """Return whether `is_within` holds without the pods that these tasks of one job may evict. `together` is a stand-in
+    with the sum of the tasks' requests. All trial evictions are rolled back."""
     if ssn.compat.admission_ignores_evictions or any(task.never_preempts for task in tasks):
         return False
     trial, was_quiet = ssn.trial(), ssn.accounting.quiet

@@ -25,11 +25,11 @@ _DUE: Final = 100.0  # a bonus, so that pods which end in time leave the other n
 
 
 def _nothing(_: Form) -> None:
-    """The part of a form that these rules read."""
+    """Return None, because the filter and the score read no part of a pod's form."""
 
 
 class HealthRules(Plugin):
-    """The scheduler puts this before the configured plugins while `NodeHealth.is_active`."""
+    """Keeps pods off unhealthy nodes. It runs before the configured plugins while `NodeHealth.is_active`."""
 
     name = "node-health"
 
@@ -42,7 +42,7 @@ class HealthRules(Plugin):
         ssn.node_order.add(self, vector=self.score, reads="node")
 
     def close(self, ssn: Session) -> None:
-        """Have jobs tried again when a maintenance ends or comes too near for one, or an estimate counts again."""
+        """Retry jobs when a maintenance ends or comes too near for a job, or a run-time estimate counts again."""
         health = ssn.cluster_state.health
         if not health.starts:
             return

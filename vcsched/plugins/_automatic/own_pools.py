@@ -29,8 +29,8 @@ _CACHED: Final = 1_000
 
 
 class Pool(NamedTuple):
-    """The CPUs or the memory of some nodes in service; `nodes` has a byte for each row. The pods that can use just
-    these nodes count against it or, if it `is_awaited` by another queue, all that run there."""
+    """The CPUs or the memory of some nodes in service; `nodes` has a byte for each row. The pods confined to exactly
+    these nodes count against the pool. If another queue awaits it, all pods there count."""
 
     nodes: bytes
     column: int
@@ -39,7 +39,7 @@ class Pool(NamedTuple):
 
 
 class Pools:
-    """The pools of jobs without devices, cached by form and node groups until a node changes, and with it `version`."""
+    """Cache of the pools of jobs without devices, by form and node groups. A node change resets it and `version`."""
 
     _ssn: Session
 
@@ -51,7 +51,7 @@ class Pools:
         self._waiting: dict[Job, list[Task]] = {}  # one pending pod of each form
 
     def begin(self, ssn: Session) -> None:
-        """Start a session."""
+        """Drop outdated pools, and update the pending pods of the jobs that have changed."""
         self._ssn = ssn
         if self.version is not ssn.usable.pools() or len(self._known) > _CACHED:
             self.version, self._known = ssn.usable.pools(), {}
@@ -102,9 +102,9 @@ def gpu_columns(ssn: Session) -> list[int]:
 
 
 def beside_gpus(alloc: FloatArray, parts: dict[int, float], own: list[float]) -> dict[tuple[int, int], float]:
-    """Return a queue's CPUs and memory on the nodes of each GPU column, by that column and resource; infinite if it has
-    all. `parts` are its fractions of those GPUs. It has the same fractions of their nodes, and beside the GPUs of
-    others only as much of its `own` share as lies nowhere else."""
+    """Return a queue's CPUs and memory on the nodes of each GPU column, by that column and resource; infinite if the
+    queue owns all. `parts` are its fractions of those GPUs, and it owns the same fractions of their nodes. Beside the
+    GPUs of other queues it gets only the part of its `own` share that fits nowhere else."""
     nodes = {gpu: alloc[gpu] > 0 for gpu in parts}
     of_node = np.full(alloc.shape[1], -1.0)
     for gpu, part in parts.items():

@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 
 
 class PodLimit(Plugin):
-    """The scheduler puts this after the configured plugins while it `is_needed`."""
+    """Enforces limits on the number of pods. It runs after the configured plugins while it `is_needed`."""
 
     name = "pod-limit"
     _ssn: Session
@@ -72,7 +72,7 @@ class PodLimit(Plugin):
         return [each for each in self._limits.get(queue.name, []) if self._wanted(task) > each.unused(PODS)]
 
     def _wanted(self, task: Task) -> float:
-        """Pods without requests are placed after their gang has started, so the whole minimum counts at once."""
+        """Return how many pods to count: all that the gang lacks, because pods without requests are placed last."""
         job, pods = task.job, dict(task.request.items).get(PODS, 1.0)
         if job is None:
             return pods
@@ -80,4 +80,4 @@ class PodLimit(Plugin):
 
 
 def _no_difference(task: Task) -> None:
-    """The pods of a job count alike."""
+    """Return None for every pod, because the limit treats all pods of a job alike."""

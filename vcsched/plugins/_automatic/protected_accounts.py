@@ -29,14 +29,14 @@ Amounts = dict[Key, float]
 
 
 class Share(NamedTuple):
-    """A queue's own share: `amounts` by column or `beside`, with the tolerance, and its fractions of any pool."""
+    """A queue's own share: `amounts` by column or `beside` key, with the tolerance, and its fractions of any pool."""
 
     amounts: dict[int, float]
     of_pools: list[float]
 
 
 class Units(NamedTuple):
-    """The `protected_units` of a job, and since when one of them is known to have a node."""
+    """The `protected_units` of a job. `since` is the steady time from which one unit is known to have a node."""
 
     queue: Queue
     stated: list[list[Task]]
@@ -47,7 +47,7 @@ class Units(NamedTuple):
 
 class Account:
     """The protected jobs of one queue. `tasks` are the pods under a stated protection, and `held` is what those with a
-    node request. It is computed again when one of the jobs, or `basis`, changes."""
+    node request. The account is recomputed when one of the jobs, or `basis`, changes."""
 
     def __init__(self) -> None:
         self.jobs: dict[Job, Units] = {}
@@ -82,7 +82,7 @@ class Account:
         return wanted
 
     def exceeded(self, held: Amounts, wanted: Amounts) -> Key | None:
-        """Return a key whose share does not cover both amounts: a device if possible, and a pool last."""
+        """Return a key whose share does not cover `held` plus `wanted`: a device if possible, and a pool last."""
         over = [key for key, amount in wanted.items() if held.get(key, 0.0) + amount > self.most(key)]
         return max(over, key=lambda key: key if isinstance(key, int) else -1) if over else None
 
@@ -162,7 +162,7 @@ def own_shares_of(ssn: Session, own: FloatArray, queues: list[Queue]) -> dict[Qu
 
 
 def _part(own: float, of_all: float, size: float) -> float:
-    """Return a queue's fraction of any pool, from its share, those of all queues, and the size of its node groups."""
+    """Return a queue's fraction of any pool, from its share, the sum of all shares, and the size of its node groups."""
     return own / (min(of_all, size) or own) if own else max(0.0, 1 - of_all / (size or 1.0))
 
 

@@ -5,7 +5,7 @@ exceed it: a protection may be added to a running pod, and a share may shrink. T
 they keep running, but other queues may reclaim them. A disruption budget delays no start, and covers its pods with what
 the other protections leave of the share. Nothing is stored, because all of this follows from the objects.
 
-The share also bounds the CPUs and memory beside GPUs and in pools of nodes; see `queues.own_pools`.
+The share also bounds the CPUs and memory beside GPUs and in pools of nodes; see `own_pools`.
 """
 
 from __future__ import annotations
@@ -71,7 +71,7 @@ _TOGETHER: Final = 10_000.0  # points; `fragmentation` gives 1,000 for a device
 
 
 class ProtectedShare(Plugin):
-    """The scheduler puts this after the configured plugins while it `is_needed`."""
+    """Enforces the share for protected pods. It runs after the configured plugins while it `is_needed`."""
 
     name = "protected-share"
     _ssn: Session
@@ -199,7 +199,7 @@ class ProtectedShare(Plugin):
             _hold_back(ssn, job, is_over=bool(job.pending) and self._obstacle(job, account, {}) is not None)
 
     def _expose(self, ssn: Session, job: Job, tasks: list[Task]) -> None:
-        """Make these the exposed pods of a job, and warn it if it had none."""
+        """Make `tasks` the exposed pods of a job, and warn the job if it had none before."""
         before = self._exposed.pop(job, [])
         for task in before:
             task.is_exposed = False
@@ -226,14 +226,14 @@ class ProtectedShare(Plugin):
         return self._accounts.charged_for(task) is not None or (job.min_available > 1 and job.missing_pods() > 0)
 
     def alike(self, task: Task) -> Hashable:
-        """Return what tells pods of equal requests apart."""
+        """Return a pod's pools, in which pods with equal requests can differ; None if the share ignores the pod."""
         if task.job is None or not self.counts(task):
             return None
         return tuple(self._accounts.of[self._units[task.job].queue].pools.get(task, []))
 
     def _limiting(self, task: Task) -> Account | None:
-        """Return the account that a pod must fit to start. A gang that runs may replace lost pods, and a share of
-        today's nodes keeps no pod from new ones."""
+        """Return the account that a pod must fit to start. There is none for a running gang that replaces lost pods, or
+        for a pod for which an autoscaler adds nodes."""
         job = task.job
         if job is None or not self.counts(task) or (job.partially_bound and not job.is_whole()):
             return None
@@ -263,8 +263,8 @@ class ProtectedShare(Plugin):
         return tuple([self._names[gpu_type] for gpu_type in full])
 
     def _exceeds(self, ask: Ask, key: int, column: int, amount: float) -> bool:
-        """Return whether an amount of a column exceeds the share under this key. A trial assumes the end of pods, so
-        there no more counts than the pod's own job holds."""
+        """Return whether an amount of a column exceeds the share under this key. A trial assumes that pods have ended,
+        so it counts at most what the pod's own job holds."""
         if (account := self._limiting(ask.task)) is None or ask.job is None:
             return False
         held = account.held.get(key, 0.0)
@@ -292,7 +292,6 @@ class ProtectedShare(Plugin):
         return inf if account is None else max([account.left(column) for column in columns])
 
     def why_not(self, queue: Queue, task: Task) -> Why | str:
-        """Explain the refusal of a pod."""
         return (None if task.job is None else self.limited(task.job, None)) or ""
 
     def limited(self, job: Job, needs: Needs | None) -> Why | None:
@@ -324,7 +323,7 @@ class ProtectedShare(Plugin):
     def _over_all_types(
         self, job: Job, account: Account, held: Amounts, pending: list[Task], protection: str
     ) -> Why | None:
-        """Return that the shares of the GPU types which some equal pods accept do not hold them together, or None."""
+        """Return a reason if some equal pods exceed the shares of all GPU types that they accept, or else None."""
         for request, task in {task.request: task for task in pending}.items():
             types, pods = choices(self._ssn, task), sum([each.request is request for each in pending])
             free = {column: max(account.most(column) - held.get(column, 0.0), 0.0) for column in types}
@@ -369,7 +368,7 @@ def _by_node(jobs: list[Job], units: dict[Job, Units]) -> list[Job]:
 
 
 def _hold_back(ssn: Session, job: Job, *, is_over: bool) -> None:
-    """Record whether the whole share is too small for a job, which is then no demand of its queue."""
+    """Record whether the whole share is too small for a job, which then does not count as queue demand."""
     if job.is_over_protected_share != is_over:
         job.is_over_protected_share = is_over
         if is_over and ssn.drop_demand is not None:

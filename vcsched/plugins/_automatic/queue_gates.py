@@ -65,7 +65,7 @@ class _Reservations(Ledger):
 
 
 class QueueGates(Plugin):
-    """The scheduler puts this after the configured plugins if the gate `SchedulingGatesQueueAdmission` is on."""
+    """Removes queue gates. It runs after the configured plugins if `SchedulingGatesQueueAdmission` is on."""
 
     name = "queue-gates"
 
@@ -97,7 +97,7 @@ class QueueGates(Plugin):
         ssn.reserved_nodes.add(self, self.admit_first)
 
     def close(self, ssn: Session) -> None:
-        """Give the gated jobs what the actions have left."""
+        """Admit gated jobs to what the actions have left of their queues' limits."""
         if self._is_due():
             self._judged_at, self._retry_at = ssn.cluster.changes, math.inf
             self._admit(list(self._gated))
@@ -211,8 +211,8 @@ class QueueGates(Plugin):
             job.refusal = None
 
     def _can_hold(self, queue: Queue, tasks: list[Task], starting: dict[str, float]) -> bool:
-        """Return whether the queue's limits hold these tasks. The size of the cluster is none of them: an autoscaler
-        adds nodes only for pods without gates."""
+        """Return whether the queue's limits hold these tasks. The cluster's size is no such limit: an autoscaler adds
+        nodes only for pods without gates."""
         ssn, together = self._ssn, self._as_one(tasks, starting)
         skipped = {self.name, *(ENFORCING_PLUGINS if ssn.queue_shares.allow_borrowing else ())}
         others = [entry.function for entry in ssn.allocatable.registered if entry.plugin not in skipped]

@@ -24,11 +24,11 @@ _PREFERENCE: Final = float(2**24)
 
 
 def _nothing(_: Form) -> None:
-    """The part of a form that these rules read."""
+    """Return None, because the filter and the score read no part of a pod's form."""
 
 
 class ShardRules(Plugin):
-    """The scheduler puts this before the configured plugins if `--scheduler-sharding-mode` is hard or soft."""
+    """Applies the NodeShard. It runs before the configured plugins if `--scheduler-sharding-mode` is hard or soft."""
 
     name = "node-shard"
 

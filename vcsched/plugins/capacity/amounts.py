@@ -1,8 +1,7 @@
-"""The amounts of queues in one session: what each queue holds, may hold and deserves, for quick access to single
-values.
+"""What each queue holds, may hold and deserves in one session, with fast access to single values.
 
-Created when a session opens, from the limits, which are kept while no queue changes, and the sums of the queue table.
-Then each operation updates what queues hold. Spec 05 §8.1, §8.8, §9.2.
+The amounts are created when a session opens, from the cached limits and the sums of the queue table. Each operation
+then updates what queues hold. Spec 05 §8.1, §8.8, §9.2.
 """
 
 from __future__ import annotations
@@ -28,8 +27,8 @@ if TYPE_CHECKING:
 
 
 class LimitCells(NamedTuple):
-    """Limits once more, for quick access to single values; made when they change. Those of a queue lie together, since
-    they are read together."""
+    """A copy of `QueueBounds` for fast access to single values, rebuilt when the bounds change. The values of one queue
+    are adjacent in memory, because they are read together."""
 
     most: Cells
     deserved: Cells
@@ -45,11 +44,10 @@ class LimitCells(NamedTuple):
 
 
 class QueueAmounts:
-    """`held`, `claims`, `most`, `deserved` and `guarantee` are cells [column][row]; a claim is what admitted jobs
-    lack of their minimum, less what jobs hold beyond theirs. The amounts of a queue include those of its descendants.
+    """The amounts of all queues, each with its descendants. `held`, `claims`, `most`, `deserved` and `guarantee` are
+    indexed [column][row]. A claim is what admitted jobs lack of their minimum, less what jobs hold beyond theirs.
 
-    `ways` has, for queues that may have jobs, the rows whose limits apply: the queue's own, then those of its
-    ancestors.
+    `ways` has, for each queue that may have jobs, the rows whose limits apply: its own, then its ancestors'.
     """
 
     def __init__(
@@ -72,8 +70,8 @@ class QueueAmounts:
             self.claims: Cells = [memoryview(column) for column in table.inqueue - table.elastic]
         else:
             self.held, self.claims = held.cells, held.claims
-        self._opening_shares: list[float] = []  # of all queues, as they were when the session opened
-        self.frozen: dict[int, Children] = {}  # queues with children, where their shares stay so until it ends
+        self._opening_shares: list[float] = []  # by row, when the session opened
+        self.frozen: dict[int, Children] = {}  # the parent queues that keep their opening share
         if held is not None and ssn.compat.inner_shares_stand:
             self._opening_shares = shares(held.amounts, limits, tolerance).tolist()
             self.frozen = tree.below
@@ -85,8 +83,8 @@ class QueueAmounts:
     # ------------------------------------------------------------------ shares
 
     def share(self, row: int) -> float:
-        """What a queue holds divided by what it deserves, in the resource where this is highest; 1 if it deserves
-        nothing. In a tree few of those asked for have changed since somebody last asked."""
+        """Return the highest ratio of held to deserved over a queue's resources, or 1 if the queue deserves nothing. In
+        a tree the result is cached, because few shares change between two calls."""
         if self.ledger is None:
             return self._share(row)
         if self.frozen and row in self.frozen:
@@ -106,10 +104,10 @@ class QueueAmounts:
                 share = part
         return share
 
-    # ------------------------------------------------------------------ room
+    # ------------------------------------------------------------------ limits
 
     def fits(self, path: Path, task: Task) -> bool:
-        """Whether all these queues may hold one more such task."""
+        """Return whether each queue in `path` may hold the task in addition to its present amounts."""
         for column, amount in task.request.items:
             if amount > 0 and column != PODS:
                 held, most = self.held[column], self.most[column]
@@ -119,7 +117,7 @@ class QueueAmounts:
         return True
 
     def deserves_some(self, row: int, more: dict[int, float]) -> bool:
-        """Whether a queue that held so much more would stay within its deserved amount in one of these resources."""
+        """Return whether a queue that held `more` would stay within its deserved amount in one resource of `more`."""
         for column, amount in more.items():
             least = self.least[column]
             held, deserved = self.held[column][row] + amount, self.deserved[column][row]
@@ -128,20 +126,20 @@ class QueueAmounts:
         return False
 
     def deserves_main(self, row: int, wanted: dict[int, float], *, are_held: bool = False) -> bool:
-        """Whether a queue stays within its deserved amount of the main resource with these amounts, which it may hold
-        already."""
+        """Return whether a queue stays within its deserved amount of the main resource with the `wanted` amounts. With
+        `are_held`, the queue holds them already."""
         share = [deserved[row] for deserved in self.deserved]
         main = main_resource(wanted, share, self._types)
         return main is not None and self.deserves_some(row, {main: 0.0 if are_held else wanted[main]})
 
     def may_reclaim(self, row: int, wanted: dict[int, float], *, are_held: bool = False) -> bool:
-        """Whether a queue's deserved amounts entitle it to reclaim these amounts, or with `are_held` to keep them."""
+        """Return whether a queue's deserved amounts let it reclaim `wanted`, or with `are_held` keep `wanted`."""
         if self._any_resource:
             return self.deserves_some(row, dict.fromkeys(wanted, 0.0) if are_held else wanted)
         return self.deserves_main(row, wanted, are_held=are_held)
 
     def lacks_some(self, row: int) -> bool:
-        """Whether there is a pod so small that the queue would stay within its deserved amount with one more."""
+        """Return whether a queue deserves some resource of which it holds no more than the deserved amount."""
         for column, deserved in enumerate(self.deserved):
             due = deserved[row]
             if due > 0 and column != PODS and self.held[column][row] - due < self.least[column]:
@@ -149,7 +147,7 @@ class QueueAmounts:
         return False
 
     def lacks(self, queue: Queue, request: Request) -> bool:
-        """Whether a queue would hold less than it deserves of something without such a pod."""
+        """Return whether losing a pod with this request would leave a queue below what it deserves of a resource."""
         row = queue.row
         for column, amount in request.as_pending().items:
             left = self.held[column][row] - amount
@@ -158,8 +156,8 @@ class QueueAmounts:
         return False
 
     def admits(self, queue: str, asked: Iterable[tuple[int | None, float]]) -> bool:
-        """Whether all limits on the way up leave these amounts (by column) beside what is held and claimed. Asked for
-        every job that wants in; who is refused learns why elsewhere."""
+        """Return whether the amounts, by column, fit the limits of a queue and its ancestors beside what is held and
+        claimed. This runs for every job that awaits admission, so `LimitReasons` explains a refusal separately."""
         way = self.ways[queue]
         for column, amount in asked:
             if column is None:
@@ -172,12 +170,12 @@ class QueueAmounts:
         return True
 
     def copy_of(self, row: int) -> list[float]:
-        """A copy of what a queue holds, one amount per column."""
+        """Return a copy of what a queue holds, by column."""
         return [held[row] for held in self.held]
 
 
 def shares(held: FloatArray, limits: QueueBounds, tolerance: FloatArray) -> FloatArray:
-    """float64[rows]: the share of every queue; see `QueueAmounts.share`."""
+    """Return the `QueueAmounts.share` of every queue, as float64[rows]."""
     parts = np.zeros_like(held)
     np.divide(held, limits.deserved, out=parts, where=limits.deserved >= tolerance[:, None])
     most: FloatArray = np.where(limits.nothing, 1.0, parts.max(axis=0))

@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 
 
 class DeviceQuota:
-    """The quotas of all queues, read again with the limits."""
+    """The device quotas of all queues. They are read again whenever the limits are recomputed."""
 
     def __init__(self, args: Arguments) -> None:
         self._is_on = args.bool(
@@ -102,7 +102,7 @@ def _is_inside(tree: Tree, row: int, queue_name: str) -> bool:
 
 def _claimed(ssn: Session, tree: Tree, row: int, task: Task, name: str) -> int:
     """Return what the claims of a pending pod and of the placed pods in and below a queue name of a resource. Volcano
-    limits also what no node offers, which is in no request."""
+    also limits a resource that no node offers, and no request includes such a resource."""
     claims = {
         claim: claim.spec.written.get(name, 0)
         for user in ssn.cluster.devices.users.values()
@@ -115,7 +115,7 @@ def _claimed(ssn: Session, tree: Tree, row: int, task: Task, name: str) -> int:
 
 
 def _limit(quota: dict[str, int], name: str, is_count: bool) -> float:
-    """Return the limit that a quota sets. A count of 0 is none."""
+    """Return the limit that a quota sets. A count of 0 means no limit."""
     return (quota.get(name) or np.inf) if is_count else quota.get(name, np.inf)
 
 

@@ -1,4 +1,4 @@
-"""The numbers of the gauges of queues, each with those of the queues below it."""
+"""The values of the queue gauges under `capacity`. Each queue's amounts include those of its descendants."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 
 def numbers_of(ssn: Session, tree: Tree, limits: QueueBounds, tolerance: FloatArray) -> Callable[[], QueueNumbers]:
-    """Copies what sessions change, and reckons when it is called."""
+    """Copy what sessions change, and return a function that computes the gauge values from the copies."""
     table, n = ssn.queue_table, ssn.queue_table.n
     charged, requested, inqueue = (own[:, :n].copy() for own in (table.charged, table.requested, table.inqueue))
 

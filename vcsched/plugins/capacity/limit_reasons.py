@@ -1,4 +1,4 @@
-"""Why a queue takes no more: which one on the way up is at its limit, and whether its capability or others are why."""
+"""Explains why a queue refuses a job: which queue or ancestor is at its limit, and what sets that limit."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 
 class LimitReasons:
-    """Those of one session."""
+    """Finds and explains the exceeded limits of one session."""
 
     def __init__(self, ssn: Session, amounts: QueueAmounts) -> None:
         self._amounts = amounts
@@ -28,8 +28,8 @@ class LimitReasons:
     def first_excess(
         self, queue: Queue, asked: Mapping[str, float], *, claimed: bool = False
     ) -> tuple[int, list[Excess]]:
-        """The first queue on the way to the root that has an excess, as a row, and the excess. `claimed`: what admitted
-        jobs still lack counts, too."""
+        """Return the row of the nearest queue or ancestor whose limit `asked` would exceed, and the excesses, which are
+        empty if all limits hold. With `claimed`, what admitted jobs still lack counts as used."""
         column, amounts = self._column, self._amounts
 
         def taken(row: int, name: str) -> float:
@@ -47,7 +47,7 @@ class LimitReasons:
         return queue.row, []
 
     def of_excess(self, queue: Queue, row: int, found: list[Excess], needs: Needs) -> Why | None:
-        """Its capability, or what others below the same parent are guaranteed."""
+        """Return the reason for an exceeded limit: the queue's capability, or else its siblings' guarantees."""
         if capped := [e for e in found if e.limit == self._capability[self._column[e.name], row]]:
             return over_limit(self._title(queue, row), capped, needs)
         excess = dearest(found)
@@ -56,5 +56,5 @@ class LimitReasons:
         return guaranteed_away(self._title(queue, row), excess, needs, others)
 
     def _title(self, queue: Queue, row: int) -> str:
-        """`alice`, or `team (above alice)`."""
+        """Return how a message names the limiting queue: `alice`, or `team (above alice)`."""
         return queue.name if row == queue.row else f"{self._amounts.tree.name_of[row]} (above {queue.name})"

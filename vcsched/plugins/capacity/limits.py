@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 
 
 class QueueBounds(NamedTuple):
-    """`named` tells for which resources `deserved` is set, even to 0; `nothing`: whether all but pods are 0."""
+    """The bounds of all queues. `named`: where `deserved` is set, even to 0. `nothing`: all but pods are 0."""
 
     most: FloatArray
     deserved: FloatArray
@@ -38,9 +38,9 @@ class QueueBounds(NamedTuple):
     nothing: BoolArray  # bool[rows]
 
     def within(self, left: FloatArray, total: FloatArray, top: IntArray) -> QueueBounds:
-        """The same where others hold a part of the cluster and leave less than the queues in the rows `top` deserve
-        together: all get by with less, in proportion, but for guarantees. What queues deserve beyond the cluster was
-        never meant to be there at once, so it does not count."""
+        """Return the bounds for a cluster of which only `left` is available. If the queues in the rows `top` deserve
+        more together, all deserved amounts shrink in proportion, but not below the guarantees. What queues deserve
+        beyond the `total` could never be held at once, so it does not count."""
         claimed = np.minimum(self.deserved[:, top].sum(axis=1), total)
         short = claimed > left
         if not short.any():
@@ -59,7 +59,7 @@ def requested_below(ssn: Session, tree: Tree) -> FloatArray:
 
 
 def flat_limits(ssn: Session, queues: Iterable[Queue], tolerance: FloatArray) -> QueueBounds:
-    """Limits without a hierarchy, where only guarantees affect other queues."""
+    """Return the bounds of queues without a hierarchy, where only guarantees affect other queues."""
     table, n = ssn.queue_table, ssn.queue_table.n
     guarantee = ssn.usable.guarantees()
     capability = ssn.limits.stated.copy()
@@ -79,7 +79,7 @@ def flat_limits(ssn: Session, queues: Iterable[Queue], tolerance: FloatArray) ->
 
 
 def tree_limits(ssn: Session, tree: Tree, queues: Iterable[Queue], tolerance: FloatArray) -> QueueBounds:
-    """Limits of a tree, from the root down. Faulty queues keep the values of their spec, which are not used."""
+    """Return the bounds of a tree, from the root down. Faulty queues keep the unused values of their spec."""
     n, guarantee = ssn.queue_table.n, ssn.usable.guarantees()
     deserved, named = _stated(ssn, queues, guarantee)
     capability = ssn.limits.stated.copy()
@@ -105,8 +105,8 @@ def tree_limits(ssn: Session, tree: Tree, queues: Iterable[Queue], tolerance: Fl
 
 
 def _open_root(total: FloatArray, capability: FloatArray, most: FloatArray, root: int, tolerance: FloatArray) -> None:
-    """Without a capability only the size of the cluster limits the root. With one, resources other than cpu and
-    memory must be named in it."""
+    """Set the root's limits in place. Without a capability only the size of the cluster limits the root. With one,
+    resources other than cpu and memory are available only if the capability names them."""
     given = capability[:, root]
     states_nothing = (given == np.inf) | (given < tolerance)
     states_nothing[PODS] = True
@@ -155,7 +155,7 @@ def with_parts(ssn: Session, tree: Tree, limits: QueueBounds) -> FloatArray:
 
 
 def _named(space: Space, queues: Iterable[Queue], n: int) -> BoolArray:
-    """bool[C, n]: the resources that a queue's deserved amount or guarantee names."""
+    """Return which resources each queue's deserved amount or guarantee names, as bool[C, n]."""
     named = np.zeros((space.width, n), dtype=np.bool_)
     for queue in queues:
         spec = queue.obj.spec

@@ -16,28 +16,28 @@ if TYPE_CHECKING:
 
 
 ShareKey = tuple[float, ...]
-"""What the shares of a queue and those above it come to, from the root down."""
+"""A sort key made of the shares of a queue's ancestors and its own, from the root down."""
 
 
 class QueueOrder:
-    """Higher priority, then the smaller share; in a tree, the shares of the first ancestors in which the queues
-    differ are compared."""
+    """Orders queues by higher priority, then by smaller share. In a tree, the shares of the first ancestors in which
+    two queues differ are compared."""
 
     def __init__(self, amounts: QueueAmounts) -> None:
         self._amounts = amounts
         self._paths = amounts.tree.paths
         self._below = amounts.tree.below
-        # by the parents of two queues which of these comes first, where that stands until the session ends
+        # cached comparisons by the rows of two parents; None unless the shares of parents are frozen
         self._by_parents: dict[Path, int] | None = {} if amounts.frozen else None
-        self._ancestor_keys: dict[int, ShareKey] = {}  # of the queues above others, by row
-        self._is_sortable: bool | None = None  # not known before somebody asks
+        self._ancestor_keys: dict[int, ShareKey] = {}  # by the row of a parent
+        self._is_sortable: bool | None = None  # computed on first use
 
     def first(self, a: Queue, b: Queue) -> int:
-        """Queues without a hierarchy."""
+        """Compare two queues without a hierarchy."""
         return compare(b.priority, a.priority) or self._by_share(a.row, b.row)
 
     def first_in_tree(self, a: Queue, b: Queue) -> int:
-        """Queues of a tree: those without children first, faulty ones last."""
+        """Compare two queues of a tree. At equal priority, leaves come first and faulty queues last."""
         priority, other_priority = a.priority, b.priority
         if priority != other_priority:
             return -1 if priority > other_priority else 1
@@ -68,13 +68,13 @@ class QueueOrder:
         return 0
 
     def key(self, queue: Queue) -> tuple[int, float, bool]:
-        """Sorts queues alone."""
+        """Return the sort key of a queue without a hierarchy."""
         return -queue.priority, self._amounts.share(queue.row), self._amounts.nothing[queue.row]
 
     # ------------------------------------------------------------------ sorted
 
     def waiting(self, queues: Collection[Queue]) -> KeyedQueue[Queue] | None:
-        """These queues of a tree as they take turns; None where comparing them is the only way."""
+        """Return the queues of a tree in a heap by sort key, or None if they can only be compared pairwise."""
         if not self._can_sort():
             return None
         waiting = KeyedQueue(self._key_in_tree)
@@ -83,16 +83,16 @@ class QueueOrder:
         return waiting
 
     def key_of_victims(self, preemptor: Queue, victims: Collection[Queue]) -> Callable[[Queue], Any] | None:
-        """Sorts queues that lose victims to this one: the last comes first. None where comparing them is the only
-        way."""
+        """Return a sort key for the queues that lose pods to the `preemptor` queue; the highest key loses first. Return
+        None if the queues can only be compared pairwise."""
         if preemptor.name not in self._paths or not (self._can_sort() or self._can_sort_some(victims)):
             return None
         own = self._paths[preemptor.name]
         return lambda queue: (_common_ancestors(self._paths[queue.name], own), self._key_in_tree(queue))
 
     def _can_sort(self) -> bool:
-        """Whether shares of queues with children stand, and none of these equals a sibling. Otherwise three queues may
-        come before each other in a ring: those below equal ones go by their age, and by shares among themselves."""
+        """Return whether the shares of parent queues are frozen, and no parent ties with a sibling. Otherwise the order
+        can have a cycle: queues below tied parents compare by age, but siblings by share."""
         if self._is_sortable is None:
             tree = self._amounts.tree
             self._is_sortable = (
@@ -101,7 +101,7 @@ class QueueOrder:
         return self._is_sortable
 
     def _can_sort_some(self, queues: Collection[Queue]) -> bool:
-        """The same of these queues alone, as things stand: none of them is below one whose share equals a sibling's."""
+        """Return whether just these queues can be sorted now: none is below a parent that ties with a sibling."""
         if self._by_parents is None:
             return False
         first: dict[tuple[int, float, bool], int] = {}
@@ -116,14 +116,14 @@ class QueueOrder:
         return True
 
     def _have_no_ties(self, children: Children) -> bool:
-        """Whether each of them that has children will differ from all others until the session ends."""
+        """Return whether each child that is a parent differs in share from all siblings until the session ends."""
         parts, nothing = {self._share_of(queue.row) for queue in children.inner}, self._amounts.nothing
         if len(parts) < len(children.inner):
             return False
         return not parts or all(nothing[leaf.row] and self._share_of(leaf.row) not in parts for leaf in children.leaves)
 
     def _key_in_tree(self, queue: Queue) -> tuple[int, bool, ShareKey, int, float, str]:
-        """Equal to `first_in_tree`, then the older one."""
+        """Return a key that sorts like `first_in_tree`, and then by last borrowing, age and name."""
         own: ShareKey = self._share_of(queue.row)
         is_inner = queue.row in self._below
         if is_inner:
@@ -141,8 +141,8 @@ class QueueOrder:
     # ------------------------------------------------------------------ victims
 
     def closer_first(self, left: Queue, right: Queue, preemptor: Queue) -> int:
-        """Victims come first from queues that share most ancestors with the preemptor's, then from the one that is
-        last in order."""
+        """Compare two victim queues. The one that shares more ancestors with the preemptor's queue loses pods first,
+        and then the one that is last in the order of queues."""
         near, far, own = (self._paths.get(queue.name) for queue in (left, right, preemptor))
         if near is None or far is None or own is None:
             return 0
@@ -157,7 +157,6 @@ class QueueOrder:
 
 
 def _common_ancestors(a: Path, b: Path) -> int:
-    """How many ancestors two queues share."""
     count, most = 0, min(len(a), len(b)) - 1
     while count < most and a[count] == b[count]:
         count += 1

@@ -71,7 +71,7 @@ class Capacity(Plugin):
     _limit_cells: LimitCells
     _books: QueueAmounts
     _reclaim: Reclaim
-    _held: TreeUsage | None  # None: without a hierarchy the queue table has it
+    _held: TreeUsage | None  # None without a hierarchy, where the queue table has the sums
 
     def __init__(self, args: Arguments) -> None:
         super().__init__(args)
@@ -82,7 +82,7 @@ class Capacity(Plugin):
         self._devices = DeviceQuota(args)
         self._tree_version: object = None  # what the tree was made from
         self._limits_version: object = None  # what the limits were computed from
-        self._left: list[float] | None = None  # what they were cut to
+        self._left: list[float] | None = None  # the cluster size to which deserved amounts were scaled
         self._logged_faults: frozenset[str] = frozenset()
         self._guarantees = Guarantees()
         self._crowding = Crowding()
@@ -135,7 +135,7 @@ class Capacity(Plugin):
         spares = Spares(
             reclaim.could_spare, self._limits, self._under_limit, self.wants, crowded=self._crowding.crowded
         )
-        # with levels of ancestors it depends on what the two queues share
+        # with levels of ancestors taking back depends on which ancestors the two queues share
         traits = VictimPolicyTraits.of_shares(
             spares, None if self._level else TakesBack(self.claims, reclaim.owes, amounts.lacks)
         )
@@ -148,7 +148,7 @@ class Capacity(Plugin):
     # ------------------------------------------------------------------ tree and limits
 
     def _update_limits(self, ssn: Session) -> None:
-        """Compute tree and limits again, if something they depend on has changed."""
+        """Recompute the tree and the limits if a queue, a resource or the cluster's size has changed."""
         table, queues, is_tree = ssn.queue_table, ssn.queues, ssn.limits.is_hierarchical
         tree_version = (table.n, ssn.space.version, ssn.cluster.global_version)
         ssn.usable.refresh()
@@ -177,8 +177,8 @@ class Capacity(Plugin):
         self._logged_faults = faults
 
     def _scale_deserved(self, ssn: Session) -> None:
-        """Cut what queues deserve to what outages and other schedulers leave. A resource is cut only if they request
-        more than that within what they deserve: until then, borrowers bear the loss."""
+        """Cut what queues deserve to what outages and other schedulers leave. A resource is cut only if queues request
+        more than is left, within their deserved amounts: until then, borrowers bear the loss."""
         levels, deserved = self._tree.levels, self._unscaled.deserved
         top = levels[0][0] if levels else np.flatnonzero(ssn.queue_table.alive[: ssn.queue_table.n])
         left = np.array(left_by_others(ssn, self._held.of_all() if self._held is not None else None))
@@ -202,7 +202,7 @@ class Capacity(Plugin):
         return weights
 
     def _fault_of_all(self, ssn: Session) -> str:
-        """An error that stops the jobs of all queues, as in Volcano; "" if there is none."""
+        """Return an error that stops the jobs of all queues, as in Volcano, or "" if there is none."""
         if not ssn.limits.is_hierarchical:
             return ""
         if ROOT not in ssn.queues:
@@ -222,7 +222,7 @@ class Capacity(Plugin):
         return f"queue {queue.name} has queues below it and takes no jobs; use one of {shown}"
 
     def _fault(self, queue: Queue) -> str:
-        """Why no job of this queue can be scheduled; "" if they can."""
+        """Return why no job of a queue can be scheduled, or "" if its jobs can."""
         if queue.name in self._books.ways:
             return ""
         if self._global_fault:
@@ -235,7 +235,7 @@ class Capacity(Plugin):
     # ------------------------------------------------------------------ limits of placement
 
     def is_allocatable(self, queue: Queue, task: Task) -> bool:
-        """Whether the queue is open, and the task fits its limits and leaves the guarantees of others free."""
+        """Return whether the queue is open, and the task fits its limits and leaves others' guarantees free."""
         if not self._is_open(queue) or not self.is_within_limit(queue, task):
             return False
         return not self._guarantees.columns or not self._guarantees.short(queue, task)
@@ -244,7 +244,7 @@ class Capacity(Plugin):
         return self._reclaim.under_limit(queue, task) or self._guarantees.under_limit(queue, task)
 
     def is_within_limit(self, queue: Queue, task: Task) -> bool:
-        """Whether the queue and its ancestors may hold one more such task."""
+        """Return whether the task fits the limits of the queue and its ancestors, or only replaces its victims."""
         way = self._books.ways.get(queue.name)
         if task.devices is not None and self._devices.excess(self._ssn, self._books, queue, task) is not None:
             return False
@@ -253,7 +253,7 @@ class Capacity(Plugin):
         return self._guarantees.is_exchange(queue, task, self._books.most) and self.is_within_capability(queue, task)
 
     def is_within_capability(self, queue: Queue, task: Task) -> bool:
-        """Whether the queue and its ancestors could hold the task on a cluster of any size."""
+        """Return whether the queue and its ancestors could hold the task on a cluster of any size."""
         way, held, capability = self._books.ways.get(queue.name), self._books.held, self._limits.capability
         if way is None or not self._is_open(queue):
             return False
@@ -271,11 +271,11 @@ class Capacity(Plugin):
         return self._limits.deserved
 
     def exceeds(self, queue: Queue, wanted: dict[int, float]) -> bool:
-        """Whether the queue does not deserve these amounts beside what it holds."""
+        """Return whether the queue does not deserve these amounts beside what it holds."""
         return bool(wanted) and not self._books.deserves_main(queue.row, wanted)
 
     def is_reached(self, queue: Queue) -> bool:
-        """Whether every job of the queue would borrow."""
+        """Return whether every job of the queue would borrow."""
         return not self._books.lacks_some(queue.row)
 
     def why_not_allocatable(self, queue: Queue, task: Task) -> Why | str:
@@ -292,7 +292,7 @@ class Capacity(Plugin):
         return why or self._guarantees.why(queue, task.job) or ""
 
     def hint(self, queue: Queue, task: Task) -> RetryHint | None:
-        """What has to change before the queue takes the task; None if any change may do."""
+        """Return what has to change before the queue takes the task, or None if any change may suffice."""
         if task.devices is not None and self._devices.excess(self._ssn, self._books, queue, task) is not None:
             return None
         if not self._is_open(queue) or queue.name not in self._books.ways:
@@ -300,9 +300,9 @@ class Capacity(Plugin):
         return self._hints.of_task(queue, task) or self._guarantees.hint(queue, task) or self._hints.of_queue()
 
     def may_reclaim(self, queue: Queue, tasks: Sequence[Task]) -> bool:
-        """Whether the queue may reclaim room for all these tasks. They must fit its limit, and in their main
-        resource also what the queue deserves, or what one of the ancestors up to `ancestorReclaimLevel` deserves. A
-        resource that they take only in one of their alternatives counts too."""
+        """Return whether the queue may reclaim for all these tasks. They must fit its limit, and in their main resource
+        also what the queue deserves, or what one of the ancestors up to `ancestorReclaimLevel` deserves. A resource
+        that they take only in one of their alternatives counts too."""
         wanted = total_of([task.request.as_pending() for task in tasks])
         if self._is_entitled(queue, wanted):
             return True
@@ -310,7 +310,7 @@ class Capacity(Plugin):
         return any(self._is_entitled(queue, wanted | {column: most[column]}) for column in most if column not in wanted)
 
     def would_reclaim(self, queue: Queue, wanted: dict[int, float]) -> bool:
-        """Whether the queue may reclaim these amounts, and another queue has such resources to spare."""
+        """Return whether the queue may reclaim these amounts, and another queue has such resources to spare."""
         if not self._is_entitled(queue, wanted):
             return False
         least = request_of({column: self._books.least[column] for column in wanted})
@@ -326,17 +326,17 @@ class Capacity(Plugin):
         return any(amounts.may_reclaim(each, wanted) for each in self._deserving(queue))
 
     def wants(self, queue: Queue) -> bool:
-        """Whether the queue may reclaim room for any task at all."""
+        """Return whether the queue may reclaim for any task at all."""
         if not self._is_open(queue) or queue.name not in self._books.ways:
             return False
         return any(self._books.lacks_some(row) for row in self._deserving(queue))
 
     def _deserving(self, queue: Queue) -> list[int]:
-        """The rows of the queues whose deserved amounts give this one a claim."""
+        """Return the rows of a queue and of the ancestors whose deserved amounts also entitle it to reclaim."""
         return [queue.row, *self._tree.near(queue, self._level)] if self._level else [queue.row]
 
     def claims(self, home: Queue, victim: Request) -> bool:
-        """Whether a queue deserves what it holds now, in what such a pod asks: it could reclaim the room of one."""
+        """Return whether a queue could reclaim a victim's resources back, because it deserves what it holds of them."""
         if not self._is_open(home) or home.name not in self._books.ways:
             return False
         amounts, row = self._books, home.row
@@ -348,7 +348,7 @@ class Capacity(Plugin):
     # ------------------------------------------------------------------ admission
 
     def vote(self, job: Job) -> int:
-        """Whether the job's minimum fits all limits together with what is running and what was admitted before."""
+        """Permit a job if its minimum fits all limits beside the running jobs and those admitted before."""
         queue = job.queue
         assert queue is not None, "only attached jobs are asked about"
         fault = self._fault(queue)
@@ -381,7 +381,7 @@ class Capacity(Plugin):
         return why
 
     def admitted(self, job: Job) -> None:
-        """From now on the job's minimum is reserved in its queue and the queues above it."""
+        """Reserve an admitted job's minimum in its queue and the queue's ancestors."""
         if job.min_resources is None or job.queue is None:
             return
         path = self._books.tree.paths.get(job.queue.name, ())

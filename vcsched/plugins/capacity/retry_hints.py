@@ -1,4 +1,4 @@
-"""What refusals rest on: how much is free in the queue that refuses, on the way from a job's queue to the root."""
+"""The retry hints of `capacity`. Each measures what is free in the queue or ancestor that refused a job."""
 
 from __future__ import annotations
 
@@ -17,19 +17,19 @@ if TYPE_CHECKING:
 
 
 class RetryHints:
-    """Outlives sessions, since what it gives is asked for in later ones; `begin` tells it their books."""
+    """Builds retry hints. It outlives sessions, because a hint is measured against the amounts of later ones."""
 
     _amounts: QueueAmounts
 
     def begin(self, ssn: Session, amounts: QueueAmounts, *, is_stopped: bool) -> None:
-        """A session opens. `is_stopped`: one fault stops the jobs of all queues."""
+        """Switch to the amounts of a new session. `is_stopped` says that one fault stops the jobs of all queues."""
         self._amounts = amounts
         self._cluster = ssn.cluster
         self._column = ssn.space.index
         self._is_stopped = is_stopped
 
     def of_task(self, queue: Queue, task: Task) -> RetryHint | None:
-        """Of the resource, and where on the way up, that refuses a task; None if none does."""
+        """Return a hint for the nearest queue or ancestor whose limit refuses a task, or None if no limit does."""
         amounts = self._amounts
         for row in amounts.ways.get(queue.name, ()):
             for column, amount in task.request.items:
@@ -38,12 +38,12 @@ class RetryHints:
         return None
 
     def of_job(self, row: int, excess: Excess) -> RetryHint:
-        """Of what refuses the admission of a job in the queue of this row."""
+        """Return a hint for the excess that refused a job's admission, in the queue with this row."""
         column = self._column[excess.name]
         return RetryHint(partial(self._unclaimed, row, column), excess.asked, ("unclaimed", row, column))
 
     def of_queue(self) -> RetryHint:
-        """It takes a change of the queue; where one fault stops all, it may be the jobs of another one."""
+        """Return a hint that waits for a queue to change, or for any change while one fault stops all queues."""
         cluster = self._cluster
         if self._is_stopped:
             return RetryHint(lambda: cluster.changes, cluster.changes + 1, "changes")

@@ -1,7 +1,7 @@
 """What each queue of a tree holds together with its descendants, kept from session to session (spec 05 §8.8, §9.2).
 
-The queue table has the sums of a queue's own jobs. Here the amounts of a queue include those of its descendants. When
-a session opens, those of queues that changed are brought up to date; then each operation does so, level by level.
+The queue table has the sums of a queue's own jobs. Here the amounts of a queue include those of its descendants. When a
+session opens, the sums of changed queues are recomputed; then each operation updates a queue and its ancestors.
 """
 
 from __future__ import annotations
@@ -27,8 +27,8 @@ UNKNOWN = -1.0
 
 
 class TreeUsage(Ledger):
-    """What queues and their descendants are charged and claim: `cells` and `claims`, [column][row]. Lives as long as
-    the tree."""
+    """What each queue and its descendants are charged (`cells`) and claim (`claims`), indexed [column][row]. The object
+    is replaced when the tree changes."""
 
     lasting = True
 
@@ -45,7 +45,7 @@ class TreeUsage(Ledger):
         self._cursor: Cursor[Queue] = Cursor()
 
     def begin(self, ssn: Session) -> None:
-        """A session opens: only queues that changed since the last one did are added up again."""
+        """Recompute the sums of the queues that have changed since the last session opened."""
         rows = rows_of_queues(ssn, self._cursor.take(ssn.cluster.queue_log))
         own, sums, width = ssn.queue_table.cells, self._sums, len(self.cells)
         self.moved.update(sums.update(rows, own.charged + own.inqueue + own.elastic))
@@ -57,12 +57,12 @@ class TreeUsage(Ledger):
         self.moved.clear()
 
     def of_all(self) -> list[float] | None:
-        """What all queues held together when the session opened; None if it has to be added up."""
+        """Return what all queues held together when the session opened, or None if the caller must add that up."""
         held = [self._sums.of_all[column] for column in range(len(self.cells))]
         return None if isnan(sum(held)) else held
 
     def forget_shares(self) -> None:
-        """Queues deserve something else now."""
+        """Invalidate the cached shares, because the deserved amounts have changed."""
         np.asarray(self.shares).fill(UNKNOWN)
 
     def apply(self, op: Op, again: Any = None) -> float:

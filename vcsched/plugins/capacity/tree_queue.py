@@ -1,8 +1,8 @@
-"""Queues of a tree that wait for their turns.
+"""A priority queue of the queues of a tree, made of one heap for each parent.
 
-At each branching the child that holds least of what it deserves comes first, with all below it. So no department gets
-everything because its teams are many or have nothing yet. When a queue has had its turn, only its share and those of
-its ancestors have changed: these alone are put in order again. A branch is put in order when a turn comes to it first.
+At each level, the child that holds the least of what it deserves comes first, with all its descendants. So no
+department gets everything because its teams are many or have nothing yet. A turn changes only the shares of one queue
+and its ancestors, so only those are reordered. A parent's heap is built when a turn first reaches it.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from vcsched.plugins.capacity.amounts import QueueAmounts
 
 Entry = tuple[Any, ...]
-"""What a queue is sorted by, the queue, and whether it stands for the queues below it."""
+"""A heap entry: a queue's sort key, the queue, and whether the entry stands for the queue's descendants."""
 PRIORITY = 0
 SHARE = 2
 QUEUE = 7
@@ -26,8 +26,8 @@ IS_BRANCH = 8
 
 
 class TreeQueue:
-    """Only the queue that was popped last may be pushed. Queues that may have no jobs, since they are faulty or have
-    queues below them, come last."""
+    """Hands out the waiting queues of a tree in order. Only the queue that was popped last may be pushed. Queues that
+    may have no jobs, because they are faulty or have children, come last."""
 
     def __init__(self, amounts: QueueAmounts, root: Queue | None, waiting: Collection[Queue]) -> None:
         self._amounts = amounts
@@ -39,11 +39,11 @@ class TreeQueue:
             top.append(self._entry(root, is_branch=root.row in self._tree.below))
         heapify(top)
         self._heaps = [top]
-        """The heaps from the top down to where the next queue is, or the last one was."""
+        """The heaps from the top down to the heap of the next queue, or of the queue that was popped last."""
         self._is_found = False
 
     def __len__(self) -> int:
-        """How many wait where the next one does; 0 when nobody is left at all."""
+        """Return the size of the heap that has the next queue, which is 0 only if no queue is left."""
         return len(self._next())
 
     def __bool__(self) -> bool:
@@ -60,7 +60,7 @@ class TreeQueue:
         return queue
 
     def _next(self) -> list[Entry]:
-        """The heap with the queue whose turn it is; an empty one when nobody is left."""
+        """Return the heap with the queue whose turn it is, or an empty heap if no queue is left."""
         if not self._is_found:
             self._go_up()
             self._go_down()
@@ -94,7 +94,7 @@ class TreeQueue:
         return heap
 
     def _children(self, row: int) -> list[Entry]:
-        """Those where somebody waits, or below which somebody does."""
+        """Return the entries of a queue's children that are waiting or have a waiting descendant."""
         tree, inner = self._tree, []
         left = self._waiting & tree.rows_below[row]
         for queue in tree.below[row].inner:

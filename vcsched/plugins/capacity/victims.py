@@ -31,8 +31,8 @@ Rest = list[float]  # what a queue still holds after the victims so far, one amo
 
 
 class Reclaim:
-    """Judges candidates in one session. `level` is the number of ancestors that are considered. `parts` are those
-    of `limits.with_parts`: what a queue holds beyond its part of a GPU type goes to one that stays within its own."""
+    """Judges reclaim candidates in one session. `level` is the number of ancestors that count. `parts` comes from
+    `limits.with_parts`: a queue beyond its part of a GPU type loses pods to a queue within its part."""
 
     def __init__(self, ssn: Session, amounts: QueueAmounts, level: int, parts: FloatArray, crowding: Crowding) -> None:
         self._ssn, self._parts, self._crowding = ssn, parts, crowding
@@ -43,7 +43,7 @@ class Reclaim:
         self._root = root[0] if root else -1
 
     def victims(self, reclaimer: Task, candidates: Sequence[Task]) -> Victims:
-        """The candidates that may be evicted, in the order of eviction."""
+        """Return the candidates that may be evicted, in the order of eviction, and the plugin's vote."""
         home = reclaimer.job.queue if reclaimer.job is not None else None
         if home is None or home.name not in self._amounts.ways:
             return (), REJECT
@@ -85,8 +85,8 @@ class Reclaim:
         return chosen, PERMIT
 
     def gang_victims(self, evictor: EvictionContext, candidates: Sequence[Task]) -> Victims:
-        """For the gang actions: all candidates within a queue; between queues those beyond the deserved amount of
-        their queue. Whether a pod crowds a pool is left to `victims`, which is then asked too."""
+        """Return the victims for the gang actions: all candidates for `gangpreempt`, and otherwise those beyond their
+        queue's deserved amount. Whether a pod crowds a pool is left to `victims`, which is then asked too."""
         if evictor.kind == "gangpreempt":
             return candidates, PERMIT
         if evictor.job.queue is None or evictor.job.queue.name not in self._amounts.ways:
@@ -106,7 +106,7 @@ class Reclaim:
         return chosen, PERMIT
 
     def could_spare(self, queue: Queue, request: Request) -> bool:
-        """Whether anybody may take such a task from the queue as things stand."""
+        """Return whether some reclaimer could now evict a pod with this request from the queue."""
         row = queue.row
         if queue.name not in self._amounts.tree.paths:
             return False
@@ -114,8 +114,8 @@ class Reclaim:
         return self._keeps_guarantee(request, row, rest) and self._has_surplus(request, row, rest)
 
     def owes(self, queue: Queue, request: Request) -> bool:
-        """Whether a queue could lose such a pod if it held one more. That the other asks for some of the same is known:
-        else it would not have lost any."""
+        """Return whether a queue could lose a pod with this request if it held one more. The other queue is known to
+        request some of the same resources, or it would not have lost a pod."""
         amounts, row = self._amounts, queue.row
         if queue.name not in amounts.tree.paths:
             return False
@@ -127,7 +127,7 @@ class Reclaim:
         return self._is_undeserved(request, row) or self._gives_way(request, request, row, rest)
 
     def under_limit(self, queue: Queue, task: Task) -> Limit | None:
-        """That of the first queue on the way up that may not hold the task besides; the others may lack more."""
+        """Return the limit of the nearest queue or ancestor that refuses a task, with the columns that any refuses."""
         amounts = self._amounts
         short = [
             (row, column)
@@ -150,7 +150,7 @@ class Reclaim:
         return rest
 
     def _keeps_guarantee(self, request: Request, row: int, rest: Rest) -> bool:
-        """Whether the queue still has its guarantee without such a task."""
+        """Return whether the queue still has its guarantee after losing a pod with this request."""
         amounts = self._amounts
         for column, guarantee in enumerate(amounts.guarantee):
             due = guarantee[row]
@@ -161,7 +161,7 @@ class Reclaim:
         return True
 
     def _is_undeserved(self, request: Request, row: int) -> bool:
-        """Whether the queue deserves none of the resources that the task requests; `pods` counts if it is deserved."""
+        """Return whether the queue deserves none of the requested resources; `pods` counts if it is deserved."""
         deserved, least = self._amounts.deserved, self._amounts.least
         for column, amount in request.items:
             if amount >= least[column] and deserved[column][row] >= least[column]:
@@ -169,8 +169,8 @@ class Reclaim:
         return True
 
     def _gives_way(self, reclaimer: Request, victim: Request, row: int, rest: Rest) -> bool:
-        """Whether the queue holds too much for this reclaimer. If it names GPU types, only the reclaimer's count, and
-        it keeps those within its amounts while it borrows another of them."""
+        """Return whether the victim's queue holds too much for this reclaimer. If the queue names GPU types, only the
+        reclaimer's types count, and a pod on a type within its amount stays while the queue borrows another of them."""
         rivals, amounts = self._rivals, self._amounts
         common = rivals.common(reclaimer, victim) if victim.types is not None else []
         if not any(amounts.named[each][row] for column in common for each in rivals.columns.members(column)):
@@ -182,7 +182,7 @@ class Reclaim:
         return any(rivals.gives_way(victim, c, is_over) and not rivals.has_own_type(victim, c, is_over) for c in common)
 
     def _loses_type(self, reclaimer: Task, home: Queue, victim: Request, row: int, rest: Rest) -> bool:
-        """Whether the queue exceeds its part of the reclaimer's GPU types, and `home` stays within its own."""
+        """Return whether the queue exceeds its part of the reclaimer's GPU types, and `home` stays within its own."""
         if not self._has_parts:
             return False
         rivals, parts, held = self._rivals, self._parts, self._amounts.held
@@ -196,7 +196,7 @@ class Reclaim:
         return False
 
     def _crowds(self, reclaimer: Task, home: Queue, victim: Task, earlier: list[Task]) -> bool:
-        """Whether a pod crowds the reclaimer's pool, and could not evict it in turn by the other rules."""
+        """Return whether a pod crowds the reclaimer's pool, and could not evict the reclaimer by the other rules."""
         if not self._crowding.gives_way(reclaimer, victim, earlier):
             return False
         request, held = self._crowding.in_place_of(reclaimer, home, victim)
@@ -206,7 +206,7 @@ class Reclaim:
         return not any(held[c] > float(self._parts[c, home.row]) for c in self._rivals.common(pending, request))
 
     def _has_surplus(self, request: Request, row: int, rest: Rest) -> bool:
-        """Whether the queue could lose such a task to some reclaimer."""
+        """Return whether the queue holds enough to lose a pod with this request to some reclaimer."""
         if self._is_undeserved(request, row) or self._exceeds(request, row, rest):
             return True
         if not (self._has_parts and self._ssn.eviction_policy.protects):  # only then is `victims` always asked, too
@@ -214,7 +214,7 @@ class Reclaim:
         return any(c in self._rivals.columns.typed and rest[c] > float(self._parts[c, row]) for c, _ in request.items)
 
     def _exceeds(self, request: Request, row: int, rest: Rest) -> bool:
-        """Whether the queue holds more than it deserves of some resource that the task requests."""
+        """Return whether the queue holds more than it deserves of some requested resource."""
         deserved, named = self._amounts.deserved, self._amounts.named
         for column, amount in request.items:
             if amount > 0 and column != PODS and named[column][row] and rest[column] > deserved[column][row]:
@@ -222,8 +222,8 @@ class Reclaim:
         return False
 
     def _spares_relatives(self, reclaimer: Task, home: Queue, queue: Queue) -> bool:
-        """Whether to spare a queue that shares a near ancestor with the reclaimer, in resources that neither
-        deserves."""
+        """Return whether to spare a queue that shares a near ancestor with the reclaimer's, when neither queue deserves
+        the resources that its pod requests."""
         if not self._level or queue is home:
             return False
         near = self._amounts.tree.near
@@ -233,7 +233,7 @@ class Reclaim:
     def _ancestors(
         self, rests: dict[int, Rest], reclaimer: Task, task: Task, queue: Queue, home: Queue
     ) -> list[Rest] | None:
-        """What the considered ancestors still hold; None if one of them holds no more than it deserves."""
+        """Return what the victim's counted ancestors still hold, or None if one holds no more than it deserves."""
         asked: list[Rest] = []
         tree = self._amounts.tree
         for level in range(1, self._level + 1):

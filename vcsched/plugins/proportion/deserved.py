@@ -33,12 +33,11 @@ class Vessels(NamedTuple):
 def limits(
     total: FloatArray, guaranteed: FloatArray, guarantee: FloatArray, capability: FloatArray
 ) -> tuple[FloatArray, FloatArray]:
-    """What queues may hold at most, float64[C, Q] each: for admission, and for dividing the cluster.
+    """Return what queues may hold at most, float64[C, Q] each: for admission, and for dividing the cluster.
 
-    `total` and `guaranteed` (the guarantees of all queues together) are float64[C]. A capability of cpu or memory
-    that is 0 or less is none. The two differ for other resources of which the guarantees leave nothing, if the queue
-    has no guarantee of them: admission then has the limit 0, and the division has no limit (spec 05 §1.1, POS drops
-    the entry).
+    `total` and `guaranteed` (the sum of all guarantees) are float64[C]. A capability of cpu or memory that is 0 or less
+    is no limit. The two results differ for another resource of which the guarantees leave nothing, if the queue has no
+    guarantee of it: admission then has the limit 0, and the division has no limit (spec 05 §1.1, POS drops the entry).
     """
     capability = capability.copy()
     always = capability[: MEMORY + 1]
@@ -51,7 +50,7 @@ def limits(
 
 
 def water_fill(total: FloatArray, queues: Vessels, tolerance: FloatArray) -> FloatArray:
-    """float64[C, Q]: what each queue deserves of `total` (float64[C]).
+    """Return what each queue deserves of `total` (float64[C]), as float64[C, Q].
 
     `tolerance` (float64[C]) is the difference below which amounts count as equal.
     """
@@ -83,7 +82,7 @@ def water_fill(total: FloatArray, queues: Vessels, tolerance: FloatArray) -> Flo
 
 
 def _fill_beside_guarantees(total: FloatArray, queues: Vessels, tolerance: FloatArray) -> FloatArray:
-    """Like `water_fill`, but a guarantee above a queue's part is set aside, and the other queues divide the rest."""
+    """Divide like `water_fill`, but set aside each guarantee above its queue's part; the others divide the rest."""
     aside = nothing = np.zeros_like(queues.guarantee)
     while True:
         others = queues._replace(request=np.where(aside > 0, 0.0, queues.request), guarantee=nothing)
@@ -100,7 +99,7 @@ def _parts(weight: FloatArray) -> FloatArray | None:
 
 
 def shares(held: FloatArray, deserved: FloatArray, tolerance: FloatArray) -> FloatArray:
-    """float64[Q]: what each queue holds divided by what it deserves, in the resource where this is highest."""
+    """Return, as float64[Q], each queue's highest ratio of held to deserved over its resources."""
     parts = np.zeros_like(held)
     np.divide(held, deserved, out=parts, where=deserved >= tolerance[:, None])
     most: FloatArray = parts.max(axis=0)
@@ -110,7 +109,7 @@ def shares(held: FloatArray, deserved: FloatArray, tolerance: FloatArray) -> Flo
 def admission_limits(
     total: FloatArray, alive: BoolArray, takes_part: BoolArray, capability: FloatArray, guarantee: FloatArray
 ) -> FloatArray:
-    """The most that queues may use of `total`, by row of the queue table; 0 for those that take no part."""
+    """Return the most that queues may use of `total`, by queue row; 0 for the queues that take no part."""
     most, _ = limits(total, guarantee[:, alive].sum(axis=1), guarantee, capability)
     return np.where(takes_part, most, 0.0)
 
@@ -128,7 +127,7 @@ def divide(
     group_members: BoolArray,
     kept_free: FloatArray,
 ) -> tuple[FloatArray, FloatArray]:
-    """What queues deserve and the most they may use, by row of the queue table; 0 for those that take no part.
+    """Return what queues deserve and the most they may use, by queue row; 0 for the queues that take no part.
 
     Queues that are confined to the same node groups (see `shared_groups`) first divide those, and request no more.
     `kept_free` has the guarantees with those of GPU types summed up. No other queue gets a share of them.

@@ -1,4 +1,4 @@
-"""The numbers of the gauges of queues."""
+"""The values of the queue gauges under `proportion`."""
 
 from __future__ import annotations
 

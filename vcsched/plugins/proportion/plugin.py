@@ -1,7 +1,7 @@
 """proportion: order, limits and admission of queues by what they deserve (spec 05 §7).
 
-The cluster is divided when a session opens, if something that depends on has changed. What queues hold is always the
-present amount, including promised room, so their order changes during a session. Only queues with jobs take part. A
+The cluster is divided when a session opens, if an input of the division has changed. What queues hold is always the
+present amount, including pipelined pods, so their order changes during a session. Only queues with jobs take part. A
 queue that is not open admits no jobs.
 """
 
@@ -54,14 +54,14 @@ _TEXT = "queue resource quota insufficient"
 class Proportion(Plugin):
     """`deserved`, `allowance` and `limit` are float64[C, rows], by row of the queue table; 0 for queues without jobs.
 
-    A queue deserves its share of what pods of other schedulers leave of the cluster: that it may take back and keep.
-    Its allowance is its share of all usable nodes. Beyond that it borrows, up to its limit. The allowance is a limit
-    too under `sharesAreLimits`.
+    A queue deserves its share of what pods of other schedulers leave of the cluster: it may reclaim and keep that
+    amount. Its allowance is its share of all usable nodes. Beyond that it borrows, up to its limit. The allowance is a
+    limit too under `sharesAreLimits`.
     """
 
     name = "proportion"
     _due: FloatArray  # `deserved`, which in other plugins may be None
-    _reported: FloatArray  # `_due`, and uncontested resources that pods ask for which cannot start
+    _reported: FloatArray  # `_due`, plus the uncontested requests of pods that cannot start
     allowance: FloatArray
     limit: FloatArray
     _by_weight: Cells  # the usable nodes, divided among the queues with jobs by weight alone
@@ -75,10 +75,10 @@ class Proportion(Plugin):
         self._asked: FloatArray = np.zeros(0)  # what queues request, including pods that cannot start
         self._requests, self._charges = RequestPeaks(), RequestPeaks()
         self._ahead: tuple[FloatArray, FloatArray, FloatArray] | None = None  # most requested, deserved, allowance
-        self._with_demand: dict[int, tuple[FloatArray, list[bool]]] = {}  # by queue row; ends with `_inputs`
-        self._own: FloatArray | None = None  # see `own`; ends with `_inputs`
-        self._own_version = -1  # and when a Queue changes
-        self._with_all_pods: FloatArray | None = None  # see `current`; ends with the session
+        self._with_demand: dict[int, tuple[FloatArray, list[bool]]] = {}  # by queue row; reset with `_inputs`
+        self._own: FloatArray | None = None  # cache of `own`; reset with `_inputs`
+        self._own_version = -1  # `_own` is also reset when a Queue changes
+        self._with_all_pods: FloatArray | None = None  # cache of `current`; reset in each session
         self._guarantees = Guarantees()
         self._crowding = Crowding()
         self._gauges = QueueGauges()
@@ -210,7 +210,7 @@ class Proportion(Plugin):
             self._reported = np.where((most.sum(axis=1) <= shared)[:, None], most, self._due)
 
     def _look_ahead(self, ssn: Session) -> FloatArray:
-        """Find out what queues may hold, and deserve, when those whose pods are being restarted have them back."""
+        """Compute what queues may hold once their restarting pods are back, and return what they then deserve."""
         shared, total, *others = self._inputs
         self._requests.forget(ssn.cluster.lengths.finished)
         ssn.drop_demand = lambda job: self._requests.forget([job], PENDING)
@@ -220,7 +220,7 @@ class Proportion(Plugin):
             if self._due is not self.allowance:
                 deserved = without_gaps(self._tolerance, shared, self._due, most, *others)
             self._ahead = most, deserved, allowance
-        _, deserved, allowance = self._ahead  # the same objects tell reclaim that what it knows still holds
+        _, deserved, allowance = self._ahead  # the same objects tell reclaim that its caches are still valid
         if deserved is not self._due or allowance is not self.allowance:
             self._lasting = _cells(deserved), _cells(allowance)
         return deserved
@@ -274,8 +274,8 @@ class Proportion(Plugin):
     # ------------------------------------------------------------------ order and overuse
 
     def share(self, queue: Queue) -> float:
-        """What the queue holds divided by its allowance, in the resource where this is highest; 0 if it holds
-        nothing. A queue of weight 0 only borrows, and comes last."""
+        """Return the highest ratio of held to allowance over a queue's resources, or 0 if the queue holds nothing. A
+        queue of weight 0 only borrows, and comes last."""
         row = queue.row
         share = 0.0 if queue.weight > 0 or self._ssn.compat.shares_are_limits else math.inf
         for charged, allowance, least in self._plain_terms:
@@ -287,11 +287,11 @@ class Proportion(Plugin):
         return share
 
     def first(self, a: Queue, b: Queue) -> int:
-        """The higher priority first, then the smaller share."""
+        """Compare two queues: the higher priority comes first, then the smaller share."""
         return compare(b.priority, a.priority) or compare(self.share(a), self.share(b))
 
     def is_overused(self, queue: Queue) -> bool:
-        """Whether the queue holds its allowance of every resource, including `pods`."""
+        """Return whether the queue holds its allowance of every resource, including `pods`."""
         row = queue.row
         overused = bool(queue.jobs) and not self._usable.has_unmet(queue)
         for charged, allowance, least in self._terms:
@@ -302,8 +302,8 @@ class Proportion(Plugin):
         return overused
 
     def exceeds(self, queue: Queue, wanted: dict[int, float]) -> bool:
-        """Return whether the queue would hold more than its allowance of one of the main resources. That is cut to
-        the requests of its pods, which a job may get only after admission, so its part by weight counts too."""
+        """Return whether the queue would hold more than its allowance of one of the main resources. The allowance is
+        capped by pod requests, but a job may get its pods after admission, so the part by weight counts too."""
         row = queue.row
         for column, amount in self._types.main(wanted).items():
             charged, allowance, least = self._terms[column]
@@ -314,7 +314,8 @@ class Proportion(Plugin):
 
     def is_reached(self, queue: Queue) -> bool:
         """Return whether the queue would exceed its share with the average of its pending pods. This spares a look at
-        each job of a long backlog. It must hold for every GPU type, because a job without pods may want any."""
+        each job of a long backlog. The share must be exceeded for every GPU type, because a job without pods may want
+        any."""
         row, requested = queue.row, self._ssn.queue_table.cells.requested
         pods = max(1.0, requested[PODS][row] - self._charged[PODS][row])
         average = {c: (requested[c][row] - held[row]) / pods for c, held in enumerate(self._charged) if c != PODS}
@@ -332,11 +333,11 @@ class Proportion(Plugin):
     # ------------------------------------------------------------------ limits of placement
 
     def is_allocatable(self, queue: Queue, task: Task) -> bool:
-        """Whether the queue is open and may hold one more such task. Partially bound gangs may have more.
+        """Return whether the queue is open and may hold the task. Partially bound gangs may exceed the allowance.
 
         A task that cannot start has no part in the allowance. It is let through, so that its reason comes from the
-        nodes and autoscalers see it. So is one for which pods were evicted: shares follow requests, so the evictions
-        themselves can shrink its allowance.
+        nodes and autoscalers see it. So is a task for which pods were evicted: shares follow requests, so the evictions
+        themselves can shrink its queue's allowance.
         """
         if not self._is_open(queue) or (self._guarantees.columns and self._guarantees.short(queue, task)):
             return False
@@ -346,7 +347,7 @@ class Proportion(Plugin):
         return (is_nominated or self._usable.is_unmet(queue, task)) and self.is_within_limit(queue, task)
 
     def _is_exchange(self, queue: Queue, task: Task) -> bool:
-        """Whether the task exceeds the limit, but only replaces its victims."""
+        """Return whether the task exceeds the limit, but only replaces its victims."""
         if not self._guarantees.is_exchange(queue, task, self._limit) or self.is_within_limit(queue, task):
             return False
         return self.is_within_capability(queue, task) and self._divided_excess(queue, task) is None
@@ -359,12 +360,12 @@ class Proportion(Plugin):
         return self._covers(self._limit, queue, task)
 
     def fits_lastingly(self, queue: Queue, task: Task) -> bool:
-        """Whether the queue may still hold the task when the victims that are evicted for it have gone."""
+        """Return whether the queue may still hold the task when the victims that are evicted for it have gone."""
         bound = self._lasting_bound if self._is_open(queue) else self._lasting[1]
         return self._covers(bound, queue, task) or self._is_exchange(queue, task)
 
     def is_within_capability(self, queue: Queue, task: Task) -> bool:
-        """Whether the queue is open and could hold the task on a cluster of any size."""
+        """Return whether the queue is open and could hold the task on a cluster of any size."""
         return self._is_open(queue) and not self._ssn.limits.exceeded(queue.name, total_of([task.request]))
 
     def _covers(self, allowance: Cells, queue: Queue, task: Task) -> bool:
@@ -379,7 +380,7 @@ class Proportion(Plugin):
         return excess_by_divided_charges(self._ssn, task, queue.name, lambda name: name == queue.name, held, limit)
 
     def hint(self, queue: Queue, task: Task) -> RetryHint | None:
-        """What the queue may hold beyond what it does, of the resource that refuses the task."""
+        """Return a retry hint for the resource that refuses the task, or None if any change may suffice."""
         if self._is_open(queue):
             for column, amount in task.request.items:
                 place = _is_partially_bound(task), queue.row, column
@@ -410,7 +411,7 @@ class Proportion(Plugin):
         return over_share(queue, dearest(found), needs) if found else self._divided_excess(queue, task) or ""
 
     def protection(self, job: Job, victim: Task, now: float) -> str:
-        """Say so if the job may not evict only because pods of other queues, deleted just now, may come back."""
+        """Return a note if a job may not evict only because just-deleted pods of other queues may return, or ""."""
         queue = job.queue
         if queue is None or self._ahead is None or queue.row >= self._due.shape[1] or victim.job is None:
             return ""
@@ -425,7 +426,7 @@ class Proportion(Plugin):
         return ""
 
     def _why_at_limit(self, queue: Queue, found: list[Excess], needs: Needs) -> Why | None:
-        """Of the most that a queue may use: its capability, or what others are guaranteed."""
+        """Return the reason for an exceeded limit: the queue's capability, or else the guarantees of other queues."""
         capability, column = self._ssn.limits.stated, self._column
         if capped := [e for e in found if e.name in column and e.limit == capability[column[e.name], queue.row]]:
             return over_limit(queue.name, capped, needs)
@@ -437,7 +438,7 @@ class Proportion(Plugin):
     # ------------------------------------------------------------------ admission
 
     def vote(self, job: Job) -> int:
-        """Whether the job's minimum fits its queue's limit together with what is running and what was admitted."""
+        """Permit a job if its minimum fits its queue's limit beside the running jobs and those admitted before."""
         queue = job.queue
         assert queue is not None, "only attached jobs are asked about"
         if not self._is_open(queue):
@@ -463,7 +464,7 @@ class Proportion(Plugin):
         return self._why_at_limit(queue, found, needs) or held_for_admitted()
 
     def admitted(self, job: Job) -> None:
-        """From now on the job's minimum is reserved in its queue."""
+        """Reserve an admitted job's minimum in its queue."""
         if job.min_resources is None or job.queue is None:
             return
         row = job.queue.row
@@ -502,8 +503,8 @@ def _is_in_use(queue: Queue) -> bool:
 
 
 def _is_partially_bound(task: Task) -> bool:
-    """Whether the pod completes a partially bound gang. It counts as torn until the session ends, though it may be
-    whole."""
+    """Return whether a pod completes a partially bound gang. `Job.partially_bound` alone does not show that, because it
+    stays set until the session ends."""
     return task.job is not None and task.job.partially_bound and not task.job.is_whole()
 
 

@@ -1,8 +1,8 @@
-"""Restarts: a queue whose pods are made again requests nothing for a moment, and the others deserve more meanwhile.
+"""Prevents evictions for a share that exists only while another queue's pods are being recreated.
 
-Free room is given to them at once. But nobody is evicted for it: when the victims have gone, the pods are back, and who
-was to have the room may not start. So evictions are made within what queues would deserve if all still requested what
-they did a minute ago.
+Such a queue briefly requests nothing, so the others deserve more, and get free resources at once. An eviction would be
+wasted: when the victims have gone, the pods are back, and the preemptor may not start. So evictions stay within what
+queues would deserve if all still requested what they did a minute ago.
 """
 
 from __future__ import annotations
@@ -28,10 +28,10 @@ def without_gaps(
     requested: FloatArray,
     *limits: np.ndarray,
 ) -> FloatArray:
-    """What queues deserve of the total as long as what they have requested at `most` may come back."""
+    """Return what queues deserve of the total if their requests may return to the recent peaks in `most`."""
     gaps = (most - requested >= tolerance[:, None]) & alive
     if not (gaps & (requested - deserved < tolerance[:, None])).any():
-        return deserved  # they deserve no more for what they lack
+        return deserved  # the queues with gaps would not deserve more with their peak requests
     then, _ = divide(tolerance, total, alive, takes_part | gaps.any(axis=0), weight, most, *limits)
     least: FloatArray = np.minimum(deserved, then)
     return least

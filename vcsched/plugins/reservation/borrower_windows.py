@@ -1,4 +1,4 @@
-"""Turns: how a starving borrower starts where other queues reclaim.
+"""Gives a starving borrower a time window, its *turn*, in which it can start although other queues reclaim.
 
 Busy owners would take its nodes as they are drained, and evict it as soon as it started. During a turn, its reservation
 holds against them too, and its pods are bound with a minimum run time. A turn grows with the job's wait, so one will
@@ -53,12 +53,12 @@ class BorrowerWindows:
         return len(self._until) < count
 
     def is_of(self, job: Job) -> bool:
-        """Return whether it is this job's turn."""
+        """Return whether a job has its turn now."""
         return job.uid in self._until
 
     def offer(self, active: ActiveReservation) -> None:
-        """Begin the turn of a starving borrower if its queue may have one, and no known end comes too late for it.
-        Its pods must have waited too, so that it gets none right after an eviction."""
+        """Begin the turn of a starving borrower if its queue may have one, and all known ends of the awaited pods lie
+        within it. The job's pods must have waited too, so that no turn follows right after an eviction."""
         ssn, key = self._ssn, (active.rank.queue, active.rank.is_gang)
         if key in self._next_at or not protection_limit_s(active.queue, ssn.queues):
             return

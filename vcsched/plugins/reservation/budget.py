@@ -2,7 +2,7 @@
 
 A queue's own share is the budget of the jobs within it. Of the other jobs, the first gang and the first single pod may
 reserve any number of nodes, and further ones a fraction. A reservation counts against a job only if it is on nodes that
-the job can use, and the job does not outrank it. That of a single pod never counts against a gang.
+the job can use, and the job does not outrank it. The reservation of a single pod never counts against a gang.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ if TYPE_CHECKING:
 FURTHER_FRACTION: Final = 0.02
 """The fraction of all nodes that may be reserved after adding a further reservation."""
 FIRST_FRACTION: Final = 0.5
-"""The same after adding a queue's first reservation, where no plugin says which queues borrow."""
+"""Replaces `FURTHER_FRACTION` for a queue's first reservation, where no plugin says which queues borrow."""
 LARGE_PLAN_FRACTION: Final = 0.25
 """A plan is large if it has this fraction of the nodes that its job can use."""
 MAX_OWNER_RESERVATIONS: Final = 8

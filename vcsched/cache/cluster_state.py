@@ -1,6 +1,6 @@
 """The cluster state: all objects and tables of the cluster, in one place, owned by the session thread.
 
-It holds and indexes objects; only `cache.accounting` changes sums. The index sets contain the jobs and queues that a
+It holds and indexes objects; only `sums.accounting` changes sums. The index sets contain the jobs and queues that a
 session has to look at, so that its cost depends on changes and not on the size of the cluster
 (docs/design.md#incremental-sums).
 """
@@ -58,7 +58,6 @@ class Priorities:
         self.counts: dict[int, int] = {}
 
     def set(self, job: Job, priority: int) -> None:
-        """Give a job its priority."""
         self.count(job, -1)
         job.priority = priority
         self.count(job, 1)

@@ -1,7 +1,7 @@
-"""Forms and requests: interned, so that pods of one template share them (docs/design.md#shapes).
+"""Interns forms and requests, so that pods of one template share them (docs/design.md#shapes).
 
-What a form is made of is decided here: two pods with the same key get the same answer from every filter
-and score. Names of volumes and mounts stay out, since a token volume has a random name.
+This module defines the key of a form: two pods with the same key get the same answer from every filter and score. Names
+of volumes and mounts are left out, since a token volume has a random name.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ from vcsched.model.task import Request
 
 _encode = msgspec.msgpack.Encoder().encode
 
-_ALWAYS = {"cpu": 0.0, "memory": 0.0}  # part of every request, because a node may have less than nothing left of them
+_ALWAYS = {"cpu": 0.0, "memory": 0.0}  # part of every request, because a node may be overcommitted in them
 
 ShapeKey = Callable[[Pod], Hashable]
 
@@ -46,9 +46,9 @@ class UnreadPod(Exception):
 
 
 class Forms:
-    """Intern tables; `shape_keys` are what enabled plugins declare to read beyond the built-in key.
+    """Intern tables of forms and requests. `shape_keys` are what enabled plugins read beyond the built-in key.
 
-    They hold nothing alive: a form or request goes with the last pod that has it, since every job may bring its own.
+    Entries are weak, since every job may bring its own: a form or request is dropped with its last pod.
     """
 
     def __init__(self, space: Space, *, compares_tolerations: bool = False) -> None:
@@ -62,10 +62,10 @@ class Forms:
         self.uncharged = Request(((CPU, 0.0), (MEMORY, 0.0), (PODS, 0.0)), {}, False, 0.0, 0.0)  # of a stray task
         self.shape_keys: tuple[ShapeKey, ...] = ()
         self.failed: Callable[[ShapeKey, BaseException], str] = lambda key, error: str(error)
-        """Told of a shape key that raises; gives the sentence for the pod."""
+        """Called when a shape key raises; returns the message for the pod."""
 
     def request(self, pod: Pod) -> Request:
-        """What the pod asks for. Raises `QuantityError` naming the resource."""
+        """Return a pod's interned request. Raises a `QuantityError` that names the resource."""
         asked = asked_by(pod)
         found = self._read.get(asked)
         if found is None:
@@ -140,12 +140,12 @@ class Forms:
         return found
 
     def nothing_asked(self) -> Request:
-        """The request of a pod whose own cannot be read: room for one pod. It does not count as best effort, since
-        pending best-effort pods count as ready for their gang, and this pod can never be placed."""
+        """Return the request for a pod whose own is unreadable: one pod slot. It is not best effort, since pending
+        best-effort pods count as ready for their gang, and this pod can never be placed."""
         return self._nothing
 
     def extra(self, pod: Pod) -> tuple[Hashable, ...]:
-        """What plugins read of the pod beyond the built-in key. Raises `UnreadPod`."""
+        """Return what plugins read of a pod beyond the built-in key. Raises `UnreadPod`."""
         extra: list[Hashable] = []
         for key in self.shape_keys:
             try:
@@ -157,7 +157,7 @@ class Forms:
         return tuple(extra)
 
     def form(self, pod: Pod, request: Request, extra: tuple[Hashable, ...] = ()) -> Form:
-        """The form of a pod whose request is known, and what plugins read of it."""
+        """Return the interned form of a pod, given its request and the result of `extra`."""
         spec = pod.spec
         containers = spec.containers
         inits = spec.init_containers
@@ -187,7 +187,7 @@ def _host_ports(container: Container) -> Hashable:
 
 
 class Shapes:
-    """Interned shapes, as long as something has them."""
+    """Intern table of shapes. Entries are weak, so a shape is dropped with its last user."""
 
     def __init__(self, cluster_state: ClusterState) -> None:
         self._cluster_state = cluster_state
@@ -201,7 +201,7 @@ class Shapes:
         self._is_by_queue = self._is_by_queue or bool(keys)
 
     def of(self, task: Task) -> Shape:
-        """The shape of a task now."""
+        """Return the current shape of a task."""
         counters = self._cluster_state.counters
         of_queue: tuple[Hashable, ...] = ()
         if self._is_by_queue:

@@ -1,6 +1,6 @@
-"""The two number worlds: one formula that runs on arrays (all rows) and on plain floats (one row).
+"""Operations that let one formula run on arrays (all nodes) and on plain floats (one node).
 
-Repairing one row through numpy costs about 50 µs, on floats about 6 µs; this makes placing a pod fast
+Recomputing one row through numpy costs about 50 µs, on floats about 6 µs; this makes placing a pod fast
 (docs/design.md#formulas). A formula whose result changes with a placement is written once with these functions. It must
 not use `if`, `~`, `**`, `log` or `exp`, which give different results on arrays and floats.
 """
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 
 class Maths:
-    """What a formula may use besides + - * and comparisons, on plain floats and bools. `div` by zero gives 0."""
+    """The operations that a formula may use besides + - * and comparisons, on floats. `div` by zero gives 0."""
 
     def both(self, a: Any, b: Any) -> Any:
         return a and b
@@ -51,7 +51,7 @@ class Maths:
 
 
 class ArrayMaths(Maths):
-    """The same for all rows at once, bit for bit."""
+    """The operations of `Maths` on arrays, with results that are identical bit for bit."""
 
     def both(self, a: Any, b: Any) -> Any:
         return np.logical_and(a, b)

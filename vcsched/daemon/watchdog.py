@@ -82,12 +82,10 @@ class Watchdog:
     # ------------------------------------------------------------------ any thread
 
     def start(self) -> None:
-        """Start checking."""
         self._wind_up()
         threading.Thread(target=self._run, name="watchdog", daemon=True).start()
 
     def stop(self) -> None:
-        """Stop checking."""
         self._ended.set()
 
     def hurry(self, limit_s: float, last_s: float) -> None:

@@ -36,7 +36,7 @@ def misfit(supply: Supply, demand: JobDemand) -> Why | None:
         return messages.NOT_OFFERED(resources=", ".join(missing))
     for kind in demand.kinds:
         if not kind.reach.slots and kind.reach.closed is not None:
-            continue  # `too_few_nodes` says so
+            continue  # `too_few_nodes` reports this case
         if not kind.reach.slots:
             return _unreachable(supply, demand.job, kind.task)
         if kind.is_narrowed and not _capacity(supply, kind):
@@ -82,7 +82,7 @@ def too_few_nodes(supply: Supply, demand: JobDemand) -> Why | None:
 
 
 def _capacity(supply: Supply, kind: PodKind) -> float:
-    """Return how many such pods their nodes take when empty."""
+    """Return how many pods of a kind would fit the nodes that they can use, if those were empty."""
     if kind.is_narrowed:
         return float(kind.nodes.slots(supply.allocatable(), kind.task.request).sum())
     return float(kind.reach.slots)

@@ -1,4 +1,4 @@
-"""What a job's request to an autoscaler adds to its reason."""
+"""Adds the state of a job's request to an autoscaler to the job's diagnosis."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ _ORDERED: Final = re.compile(messages.NODES_ORDERED.brief.format(where=r"(?: wit
 
 
 def with_scale_up(found: Diagnosis, cache: SchedulerCache, job: Job, state: ScaleUp) -> Diagnosis:
-    """Return the diagnosis of a job, given that for the present nodes."""
+    """Return a job's diagnosis with its scale-up, given the diagnosis `found` for the present nodes."""
     now, steady = cache.clock(), cache.steady()
     if state.denial is not None and found.causes and not state.pause.lasts(steady):
         denial = with_holder(cache, job, state.denial)
@@ -51,8 +51,8 @@ def with_scale_up(found: Diagnosis, cache: SchedulerCache, job: Job, state: Scal
 
 
 def omit_absent_nodes(found: Diagnosis, cache: SchedulerCache, job: Job) -> None:
-    """The present nodes are no obstacle to a job that only a limit keeps from asking for others. That none of them
-    suits it remains as a note, because it may be a mistake."""
+    """Drop the cause that no present node suits a job, if only a limit keeps the job from requesting new nodes. A
+    mismatch that may be the user's mistake remains as a note."""
     unfit = next((cause for cause in found.causes if cause.stage == codes.UNFIT), None)
     is_limited = any(cause.stage in (codes.LIMIT, codes.QUOTA) for cause in found.causes)
     if unfit is not None and is_limited and cache.autoscaler.may_buy_for(job):
@@ -64,7 +64,7 @@ def omit_absent_nodes(found: Diagnosis, cache: SchedulerCache, job: Job) -> None
 
 
 def _of_size(state: ScaleUp) -> str:
-    """Return what a refusal has shown of the size of a job's pool."""
+    """Return a clause on what the autoscaler's refusal has shown about the size of a job's pool, or ""."""
     if not (state.peaks and state.sizes):
         return ""
     size = max([*[size for size, _ in state.peaks.values()], *state.sizes.values()])

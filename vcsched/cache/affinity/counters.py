@@ -1,6 +1,6 @@
 """Pod counters: how many pods that affinity and topology spread ask about run on each node.
 
-`cache.accounting` reports every task that enters or leaves the Kubernetes view of a node; filters and scores read
+`sums.accounting` reports every task that enters or leaves the Kubernetes view of a node; filters and scores read
 sums over topology domains. Nothing is counted until a placed pod has an affinity term or a pending pod needs a count.
 Then all placed pods are indexed once, and each counter is filled from the index when it is first needed. Counters
 follow allocations, evictions and their undoing at once; Volcano's are partly frozen at the start of its cycle

@@ -126,7 +126,6 @@ class Inventory:
             self._outdated_nodes.add(name)
 
     def count_requests(self, counts_requests: bool) -> None:
-        """Set `counts_requests`."""
         if counts_requests != self.counts_requests:
             self.counts_requests, self._signature = counts_requests, None
             self._outdated_classes.update(self.classes)

@@ -31,17 +31,18 @@ class _Charge(NamedTuple):
 
 
 class ClassQuotas:
-    """A job's charge is cached until the job changes, or the spec of a quota that selects by class."""
+    """Lowers the priority of jobs that exceed a quota of their class. A job's charge is cached until the job changes,
+    or the spec of a quota that selects by class."""
 
     def __init__(self, cache: SchedulerCache) -> None:
         self._cache = cache
         self._cursor: Cursor[Job] = Cursor()
-        self._quotas: dict[str, dict[str, ResourceQuota]] = {}  # that select by class, by namespace and name
+        self._quotas: dict[str, dict[str, ResourceQuota]] = {}  # those with a class scope, by namespace and name
         self._charges: dict[str, dict[Job, _Charge]] = {}  # by namespace
         self._outdated: set[str] = set()  # namespaces
 
     def quotas_changed(self, namespace: str) -> None:
-        """Take in the quotas of a namespace."""
+        """Read the quotas of a namespace again, and have its jobs judged at the next `refresh`."""
         quotas = self._cache.cluster_state.quotas.get(namespace, {})
         new = {name: quota for name, quota in quotas.items() if rules.selects_by_class(quota)}
         old = self._quotas.pop(namespace, {})
@@ -101,7 +102,7 @@ class ClassQuotas:
         return _Charge(usage, min([spec.priority or 0 for spec in specs.values()], default=stated))
 
     def _judge(self, charges: dict[Job, _Charge], quotas: dict[str, ResourceQuota]) -> None:
-        """Give what the quotas have left to the jobs that run, and then to the oldest."""
+        """Charge the running jobs first, then the oldest. Lower the priority of each that a quota does not cover."""
         left = {
             (name, entry, rules.charged_as(entry)): hard - rules.read(quota.status.used).get(entry, NONE)
             for name, quota in quotas.items()

@@ -1,4 +1,4 @@
-"""Tells an object's owner that an annotation about its eviction is unusable, before an eviction depends on it."""
+"""Finds invalid eviction annotations, so that an object's owner is warned before an eviction depends on them."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ if TYPE_CHECKING:
 
 
 class EvictionTerms:
-    """What has been reported, by uid."""
+    """The flaw that was last reported for each object, by uid."""
 
     def __init__(self) -> None:
         self._told: dict[str, str] = {}

@@ -51,7 +51,7 @@ class Groups:
     # -- life of a job
 
     def job(self, key: str) -> Job:
-        """The job of this key, made when it is new."""
+        """Return the job with this key, and create it if there is none."""
         job = self._cluster_state.jobs.get(key)
         if job is None:
             job = self._cluster_state.jobs[key] = Job(key, self._cluster_state.job_table.new_row())
@@ -79,7 +79,7 @@ class Groups:
             self.on_gone(job)
 
     def apply(self, obj: PodGroup) -> Job:
-        """A PodGroup was added or changed."""
+        """Create or update the job of a PodGroup."""
         job = self.job(f"{obj.metadata.namespace}/{obj.metadata.name}")
         meta, spec = obj.metadata, obj.spec
         first = job.obj is None
@@ -104,7 +104,7 @@ class Groups:
         if policies_changed or minimum_changed:
             self.rebuild_subjobs(job)
         if not job.status_write and job.derived is None:
-            job.phase = intern(obj.status.phase)  # often compared, and then not far away
+            job.phase = intern(obj.status.phase)  # interned, because phases are compared often
         queue = job.queue
         self.name_queue(job, spec.queue or self._default_queue)
         if job.queue is queue:  # otherwise attaching the job has done this
@@ -121,7 +121,7 @@ class Groups:
         self._forget_waiting(job)
         self._accounting.forget_collected(job)
         job.obj = None
-        job.forget_sent()  # these were about this PodGroup; a new one of the same name has a status of its own
+        job.forget_sent()  # a new PodGroup of the same name has a status of its own
         job.partially_bound, job.whole_with = False, 0
         job.uid, job.phase, job.priority_class, job.denial, job.named_queue = "", "", "", "", ""
         self._cluster_state.priorities.set(job, 0)
@@ -135,8 +135,8 @@ class Groups:
         self.drop_if_empty(job)
 
     def make_bare(self, job: Job, task: Task) -> None:
-        """Set up the job of pods without a PodGroup, which exists in the cache only and is admitted at once. Its
-        minimum and priority are what the youngest of them says, since the owner's template may have changed."""
+        """Set up the job of pods without a PodGroup, which exists only in the cache and is admitted at once. Its
+        minimum and priority come from its youngest pod, since the owner's template may have changed."""
         meta = task.pod.metadata
         if job.obj is not None or job.derived is not None or meta.annotations.get(GROUP_NAME):
             return
@@ -186,7 +186,7 @@ class Groups:
     # -- queue
 
     def default_queue(self, namespace: str) -> str:
-        """The queue of a namespace's pods that have no PodGroup and name no queue."""
+        """Return the queue of a namespace's pods that have no PodGroup and name no queue."""
         return self.namespace_queues.get(namespace) or self._default_queue
 
     def name_queue(self, job: Job, reference: str) -> None:
@@ -231,7 +231,7 @@ class Groups:
     # -- priority
 
     def priorities_changed(self) -> None:
-        """Handle a change of the priority classes."""
+        """Update the priorities of all jobs after a PriorityClass has changed."""
         for job in self._cluster_state.jobs.values():
             priority = self._cluster_state.job_priority(job.priority_class)
             if priority != job.priority and (job.obj is not None or job.bare):
@@ -303,8 +303,7 @@ def _state_minimum(job: Job, minimum: int) -> None:
 
 
 def minimum_of(obj: PodGroup, space: Space) -> tuple[resources.Amounts, str]:
-    """`spec.minResources` as amounts, and the error in it or "". Amounts are limited to the largest that can be
-    counted."""
+    """Return `spec.minResources` as amounts, capped at the largest countable value, and its error or ""."""
     if not obj.spec.min_resources:
         return {}, ""
     try:

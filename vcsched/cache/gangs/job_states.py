@@ -1,5 +1,4 @@
-"""The state of a job as its user sees it, from its workload and its pods. Answers and metrics read it, and the
-jobs that wait for it."""
+"""The state of a job as its user sees it, derived from its workload and pods, for answers, metrics and dependencies."""
 
 from __future__ import annotations
 
@@ -23,7 +22,7 @@ STOPPED = (SUSPENDED, *ENDED)
 
 
 def state_of(cache: SchedulerCache, job: Job) -> str:
-    """Return the state of a job. What its workload says comes before what its pods show."""
+    """Return the state of a job. The status of its workload takes precedence over that of its pods."""
     owner, counts = owner_of(cache, job), job.counts
     summary = summary_for(cache, owner)
     if summary is not None and summary.state:
@@ -45,15 +44,15 @@ def state_of(cache: SchedulerCache, job: Job) -> str:
 
 
 def counts_as_waiting(cache: SchedulerCache, job: Job) -> bool:
-    """Return whether a job that lacks pods or nodes is in the lists, counts and metrics of waiting jobs. One that is
-    failing is not, nor is one that is suspended or has ended and has no pending pod."""
+    """Return whether a job that lacks pods or nodes appears in the lists, counts and metrics of waiting jobs. A failing
+    job does not, nor does a suspended or ended job without a pending pod."""
     if job.pending:
         return not job.counts[status.FAILED] or state_of(cache, job) != FAILING
     return state_of(cache, job) == PENDING
 
 
 def counts_as_running(cache: SchedulerCache, job: Job) -> bool:
-    """Return whether a job is listed as running. One that has ended is, as long as it has pods on nodes."""
+    """Return whether a job is listed as running. An ended job is listed while it has pods on nodes."""
     state = state_of(cache, job)
     return readiness.holding(job.counts) > 0 if state in ENDED else state not in (PENDING, SUSPENDED)
 
@@ -104,7 +103,7 @@ def _is_terminating(cache: SchedulerCache, job: Job, owner: Workload | None) -> 
 
 
 def _end_after_failure(job: Job) -> str:
-    """Return the state of a job of which all pods have ended and some have failed, where no owner tells it."""
+    """Return the state of a job without an owner's status whose pods have all ended, some with a failure."""
     if drivers := [task.status for task in job.tasks.values() if is_driver(task.pod.metadata.labels)]:
         return FAILED if status.FAILED in drivers else COMPLETED
     return COMPLETED if job.min_available and job.has_started() else FAILED  # an ended vcjob has lost its minimum

@@ -33,7 +33,7 @@ def longest_wait_s(pod: Pod, now: float) -> float:
 
 
 class LingeringPods:
-    """The deadlines of terminating pods, by the steady clock. `are_awaited`: every pod is awaited for ever."""
+    """The deadlines of terminating pods, on the steady clock. With `are_awaited`, no deadline applies."""
 
     def __init__(self, accounting: Accounting) -> None:
         self._accounting = accounting
@@ -48,7 +48,7 @@ class LingeringPods:
             heappush(self._deadlines, (steady + wait_s, task.uid))
 
     def expire(self, steady: float) -> None:
-        """Stop counting on the pods whose time is up, and on what pods have left behind."""
+        """Stop expecting the resources of overdue pods, and of overdue leftovers such as attached volumes."""
         state = self._accounting.cluster_state
         if not self.are_awaited:
             for name in [name for kind in state.held.in_use for name in kind.expire(steady)]:

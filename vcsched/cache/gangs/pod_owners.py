@@ -1,4 +1,4 @@
-"""What the owners of a pod say about ending it: their kind, and their annotations."""
+"""Reads the kind and the annotations of a pod's owners, which decide whether the pod may be deleted."""
 
 from __future__ import annotations
 

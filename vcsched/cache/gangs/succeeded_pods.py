@@ -1,9 +1,9 @@
-"""What a gang's pods have done, kept after their objects are deleted.
+"""Keeps counting a gang's succeeded pods after their objects are deleted.
 
-Pods that have succeeded count for their gang's minimum. Their objects may be collected at any time, with their node for
-example, and the last pods of a Job would then wait for ever for the others. So they stay in the counts of their job
-until a new run begins: a pod comes from another owner or with the name of one of them, or a whole minimum is pending.
-The PodGroup's `status.succeeded` carries their number over a restart; a Job's also has those that ended meanwhile.
+Succeeded pods count towards their gang's minimum. They may be garbage-collected at any time, for example with their
+node, and the last pods of a Job would then wait for ever. So they stay in their job's counts until a new run begins: a
+pod arrives from another owner or with the name of a counted pod, or a whole minimum is pending. After a restart their
+number is read from the PodGroup's `status.succeeded`, or from the Job's, which includes pods that ended meanwhile.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ class History:
         self._parked: dict[str, dict[str, str]] = {}  # `Job.collected` by job key, which has the owner's uid
 
     def collected(self, task: Task) -> None:
-        """Go on counting a succeeded pod that is about to be removed, as far as a minimum can need it."""
+        """Keep counting a succeeded pod that is about to be removed, if one of its job's minimums can need it."""
         job = task.job
         if not self.is_kept or job is None or job.min_available <= 1:
             return
@@ -51,7 +51,7 @@ class History:
             self._accounting.count_collected(job, task.name, task.role, sub)
 
     def arrived(self, task: Task) -> None:
-        """Take in a new pod: continue the history of its job, or drop it if the pod begins a new run."""
+        """Continue the history of a new pod's job, or drop that history if the pod begins a new run."""
         job = task.job
         if job is None or not (job.collected or self._parked):
             return
@@ -118,7 +118,7 @@ def _is_whole_run(job: Job) -> bool:
 
 
 def _run_of(job: Job, task: Task) -> str:
-    """What the pods of one run have in common. Those of a derived gang may have several owners."""
+    """Return the key that the pods of one run share: their owner's uid or, for a derived gang, the job's key."""
     return job.key if job.derived is not None else controller_uid(task.pod.metadata)
 
 

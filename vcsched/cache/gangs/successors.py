@@ -1,10 +1,9 @@
-"""Successors: pods that gangs have lost, and that their controllers are about to make again.
+"""Successors: placeholders for pods that a gang has lost and that their controller is about to recreate.
 
-A controller needs a moment to see that a pod is gone, and some wait until its node has let it go, which takes as long
-as the pod may take to end. Meanwhile its gang lacks its minimum, and what it still holds is of no use to anybody. So
-until some seconds later the missing pods take part in sessions like all others: the gang is completed before newcomers
-have their turn. It is only promised its room, since nobody is there to have it, and that keeps others away until the
-session ends. Pods that had to make way for others are not expected back.
+A controller needs a moment to see that a pod is gone, and some wait until the pod has terminated. Meanwhile the gang is
+below its minimum, and the resources that it still holds are wasted. So for a limited time placeholders take part in
+sessions like pending pods, and the gang is completed before new jobs have their turn. A placeholder is never bound; it
+only keeps other jobs off its resources until the session ends. Pods that were evicted for other jobs get none.
 
 When one rank is disrupted, the others often exit. Such a gang, and one that moves, is *recovering*: its pods are
 expected even if none is left on a node. So is a job that crashes soon after pods were evicted for it. Otherwise a
@@ -34,7 +33,7 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
     from vcsched.model.task import Counts, Task
 
-WITHIN_S = 15.0  # the successor of a pod that failed is made after ten, by the controller of Jobs
+WITHIN_S = 15.0  # the Job controller replaces a failed pod after 10 seconds
 JOB_PAUSE_S, MOST_JOB_PAUSE_S = 10.0, 600.0  # of that controller; the pause doubles with each further failure
 _MOST_FAILURES = 7  # more do not lengthen the pause
 MOST_GONE = 1_000  # placeholders for one gang after a restart: a PodGroup may ask for any number
@@ -42,27 +41,27 @@ MOST_GONE_IN_ALL = 10_000  # for all gangs together
 
 
 class Lost(NamedTuple):
-    """A pod without which its gang is in pieces, and until when another is expected."""
+    """A pod that its gang needs for its minimum, and the steady time until which a replacement is expected."""
 
     pod: Pod
     role: str
     until: float
-    is_guess: bool = False  # it was gone before the scheduler began, so `pod` is a copy of another one
+    is_guess: bool = False  # it was deleted before the scheduler started, so `pod` is a copy of another one
 
 
 class Successors:
-    """Remembers what gangs have lost, until it is there again or nobody has made it in time. `expected` are the pods
-    that take part in the running session without being there."""
+    """Remembers the pods that gangs have lost, until they are replaced or their time is up. `expected` has the
+    placeholders of the running session."""
 
     def __init__(self, cache: SchedulerCache) -> None:
         self.are_awaited = True
-        self.follows_gangs = False  # they are awaited, and the gang plugin is configured
+        self.follows_gangs = False  # `are_awaited`, and the gang plugin is configured
         self.expected: dict[Job, list[Task]] = {}
         self._cache = cache
         self._lost: dict[Job, dict[str, Lost]] = {}  # by uid
 
     def lost(self, task: Task) -> None:
-        """A pod has failed, has been told to end, or is gone."""
+        """Record that a pod has failed, is terminating or is gone, and expect a replacement if its gang needs one."""
         job, pod = task.job, task.pod
         if job is not None and _is_of_batch_job(pod) and task.uid not in job.failures:
             job.failures = (*job.failures, task.uid)[:_MOST_FAILURES]
@@ -109,35 +108,35 @@ class Successors:
         self._cache.accounting.touch(job)
 
     def find_partially_bound(self) -> list[Job]:
-        """Mark the gangs that an earlier scheduler left in pieces, and expect what they have lost. To be called once
-        the first lists are in. The phase of a PodGroup may tell that its gang was never whole. Else it counts as if it
-        had been: what has run is not evicted because a part of it is lost."""
+        """Mark and return the gangs that an earlier scheduler left partially bound, and expect their lost pods. Call it
+        once, after the initial lists. Unless the PodGroup's phase shows that a gang never had its minimum, it is
+        assumed to have had it, so that a gang that has run is not evicted for losing some pods."""
         self._cache.derived.settle()
         for job in self._cache.cluster_state.jobs.values():
             self._cache.groups.history.restore(job, owner_of(self._cache, job))
         partially_bound = [job for job in self._cache.cluster_state.jobs.values() if job.is_partial_gang()]
         allowed = MOST_GONE_IN_ALL
-        for job in sorted(partially_bound, key=_missing):  # the largest gaps are the ones that go without
+        for job in sorted(partially_bound, key=_missing):  # if placeholders run out, the largest gaps get none
             job.partially_bound = True
             may_have_run = job.obj is None or job.derived is not None or job.phase in ("Running", "Unknown")
             job.whole_with = job.min_available if may_have_run else 0
             if may_have_run and self.are_awaited:
-                allowed -= self._look_back(job, min(MOST_GONE, allowed))
+                allowed -= self._expect_earlier_losses(job, min(MOST_GONE, allowed))
         return partially_bound
 
-    def _look_back(self, job: Job, most: int) -> int:
-        """Find what a gang has lost. What pods asked for that are gone nobody knows: the same as others, of their role
-        if there are any. Makes at most `most` placeholders for those, and returns how many."""
+    def _expect_earlier_losses(self, job: Job, most: int) -> int:
+        """Expect the pods that a gang lost before this scheduler started. A deleted pod is assumed to resemble a
+        remaining one, of its role if possible. Return the number of such guesses, which is at most `most`."""
         alike = {task.role: task for task in job.tasks.values() if not task.best_effort}
         for task in job.tasks.values():
             if task.status in (FAILED, RELEASING):
                 self.lost(task)
         until = self._cache.steady() + WITHIN_S
-        roles = _gone(job, most) if alike else []
+        roles = _missing_roles(job, most) if alike else []
         numbers = count()
         for role, missing in Counter(roles).items():
             like = alike.get(role) or next(iter(alike.values()))
-            gone = [_named(like.pod, next(numbers), role) for _ in range(missing)]
+            gone = [_placeholder_like(like.pod, next(numbers), role) for _ in range(missing)]
             for kind in like.held:
                 gone = kind.for_lost_pods(like, gone)
             for pod in gone:
@@ -145,9 +144,9 @@ class Successors:
         return len(roles)
 
     def come(self) -> None:
-        """A session begins."""
+        """Drop expired entries, and insert the placeholders for the session that begins."""
         now, replacing = self._cache.steady(), self._cache.cluster_state.replacing
-        for job in [job for job, until in replacing.items() if until <= now or not self._goes_on(job)]:
+        for job in [job for job, until in replacing.items() if until <= now or not self._still_lacks_pods(job)]:
             del replacing[job]
             job.is_recovering = False
             if job.attached:
@@ -167,8 +166,8 @@ class Successors:
                 for task in tasks:
                     pods.insert(self._cache, task, PENDING)
 
-    def _goes_on(self, job: Job) -> bool:
-        """Return whether a gang still lacks pods. One without any on a node does not if its owner has stopped."""
+    def _still_lacks_pods(self, job: Job) -> bool:
+        """Return whether a gang still lacks pods. A recovering gang with none on a node does until its owner stops."""
         if readiness.holding(job.counts) or not job.is_recovering:
             return job.is_partial_gang()
         owner = owner_of(self._cache, job)
@@ -179,7 +178,7 @@ class Successors:
         return job in self.expected and any(each.is_guess for each in self._lost[job].values())
 
     def leave(self) -> None:
-        """The session decides nothing more. Nothing may be placed for them any longer."""
+        """Remove the placeholders after the session's last decision. Nothing may be placed for them afterwards."""
         for tasks in self.expected.values():
             for task in tasks:
                 pods.remove(self._cache, task)
@@ -197,24 +196,23 @@ def _within_s(job: Job) -> float:
 
 
 def _missing(job: Job) -> int:
-    return max(job.min_available, sum(job.enforced_roles.values())) - _there(job.counts)
+    return max(job.min_available, sum(job.enforced_roles.values())) - _count_non_pending(job.counts)
 
 
-def _gone(job: Job, most: int) -> list[str]:
-    """The role of each pod that the gang's minima need beside those that have been on a node and are there; at most
-    `most` in all."""
+def _missing_roles(job: Job, most: int) -> list[str]:
+    """Return the role of each pod that the gang's minimums need beyond its non-pending pods, at most `most` in all."""
     roles: list[str] = []
     for role, least in job.enforced_roles.items():
-        roles += [role] * min(most - len(roles), least - _there(job.role_counts.get(role)))
-    return roles + [""] * (min(most, job.min_available - _there(job.counts)) - len(roles))
+        roles += [role] * min(most - len(roles), least - _count_non_pending(job.role_counts.get(role)))
+    return roles + [""] * (min(most, job.min_available - _count_non_pending(job.counts)) - len(roles))
 
 
-def _there(counts: Counts | None) -> int:
+def _count_non_pending(counts: Counts | None) -> int:
     return sum(counts[:STATUSES]) - counts[PENDING] if counts else 0
 
 
-def _named(pod: Pod, number: int, role: str) -> Pod:
-    """A pod like this one, of a role, and with a name that nobody has."""
+def _placeholder_like(pod: Pod, number: int, role: str) -> Pod:
+    """Return a copy of a pod with this role, and with a name and uid that no real pod can have."""
     meta = pod.metadata
     annotations = {**meta.annotations, TASK_SPEC: role} if role else meta.annotations
     own = replace(meta, name=f"{meta.name} {number}", uid=f"{meta.uid} {number}", annotations=annotations)
@@ -222,20 +220,20 @@ def _named(pod: Pod, number: int, role: str) -> Pod:
 
 
 def _needed(job: Job, lost: Iterable[Lost]) -> list[Pod]:
-    """The pods without which the gang lacks one of its minima: those of its roles first."""
+    """Return the lost pods that the gang needs for its minimums, first those that a role needs."""
     valid = {role: readiness.valid(counts) for role, counts in job.role_counts.items()}
     lacking = {role: least - valid.get(role, 0) for role, least in job.enforced_roles.items()}
     needed: list[Pod] = []
     others: list[Pod] = []
-    for pod, role, _, _ in _not_there(job, lost):
+    for pod, role, _, _ in _unreplaced(job, lost):
         lacking[role] = lacking.get(role, 0) - 1
         (needed if lacking[role] >= 0 else others).append(pod)
     missing = job.min_available - readiness.valid(job.counts) - len(needed)
     return needed + others[: max(0, missing)]
 
 
-def _not_there(job: Job, lost: Iterable[Lost]) -> Iterator[Lost]:
-    """Pods that wait are the successors of those whose names they have, else of others of their role."""
+def _unreplaced(job: Job, lost: Iterable[Lost]) -> Iterator[Lost]:
+    """Yield the lost pods that no pending pod replaces. Pods are matched by name, and otherwise by role."""
     by_name = {each.pod.metadata.name: each for each in lost}
     there: Counter[str] = Counter()
     for task in job.pending.values():
@@ -249,6 +247,6 @@ def _not_there(job: Job, lost: Iterable[Lost]) -> Iterator[Lost]:
 
 
 def as_replacement(pod: Pod) -> Pod:
-    """The pod as its controller will make it."""
+    """Return a pod as its controller will recreate it."""
     meta = replace(pod.metadata, uid=f"{pod.metadata.uid} anew", deletion_timestamp=None)
     return replace(pod, metadata=meta, spec=replace(pod.spec, node_name=""), status=PodStatus())

@@ -1,4 +1,4 @@
-"""NamespaceQueues; `cache.namespace_queues` makes queues of them when the next session begins (spec 12)."""
+"""NamespaceQueues; `cache.queues.namespace_queues` makes queues of them before the next session (spec 12)."""
 
 from __future__ import annotations
 

@@ -23,11 +23,11 @@ def upsert(cache: SchedulerCache, obj: QueueObject) -> str:
         flaw = read_limits(cache, queue)
         cache.groups.queue_came(queue)
         return flaw
-    if _read_of(queue.obj) == _read_of(obj):
+    if _scheduling_fields(queue.obj) == _scheduling_fields(obj):
         queue.obj = obj
         if queue.status_sent is None or queue.status_sent != obj.status.allocated:
             cluster_state.touched_queues[queue.name] = queue
-        # Not read, so what was wrong still is. A NamespaceQueue with a fault has no limits.
+        # The limits are unchanged, and so is their error. A NamespaceQueue with a fault has no limits.
         return "" if queue.fault else cache.refused.get((kind_of(queue.name), queue.name), "")
     queue.replace(obj)
     return read_limits(cache, queue)
@@ -38,8 +38,8 @@ def kind_of(name: str) -> str:
     return "NamespaceQueue" if "/" in name else "Queue"
 
 
-def _read_of(obj: QueueObject) -> tuple[object, ...]:
-    """What decisions may rest on; the scheduler's own sums in the status are not among it."""
+def _scheduling_fields(obj: QueueObject) -> tuple[object, ...]:
+    """Return the fields of a Queue that affect scheduling. `status.allocated` is left out: the scheduler writes it."""
     return obj.metadata.uid, obj.metadata.annotations, obj.spec, obj.status.state
 
 
@@ -57,9 +57,9 @@ def delete(cache: SchedulerCache, key: str, uid: str) -> None:
 
 
 def limits_of(obj: QueueObject, space: Space) -> dict[str, tuple[resources.Amounts, str]]:
-    """The limits of a queue's spec by the name of their column: (amounts, what is wrong with them or "").
+    """Return a queue's capability, guarantee and deserved by column name, each as its amounts and its error or "".
 
-    An entry that cannot be read lifts no other. If a list gets no columns, its limits on offered resources still hold.
+    An unreadable entry affects no other. If a list gets no columns, its limits on offered resources still hold.
     """
     found: dict[str, tuple[resources.Amounts, str]] = {}
     spec = obj.spec

@@ -41,10 +41,10 @@ LARGE: Final = 0.3
 
 @dataclass(slots=True)
 class _Outage:
-    """`since` and `due`, the next look at its pods, are steady times."""
+    """The outage of one node. `since` and `due`, when its pods are next checked, are on the steady clock."""
 
     is_unreachable: bool
-    began: float  # by its condition, which tells one outage from the next
+    began: float  # the transition time of the Ready condition, which identifies the outage
     since: float
     due: float
 
@@ -95,7 +95,7 @@ class StrandedPods:
         return [outage.since + UNREACHABLE_S for outage in self._outages.values()] + [at for at in times if at < inf]
 
     def why(self, task: Task) -> Why:
-        """Name the node of a stranded pod, and what ends the pod."""
+        """Return a reason that names a stranded pod's node and says how the pod can be ended."""
         return recovery.POD_STRANDED(pod=task.name, node=task.node_name, remedy=self._remedy(task))
 
     def _remedy(self, task: Task) -> str:
@@ -117,7 +117,7 @@ class StrandedPods:
         return recovery.with_deletion(remedy, tolerated_s) if tolerated_s > TOLERATION_S else remedy
 
     def advance(self) -> None:
-        """Before a session, take in the nodes that changed, and delete the pods whose time has come."""
+        """Read the changed nodes before a session, and force-delete the pods that are due."""
         steady = self._cache.steady()
         if (self._state.epoch, self._state.node_log.position) != (self._epoch, self._position):
             self._read_nodes(steady)
@@ -196,12 +196,12 @@ class StrandedPods:
         return max(outage.since + UNREACHABLE_S, self._cache.steady() + left_s if left_s > 0 else 0.0)
 
     def _could_be_deleted(self, task: Task) -> bool:
-        """Return whether an annotation could allow it. A StatefulSet promises at most one pod of a name."""
+        """Return whether an annotation could allow force deletion. A StatefulSet promises at most one pod of a name."""
         is_stateful = any(owner.kind == "StatefulSet" for owner in task.pod.metadata.owner_references)
         return not (is_stateful or podflags.is_daemon(task.pod) or self._cache.options.force_delete == "never")
 
     def _has_opted_in(self, task: Task) -> bool | None:
-        """Return whether a pod allows force deletion once its toleration ends; None if nobody has said."""
+        """Return whether a pod allows force deletion once its toleration ends; None if nothing specifies that."""
         if (said := stated(self._cache, task, keys.SAFE_TO_FORCE_DELETE, if_invalid=False)) is not None:
             return said
         if stated(self._cache, task, keys.KUEUE_SAFE_TO_FORCE_DELETE, if_invalid=False) is False:

@@ -29,7 +29,7 @@ class Leftovers:
         return deadline is not None and deadline <= self._now
 
     def expire(self, steady: float) -> list[str]:
-        """Take in the time between two sessions. Returns the names of the nodes on which a leftover became overdue."""
+        """Advance the clock between sessions, and return the names of the nodes on which a leftover became overdue."""
         before, self._now = self._now, steady
         expired = []
         for name, known in list(self._deadlines.items()):

@@ -40,7 +40,7 @@ class NamespaceQueues:
         self._written_at: dict[str, float] = {}
 
     def upsert(self, key: str, obj: NamespaceQueue) -> None:
-        """Take in a new or changed object."""
+        """Store a new or changed NamespaceQueue; `refresh` applies it."""
         old, self.objects[key] = self.objects.get(key), obj
         if old is None or (old.spec, old.metadata.uid) != (obj.spec, obj.metadata.uid):
             self._judged_for = None
@@ -70,7 +70,7 @@ class NamespaceQueues:
         self._judged_for = state.global_version, self.has_tree
 
     def _as_queue(self, key: str, obj: NamespaceQueue, verdict: Verdict) -> Queue:
-        """Only amounts and order are taken over: a tenant sets neither node groups nor annotations of a queue."""
+        """Return the Queue for a NamespaceQueue. A tenant cannot set its node groups, namespaces or annotations."""
         given, meta = obj.spec, obj.metadata
         if verdict.reason:
             top = self._last_top.get(key, "")
@@ -86,7 +86,7 @@ class NamespaceQueues:
         )
 
     def _report(self, key: str, obj: NamespaceQueue, verdict: Verdict) -> None:
-        """Write the conditions if they differ. Where both are true, another writer's words are left alone."""
+        """Write the conditions if they differ. A condition that is rightly True keeps another writer's text."""
         cache, meta = self._cache, obj.metadata
         allowed = f"Queue {verdict.top} allows namespace {meta.namespace}"
         wanted = [
@@ -119,4 +119,4 @@ class NamespaceQueues:
 
 
 def _ignore(about: None, wrote: Wrote) -> None:
-    """The writer logs a failure, and the next comparison repeats the write."""
+    """Ignore a write's result. The writer logs a failure, and the next comparison repeats the write."""

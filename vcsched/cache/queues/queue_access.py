@@ -69,7 +69,7 @@ class QueueAccess:
             self._judge(job)
 
     def _accept_started(self) -> None:
-        """Handle the first list: the queues of the last session were open to all, so their pods are there by right."""
+        """Record the queue of all started pods when the first list appears. Until then every queue was open to them."""
         for job in self._cache.cluster_state.attached.values():
             if job.queue_name in self._queues:
                 for task in self._started(job):
@@ -173,8 +173,8 @@ def _obstacles(queues: Mapping[str, Queue], has_tree: bool) -> dict[str, str]:
 
 
 def _restrictions(queues: Mapping[str, Queue]) -> Restrictions:
-    """Collect the lists of each queue and of its ancestors. One that is empty or has `*` restricts nothing. That
-    of the root is not inherited: it may have been written for NamespaceQueues, and would close the whole cluster."""
+    """Collect the lists of each queue and of its ancestors. A list that is empty or has `*` restricts nothing. The
+    root's list is not inherited: it may have been written for NamespaceQueues, and would close the whole cluster."""
     lists: dict[str, frozenset[str]] = {}
     for name, queue in queues.items():
         if is_restricted(queue.obj):

@@ -31,7 +31,7 @@ class Accounting:
     def __init__(self, cluster_state: ClusterState) -> None:
         self.cluster_state = cluster_state
         self.quiet = False  # set while a session's leftovers are undone, which is no reason to touch a job
-        self.tentative = False  # a session tries things out: what leaves a node may come back
+        self.tentative = False  # set while a session's moves may still be undone
         nodes, jobs, queues = cluster_state.nodes, cluster_state.job_table, cluster_state.queue_table
         self._on_node = [
             [Deltas(nodes, _seen(SIGNS[effect], hidden), counts_pods=not hidden) for effect in ON_NODE]
@@ -46,7 +46,7 @@ class Accounting:
             [(Deltas(jobs, {**counts, "total": 1, "gated": gated}), Deltas(queues, counts)) for counts in COUNTS_IN]
             for gated in (0, 1)
         ]
-        """[held, and not by its queue][status]: what a task adds to its job and to the queue of the job."""
+        """[has_foreign_gate][status]: what a task adds to its job and to the queue of the job."""
 
     # ------------------------------------------------------------------ tasks
 
@@ -74,7 +74,7 @@ class Accounting:
             kind.moved(task, old_node, was_hidden)
 
     def _retype(self, task: Task) -> None:
-        """Charge a task that is between two nodes for the GPU type of the new one. DRA devices are chosen later."""
+        """Charge a moving task for the GPU type of its new node. DRA devices are chosen later."""
         if task.devices is not None:
             self.cluster_state.held.outdated[task] = None
             return
@@ -129,7 +129,7 @@ class Accounting:
             cluster_state.counters.placed(task, row)
 
     def _recount(self, job: Job, task: Task, old: int, new: int) -> None:
-        """A task of a job changed its status: counts, sums of job and queue, index sets."""
+        """Update the counts, the job and queue sums and the index sets for a task whose status changes."""
         for tally in task.tallies:
             tally[old] = tally[old] - 1  # in the compiled extension -= would work on objects
             tally[new] = tally[new] + 1
@@ -155,7 +155,7 @@ class Accounting:
                 _keep(self.cluster_state.placeable, job, job.placeable > 0)
 
     def add_task(self, task: Task, status: int, node: Node | None) -> None:
-        """Bring a new task in. Its job, if it has one, must be set; `task.status` is ignored before."""
+        """Add a new task to all sums. Its job, if any, must be set; its previous `status` is ignored."""
         job = task.job
         task.status = status
         task.node = node
@@ -176,7 +176,7 @@ class Accounting:
             self._enter(task, node)
 
     def remove_task(self, task: Task) -> None:
-        """Take a task out for good."""
+        """Remove a task from its node, its job and all sums."""
         if task.node is not None:
             self._leave(task, task.node)
         job = task.job
@@ -297,12 +297,12 @@ class Accounting:
             cluster_state.passed_over.discard(job)
 
     def pass_over(self, job: Job) -> None:
-        """An admitted job cannot start as things are: until its phase changes its minimum is kept from nobody."""
+        """Stop reserving the minimum of an admitted job that cannot start now, until its phase changes."""
         self.cluster_state.passed_over.add(job)
         self.touch(job)
 
     def keep_minimum(self, job: Job) -> None:
-        """Undo `pass_over`: the job's minimum is kept from others again."""
+        """Undo `pass_over`, so that the job's minimum is reserved again."""
         self.cluster_state.passed_over.discard(job)
         self.touch(job)
 
@@ -317,7 +317,7 @@ class Accounting:
                 self.cluster_state.untried[job] = None
 
     def attach(self, job: Job, queue: Queue) -> None:
-        """The job takes part in scheduling, charged to this queue."""
+        """Add a job to a queue, so that it takes part in scheduling and is charged there."""
         job.queue = queue
         queue.jobs[job.key] = job
         self.cluster_state.attached[job.key] = job
@@ -327,7 +327,7 @@ class Accounting:
         self.touch(job)
 
     def detach(self, job: Job) -> None:
-        """The job leaves its queue: no PodGroup, no queue, or another queue."""
+        """Take a job out of its queue, if it has one, and out of scheduling."""
         if (queue := job.queue) is None:
             return
         self.touch(job)
@@ -351,7 +351,7 @@ class Accounting:
         self.cluster_state.priorities.count(job, int(sign))
 
     def set_contribution(self, job: Job, contribution: Contribution | None) -> None:
-        """Replace what a job adds to its queue's reserved sums, which `CONTRIBUTIONS` names, or asks for in vain."""
+        """Replace what a job adds to its queue's reserved sums (`CONTRIBUTIONS`), and tell `passed_over` of it."""
         self.cluster_state.passed_over.changed(job)
         if contribution == job.contribution or (queue := job.queue) is None:
             return

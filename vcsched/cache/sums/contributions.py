@@ -22,12 +22,12 @@ INQUEUE, ADMITTED, RUNNING_RESERVE, ELASTIC = range(4)
 
 
 def contribution(job: Job, cluster_state: ClusterState) -> Contribution:
-    """What the job adds to its queue now.
+    """Return what a job adds to the reserved sums of its queue now.
 
-    A job in phase Inqueue reserves what its minimum lacks; so does a running one while it holds at least
-    its minimum number of pods (one whose driver is done must not reserve again), or has just lost pods.
-    Overcommit counts the whole minimum of the former and what the latter lacks. What a job holds beyond its minimum is
-    elastic. A job that was passed over, is denied its queue or has a stray task reserves nothing.
+    A job in phase Inqueue reserves what its minimum lacks; so does a running one while it holds at least its minimum
+    number of pods (one whose driver is done must not reserve again), or has just lost pods. Overcommit counts the whole
+    minimum of an Inqueue job, and what a running job lacks. What a job holds beyond its minimum is elastic. A job that
+    was passed over, is denied its queue or has a stray task reserves nothing.
     """
     holding = readiness.holding(job.counts)
     found: list[tuple[int, int, float]] = []

@@ -1,6 +1,6 @@
 """Frees the columns of resources that no node offers and no object names any more, between sessions.
 
-Only so many of those columns exist (`columns.space`), and deleted jobs must not keep them from others. They are freed
+Those columns are limited in number (`columns.space`), and deleted jobs must not keep them from others. They are freed
 only when they run out, so a cluster whose users name existing resources never pays for the search.
 """
 
@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 
 def free_unused_columns(cache: SchedulerCache) -> None:
-    """Free the unused columns if none is left, and read again what had got none. No session may be open."""
+    """Free unused columns if none is left, and reread the objects that got none. No session may be open."""
     state = cache.cluster_state
     if _lacks_columns(cache) and (unused := _unused(state)):
         state.space.free(unused)

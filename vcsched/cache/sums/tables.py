@@ -1,4 +1,4 @@
-"""The tables of the cluster state: nodes and jobs (docs/design.md#tables). Written by `cache.accounting`.
+"""The tables of the cluster state: nodes and jobs (docs/design.md#tables). Written by `accounting`.
 
 A node has two sets of sums. The scheduler's own (`alloc` … `pipelined`) says what may be given out; the Kubernetes
 view (`view_*`) says what filters and scorers of Kubernetes would see: status allocatable without oversubscription,
@@ -39,14 +39,14 @@ class NodeColumns(Generic[Amounts, Number, Flag]):
     used: Amounts
     idle: Amounts  # alloc - used; may be negative
     releasing: Amounts  # part of used that is leaving
-    pipelined: Amounts  # promised to tasks that wait for it
+    pipelined: Amounts  # requests of pipelined tasks
     future: Amounts  # idle + releasing - pipelined
     view_alloc: Amounts
     view_used: Amounts
     alive: Flag
     view_pods: Number  # pods that count on the node
     view_nonzero_cpu: Number  # milli; containers without a request count with the scorers' default
-    view_nonzero_memory: Number  # bytes; same
+    view_nonzero_memory: Number  # bytes; with the same default
     numa: Number  # the id of the state of the node's CPUs, written by `cache.held.numa`; 0 if it is unknown
     cards: Number  # the shared devices of the node and their use, as a number of `cache.sharing`; 0: none
 
@@ -58,7 +58,7 @@ class NodeSums(Sums, NodeColumns[FloatArray, FloatArray, BoolArray]):
 
 
 class NodeTable(Table, NodeSums, columns=NodeColumns):
-    """`NodeSums`, to be written by `cache.accounting`."""
+    """`NodeSums`, to be written by `accounting`."""
 
     def __init__(self, space: Space) -> None:
         super().__init__(space, capacity=256, ordered=True)
@@ -67,11 +67,11 @@ class NodeTable(Table, NodeSums, columns=NodeColumns):
 class JobColumns(Generic[Amounts]):
     """Every column of the job table."""
 
-    alloc: Amounts  # of tasks that hold room: Allocated, Binding, Bound, Running
+    alloc: Amounts  # of tasks that hold resources: Allocated, Binding, Bound, Running
     charged: Amounts  # alloc, and inside a session also Pipelined tasks; what shares are computed from
     total: Amounts  # of all tasks, whatever their status
-    requested: Amounts  # of tasks that hold room or are Pending
-    gated: Amounts  # of tasks held by something else than the gate of their queue
+    requested: Amounts  # of tasks that hold resources or are Pending
+    gated: Amounts  # of tasks gated by something other than their queue's gate
     minimum: Amounts  # spec.minResources
 
 
@@ -82,7 +82,7 @@ class JobSums(Sums, JobColumns[FloatArray]):
 
 
 class JobTable(Table, JobSums, columns=JobColumns):
-    """`JobSums`, to be written by `cache.accounting`."""
+    """`JobSums`, to be written by `accounting`."""
 
     BY_ROW = True  # jobs are mostly read one by one
 

@@ -1,7 +1,7 @@
-"""Resource usage: how much of a resource the cluster has, how much is free, and who has the rest.
+"""Resource usage: how much of a resource the cluster has, how much is free, and which jobs use the rest.
 
-Users are told this when their pods wait for room, thousands of them at the close of one session. So it is read off the
-tables when the first one asks, and holds until the room of a node changes.
+The reasons of thousands of pending pods may quote these figures at the close of one session. So they are read from the
+tables on first use, and cached until the free resources of a node change.
 """
 
 from __future__ import annotations
@@ -16,8 +16,8 @@ if TYPE_CHECKING:
 
 
 class ResourceUsers(NamedTuple):
-    """Who uses a resource: `jobs` of ours, of which `largest` uses `most`. Of what is `used` pods of other schedulers
-    may have a part."""
+    """The users of a resource: the number of this scheduler's `jobs`, and the `largest`, which uses `most`. `used`
+    includes the pods of other schedulers."""
 
     used: float
     jobs: int
@@ -26,7 +26,7 @@ class ResourceUsers(NamedTuple):
 
 
 class ResourceUsage:
-    """Answers from the present cluster state. Amounts are in the unit of the resource; an unknown one is 0."""
+    """Usage figures of the current cluster state, in each resource's unit. An unknown resource has 0."""
 
     def __init__(self, cluster_state: ClusterState) -> None:
         self._cluster_state = cluster_state
@@ -34,26 +34,26 @@ class ResourceUsage:
         self._totals: dict[str, float] = {}
         self._used: dict[str, float] = {}
         self._users: dict[str, ResourceUsers] = {}
-        self._at = self._nodes_at = -1  # where the logs of changed room and nodes were when these were found
+        self._at = self._nodes_at = -1  # the positions of `room_log` and `node_log` that the caches reflect
 
     def total(self, name: str) -> float:
-        """What all nodes offer."""
+        """Return how much of a resource all nodes offer."""
         self._refresh()
         return self._totals.get(name, 0.0)
 
     def free(self, name: str) -> float:
-        """What all nodes offer beyond what pods on them ask; less than 0 where they are overfilled."""
+        """Return what all nodes offer less what their pods request; negative if they are overcommitted."""
         return self.total(name) - self._in_use(name)
 
     def users(self, name: str) -> ResourceUsers:
-        """Who has what is not free."""
+        """Return how much of a resource is in use, and by which jobs."""
         self._refresh()
         if name not in self._users:
             self._users[name] = self._find_users(name)
         return self._users[name]
 
     def terminating(self, name: str) -> float:
-        """What terminating pods are about to free."""
+        """Return how much of a resource terminating pods are about to free."""
         return float(self._cluster_state.total("releasing")[self._cluster_state.space.index[name]])
 
     # ------------------------------------------------------------------ read off the tables
@@ -85,7 +85,7 @@ class ResourceUsage:
         return ResourceUsers(used, jobs, self._job_at(row, column), float(amounts[row]))
 
     def _job_at(self, row: int, column: int) -> Job | None:
-        """The job of this row of the job table. It is mostly the same as last time."""
+        """Return the job of a row of the job table. The column's last largest user is tried first."""
         jobs, known = self._cluster_state.jobs, self._largest.get(column)
         if known is None or known.row != row or jobs.get(known.key) is not known:
             known = next((job for job in jobs.values() if job.row == row), None)

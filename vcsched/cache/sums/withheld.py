@@ -23,17 +23,17 @@ if TYPE_CHECKING:
 
 
 HoldScope = tuple[float, int, float, str]
-"""Selects holds: their lowest priority, the table row of the job whose own do not count, when that would end, and its
-queue, if the firm holds of the others count whatever their priority is."""
+"""Selects the holds that a job must respect: the job's priority, its table row (its own holds do not count), its
+expected end, and its queue if the firm holds of other queues count whatever their priority is."""
 
 _NO_JOB: Final = -2
 _ANY_QUEUE: Final = "*"  # stands for each queue without firm holds, so that their jobs share a scope
 
 
 class HoldTable:
-    """The holds in columns, with one entry for each hold and node. `of_job` has those with nodes by job key.
-    `first_in` has by queue name the first hold that all jobs respect, and `admitted` is the first one without nodes.
-    `of_capability` has by job key those that concern only a capability, which are in none of the others."""
+    """The holds in columns, with one entry for each hold and node. `of_job` has the holds with nodes, by job key.
+    `first_in` has each queue's first hold that all jobs respect, and `admitted` is the first hold without nodes.
+    `of_capability` has the holds that concern only a capability, by job key; these appear nowhere else."""
 
     def __init__(self, holds: list[Hold], width: int) -> None:
         self.of_capability = {hold.job.key: hold for hold in holds if hold.job is not None and hold.is_of_capability}

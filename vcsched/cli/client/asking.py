@@ -1,5 +1,4 @@
-"""What commands that ask the running scheduler share: their options, the question over HTTP, and how the answer is
-printed."""
+"""Shared by the commands that query the running scheduler: their options, the HTTP request, and printing."""
 
 from __future__ import annotations
 
@@ -30,7 +29,7 @@ _NO_ROUTE = ("404: Not Found", "404 page not found")
 
 
 class WrongUseError(click.ClickException):
-    """What was asked makes no sense to the scheduler."""
+    """The arguments or the request are invalid."""
 
     exit_code = 2
 
@@ -75,12 +74,12 @@ SCHEDULER = together(CLUSTER, DAEMON)
 
 
 def asks(command: Callable[..., None]) -> Callable[..., None]:
-    """Gives a command the options that find the scheduler, and `--output`."""
+    """Add `--output` and the options that find the scheduler to a command."""
     return SCHEDULER(OUTPUT(command))
 
 
 def show(answer: Any, output: str, lines: Callable[[Any, bool], Iterable[str]]) -> None:
-    """Print an answer; `lines` is how a person reads it, in full if that is wanted."""
+    """Print an answer in an output format. `lines(answer, is_wide)` renders the table formats."""
     if output == "json":
         click.echo(printable_lines(json.dumps(answer, indent=2, ensure_ascii=False)))
     elif output == "yaml":
@@ -104,8 +103,8 @@ def namespace_or_default(namespace: str, daemon: str) -> str:
 
 
 def ask(daemon: str, token: str, path: str, query: Mapping[str, str], body: str = "", method: str | None = None) -> Any:
-    """What the scheduler answers at `path`: the one at `daemon`, or without that the leader in the cluster.
-    ClickException with the next step if there is no answer; it ends with status 2 for what cannot be asked."""
+    """Return the decoded answer at `path` of the scheduler at `daemon`, or by default of the cluster's leader. Raises a
+    `ClickException` that names the next step; its exit status is 2 for an invalid request."""
     if not query.get("namespace"):  # the scheduler knows only namespaces that have jobs
         query = {**query, "own": namespace_or_default("", daemon)}
     target, data = f"{path}?{urllib.parse.urlencode(query)}", body.encode() if body else None
@@ -130,8 +129,8 @@ def ask(daemon: str, token: str, path: str, query: Mapping[str, str], body: str 
 
 
 def _found(token: str, method: str, target: str, data: bytes | None) -> tuple[int, bytes]:
-    """Ask the leader in the cluster of the kubeconfig. Unless a cluster is named, or kubectl calls, a scheduler on this
-    machine comes first; it is also that of a simulator."""
+    """Find a scheduler and send it a request. A scheduler or simulator on this machine comes before the leader in the
+    kubeconfig's cluster, unless a cluster option is given or the command runs as a kubectl plugin."""
     ctx = click.get_current_context(silent=True)
     is_plugin = ctx is not None and ctx.command_path.startswith("kubectl ")
     is_named = bool(is_plugin or kubectl_flags())
@@ -202,6 +201,6 @@ class _GoProxy(urllib.request.ProxyHandler):
 
 
 def _url(daemon: str) -> str:
-    """The address with scheme and host: `:11251`, as the flag is written, is this machine."""
+    """Return an address with scheme and host. `:11251`, as the scheduler's flag is written, means this machine."""
     address = f"127.0.0.1{daemon}" if daemon.startswith(":") else daemon
     return (address if "://" in address else f"http://{address}").rstrip("/")

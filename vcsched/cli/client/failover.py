@@ -31,9 +31,9 @@ class Request(NamedTuple):
 
 
 def patiently(send: Callable[[], Answer]) -> Answer:
-    """Return the first answer that does not say that the leader is missing, or the last one when time is up.
+    """Repeat a request until a leader answers or time is up, and return the last answer.
 
-    A command that has waited in full does not wait for its next questions, until one of them is answered.
+    Once a command has waited the full time, its later requests are not repeated until one of them is answered.
     """
     ctx = click.get_current_context(silent=True)
     notes = ctx.meta if ctx is not None else {}

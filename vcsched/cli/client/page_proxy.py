@@ -47,7 +47,7 @@ class _Handler(BaseHTTPRequestHandler):
         self.do_GET()
 
     def _answer(self, path: str) -> tuple[int, bytes]:
-        """The user's credentials are added here, so requests that other websites send are refused."""
+        """Forward a request with the user's credentials. Requests from other websites are therefore refused."""
         host, length = self.headers.get("Host", ""), self.headers.get("Content-Length", "")
         if (
             host.partition(":")[0] not in ("127.0.0.1", "localhost")

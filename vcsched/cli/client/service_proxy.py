@@ -33,7 +33,7 @@ class NoAccessError(click.ClickException):
 
 
 class ServiceProxy:
-    """The way to the scheduler in the namespace `home`. `token` is that of --token, or "" to request one.
+    """Sends requests to the scheduler in the namespace `home`. `token` is that of --token, or "" to request one.
 
     A requested token is cached for half of its lifetime, since the scheduler caches its reviews by token.
     """
@@ -93,7 +93,7 @@ class ServiceProxy:
         return str(issued["status"]["token"])
 
     def _login_token(self, api: Cluster, refusal: ApiError) -> str:
-        """Return the user's own token, if only the old way is open. An impersonator's token names the wrong user."""
+        """Return the user's login token, if a grant of 0.4.0 needs it. An impersonator's token names the wrong user."""
         scheme, _, own = api.client.login.header.partition(" ")
         old_way = {"resource": "services", "subresource": "proxy", "name": self._plain_service}
         if not api.may(namespace=self._home, verb="get", **old_way):

@@ -1,4 +1,4 @@
-"""Names from the cluster, for completion. Whatever fails or takes long offers nothing, and prints nothing."""
+"""Shell completion of names from the cluster. A lookup that fails or is slow silently offers nothing."""
 
 from __future__ import annotations
 

@@ -166,7 +166,7 @@ def missing_namespaces(cluster: Cluster, spec: Obj) -> Iterator[str]:
 
 
 def _not_offered(name: str, offered: list[str], nodes: Obj) -> str:
-    """Return that no node or pool offers a resource or its type, or "". `nodes` is the answer of `vcsched nodes`."""
+    """Return an error if no node or pool offers a resource or its type, or "". `nodes` is the answer of `/nodes`."""
     resource, wanted = split_name(name)
     # The scheduler may count a device class only once a pod claims it.
     if DEVICE_CLASS_PREFIX not in resource and resource not in offered:

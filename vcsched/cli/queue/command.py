@@ -35,7 +35,7 @@ def _name(_: click.Context, __: click.Parameter, word: str) -> str:
 
 
 def _amounts(ctx: click.Context, _: click.Parameter, text: str) -> dict[str, str | None]:
-    """For `set`, RESOURCE- is None, which removes it in a merge patch."""
+    """Parse a list of amounts. For `set`, RESOURCE- becomes None, which removes it in a merge patch."""
     words = [each.strip() for each in text.split(",") if each]
     removed = [each for each in words if ctx.command.name == "set" and each.endswith("-") and "=" not in each]
     found = {name.strip(): amount for name, _, amount in (each.partition("=") for each in words if each not in removed)}
@@ -163,8 +163,8 @@ def _spec(force: bool, daemon: str, token: str, allowed_namespaces: list[str] | 
 
 
 def _covering_guarantee(spec: Obj, deserved: Obj) -> Obj:
-    """Return a spec that raises the present `deserved` to its guarantee, as admission requires, also Volcano's. Both
-    plugins give a queue that much anyway. Amounts that the spec states stay."""
+    """Return the spec with `deserved` raised to its guarantee, as the webhooks of vcsched and Volcano require. Both
+    share plugins give a queue that much anyway. Deserved amounts that the spec states are kept."""
     raised = {
         name: amount
         for name, amount in (at(spec, "guarantee.resource") or {}).items()

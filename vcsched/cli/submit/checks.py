@@ -37,7 +37,8 @@ def try_out(job: Obj, wanted: Obj) -> Obj:
 
 
 def with_options(obstacle: str) -> str:
-    """Reword the scheduler's advice on a dependency for a job that does not exist yet, and so has no annotation."""
+    """Reword the scheduler's advice on a dependency for a job that does not exist yet, and so has no annotation. This
+    edits the sentence, because a scheduler of release 0.4.0 sends nothing else."""
     said = _UNSUCCESSFUL.sub(r"\1give --after any:\2 to start after any end", obstacle)
     return said.replace(_CHANGE_ANNOTATION, "change --after")
 

@@ -15,7 +15,7 @@ _WITH_DAYS = re.compile(r"(\d{1,3})-(\d{1,3})(?::(\d\d?)(?::(\d\d?))?)?", re.ASC
 
 
 def duration_s(text: str) -> float | None:
-    """Return the seconds of a duration, or None. `30` and `1:30` are none, since people disagree on their unit."""
+    """Return the seconds of a duration, or None. `30` and `1:30` are rejected, since their unit is ambiguous."""
     if found := _WITH_DAYS.fullmatch(text) or _CLOCK.fullmatch(text):
         return sum(
             int(part or 0) * unit for part, unit in zip(found.groups()[::-1], (1, 60, 3600, 86400), strict=False)
@@ -26,7 +26,7 @@ def duration_s(text: str) -> float | None:
 
 
 def distance_s(text: str) -> float | None:
-    """As `duration_s`, for an option that also takes a date. There `08:00:00` and `12-24` would be misread."""
+    """Return `duration_s` for an option that also takes a date, so None for `08:00:00` and `12-24`."""
     is_ambiguous = ("-" in text) != (":" in text)
     return None if is_ambiguous else duration_s(text)
 

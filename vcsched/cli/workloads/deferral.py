@@ -1,4 +1,4 @@
-"""What the commands do for a Job that waits for others or for quota without pods (`kube.workloads.deferred`)."""
+"""Handles deferred Jobs, which wait for other jobs or for quota without pods (`kube.workloads.deferred`)."""
 
 from __future__ import annotations
 
@@ -70,7 +70,7 @@ def set_suspended(cluster: Cluster, job: Obj, query: dict[str, str], *, value: b
 
 
 def _full_quota(cluster: Cluster, job: Obj) -> str:
-    """Say which quota has no room for a Job's gang now; "" if none, or if the user may not read that."""
+    """Return which quota cannot hold a Job's gang now; "" if all can, or if the user may not read them."""
     home = f"/api/v1/namespaces/{job['metadata']['namespace']}"
     with suppress(ApiError):
         if quotas := items(cluster.find(f"{home}/resourcequotas"), "items"):

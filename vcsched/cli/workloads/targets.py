@@ -1,4 +1,4 @@
-"""What a command is about, written as for kubectl: `KIND/NAME`, `KIND NAME`, or a name alone."""
+"""Parses the target of a command, written as for kubectl: `KIND/NAME`, `KIND NAME`, or a name alone."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def kind_of(word: str) -> str:
 
 
 def known_kind(word: str) -> str:
-    """As `kind_of`, but an unknown word raises `click.UsageError`."""
+    """Return the kind that a word names. Raises `click.UsageError` for an unknown word."""
     if not (kind := kind_of(word)):
         close = suggested_kind(word)
         raise click.UsageError(f"{word!r} is not podgroup, job, pod, queue or node, nor a kind of workload{close}")
@@ -102,8 +102,8 @@ def target(words: Sequence[str], namespace: str, daemon: str, *, is_listing: boo
 def answer_about(
     question: Callable[[Target], Any], about: Target, word: str, namespace: str, daemon: str, token: str
 ) -> Any:
-    """Ask a question about a target. If there is none, `word` may be the KIND/NAME of a job whose kind only the
-    scheduler knows, such as one of `--workload-kinds`."""
+    """Return the answer about a target. If the target is not found or forbidden, try `word` as the KIND/NAME of a job
+    whose kind only the scheduler knows, such as one of `--workload-kinds`."""
     try:
         return question(about)
     except (NotFoundError, NotAllowedError):

@@ -33,11 +33,11 @@ class Dumps:
         self.answers: Mapping[str, Answer] = {_FILE: self._write, _LOG: self._log}
 
     def to_file(self) -> None:
-        """SIGUSR1."""
+        """Request a dump to a file, on SIGUSR1."""
         self._link.put(Question(_FILE, {}, _report))
 
     def to_log(self) -> None:
-        """SIGUSR2."""
+        """Request a dump to the log, on SIGUSR2."""
         self._link.put(Question(_LOG, {}, _report))
 
     def _write(self, cache: SchedulerCache, _: Scheduler, __: Mapping[str, Any]) -> str:

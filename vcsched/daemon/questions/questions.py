@@ -1,7 +1,7 @@
 """Questions about the cluster state, asked from other threads and answered by the session thread between sessions.
 
-A question comes as `link.Question`; its answer is a plain value, or the text of an error in `Failed`. What must be
-tried out is answered by a `Branch`, beside the sessions. `ask` is the asking side for coroutines.
+A question arrives as a `link.Question`. Its answer is a plain value, or `Failed`. A question that needs a simulation is
+answered by a `Branch`, a forked process, while sessions go on. Coroutines send questions with `ask`.
 """
 
 from __future__ import annotations
@@ -33,14 +33,14 @@ Answer = Callable[["SchedulerCache", "Scheduler", Mapping[str, Any]], Any]
 
 @dataclass(frozen=True, slots=True)
 class Failed:
-    """A question could not be answered, and why; `status` as of HTTP."""
+    """The answer to a question that failed: the reason and an HTTP status."""
 
     reason: str
     status: int = 500
 
 
 class Questions:
-    """What may be asked, by name."""
+    """The handlers of questions, by name."""
 
     def __init__(self, answers: Mapping[str, Answer], slice_s: float = SLICE_S) -> None:
         self._slice_s = slice_s
@@ -63,15 +63,15 @@ class Questions:
 
 
 def tried(work: Answer) -> Answer:
-    """The answer to a question that has to be tried out: a branch in which this is done."""
+    """Wrap a handler so that it runs in a forked copy of the scheduler."""
     return lambda cache, scheduler, args: Branch(partial(work, cache, scheduler, args))
 
 
 async def ask(
     link: Link, name: str, args: Mapping[str, Any], timeout_s: float, on_progress: Callable[[Any], None] | None = None
 ) -> Any:
-    """The answer, which may be `Failed`. TimeoutError if the session thread does not come to it in time, or a trial
-    takes longer; UnusableError for what cannot be tried. `on_progress` gets partial answers, in another thread."""
+    """Return a question's answer, which may be `Failed`. Raises TimeoutError if the session thread or a trial takes too
+    long, and UnusableError for input that cannot be tried. `on_progress` gets partial answers, in another thread."""
     loop = asyncio.get_running_loop()
     future: asyncio.Future[Any] = loop.create_future()
     link.put(Question(name, dict(args), lambda value: _hand_over(loop, future.set_result, value)))
@@ -94,4 +94,4 @@ def _hand_over(loop: asyncio.AbstractEventLoop, settle: Callable[[Any], None], v
 
 
 def _nothing(_: SchedulerCache, __: Scheduler, ___: Mapping[str, Any]) -> None:
-    """The answer to a question that only wakes the session thread."""
+    """Answer the question `wake`, which only wakes the session thread."""

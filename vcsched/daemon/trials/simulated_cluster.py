@@ -1,7 +1,7 @@
-"""The cluster in a branch: sessions run, and what they write comes true at once.
+"""Simulates the cluster in a branch, a forked copy of the scheduler: the writes of a session take effect at once.
 
-Pods that are bound stay where they are put. Pods that are evicted are gone before the next session, and their owners
-make new ones that wait.
+Bound pods stay on their nodes. Evicted pods are gone before the next session, and those with an owner are replaced by
+pending ones.
 """
 
 from __future__ import annotations
@@ -34,11 +34,11 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
     from vcsched.scheduler import Scheduler
 
-_BUYING_SESSIONS = 8  # the most at one moment
+_MAX_SCALE_UP_SESSIONS = 8  # in one call of `session`
 
 
 class SimulatedCluster:
-    """To be used in a branch only: the cache is cut off from the API server for good."""
+    """Runs sessions and applies their writes. Use it only in a branch: it disconnects the cache for good."""
 
     def __init__(self, cache: SchedulerCache, scheduler: Scheduler, hidden: Container[str] = ()) -> None:
         self.cache = cache
@@ -48,17 +48,17 @@ class SimulatedCluster:
         self.victims: list[Task] = []
         self._autoscaler: SimulatedAutoscaler | None = None
         self._binds: list[Bind] = []  # of the pods that have not started
-        self._first: Job | None = None
-        # What is replaced is kept for good: to take it down would touch, and so copy, most of the cluster.
-        self._before: list[object] = [self, cache.link, cache.on_events, scheduler.metrics, scheduler.blocked_jobs]
+        self._only_job: Job | None = None
+        # Replaced objects stay referenced: freeing them would write to, and so copy, most pages of the fork.
+        self._replaced: list[object] = [self, cache.link, cache.on_events, scheduler.metrics, scheduler.blocked_jobs]
         self._link = cache.detach()
-        scheduler.metrics = Metrics()  # another thread may have held a lock of the old ones
+        scheduler.metrics = Metrics()  # another thread may have held a lock of the old metrics at the fork
 
     def turn_of(self, job: Job) -> None:
-        """From now on it is this job's turn: others that wait are not tried, except for those with a promise."""
+        """Restrict all further sessions to this job, and to pending jobs that have a nominated node."""
         cluster_state = self.cache.cluster_state
-        self._first = job
-        self._before += [
+        self._only_job = job
+        self._replaced += [
             cluster_state.placeable,
             cluster_state.best_effort,
             cluster_state.waiting_admission,
@@ -80,29 +80,29 @@ class SimulatedCluster:
         return self._autoscaler is not None and self._autoscaler.has_bought
 
     def apply_events(self, news: Iterable[Inbound]) -> None:
-        """Take in events."""
+        """Apply watch events and the results of writes to the cache."""
         for message in news:
             self._link.put(message)
         self.cache.drain()
-        if self._first is not None:
+        if self._only_job is not None:
             self._keep_others_waiting()
 
     def session(self) -> None:
-        """One session and what the cluster does then, and further ones while jobs get new nodes."""
-        for _ in range(_BUYING_SESSIONS):
+        """Run a session and apply its writes. Repeat that while the simulated autoscaler adds nodes."""
+        for _ in range(_MAX_SCALE_UP_SESSIONS):
             self._session()
             if self._autoscaler is None or not self._autoscaler.is_busy():
                 return
             self.apply_events(upserts(self._autoscaler.objects))
 
     def _session(self) -> None:
-        self.scheduler.search_budget = SearchBudget(inf)  # an answer must not depend on whose turn it is
+        self.scheduler.search_budget = SearchBudget(inf)  # an answer must not depend on which job has the budget
         self.scheduler.run_once()
         self.cache.come_true()
         news: list[Inbound] = []
         for message in self._link.take():
             if type(message) is Evict:
-                news += self._successor(message)
+                news += self._eviction_events(message)
             elif type(message) is Bind:
                 self._binds.append(message)
             if number := getattr(message, "no", 0):
@@ -110,8 +110,8 @@ class SimulatedCluster:
         self.apply_events(news)
 
     def start_bound_pods(self) -> list[Task]:
-        """Let the pods run that were bound since the last call, and return them. Until then they have no start time and
-        cannot be evicted, and their jobs count as admitted too."""
+        """Start the pods that were bound since the last call, and return them. Until then they have no start time and
+        cannot be evicted, and their jobs still count as admitted."""
         tasks, now = self.cache.cluster_state.tasks, datetime.fromtimestamp(self.cache.clock(), UTC)
         binds, self._binds = [bind for bind in self._binds if bind.uid in tasks], []
         later = self.cache.placeholders.come_true()
@@ -125,9 +125,9 @@ class SimulatedCluster:
         return started
 
     def _keep_others_waiting(self) -> None:
-        cluster_state, first = self.cache.cluster_state, self._first
+        cluster_state, first = self.cache.cluster_state, self._only_job
         assert first is not None
-        # who has a promise is tried in each session, so nothing is known against it
+        # A job with a nominated node is tried in every session, so it is among the untried ones.
         placeable = {
             job.key: job for job in cluster_state.untried if job.key in cluster_state.placeable and has_nomination(job)
         }
@@ -137,11 +137,9 @@ class SimulatedCluster:
         cluster_state.best_effort = {first.key: first} if first.counts[STATUSES] else {}
         cluster_state.waiting_admission = {first.key: first} if first.pending_phase else {}
         cluster_state.untried = dict.fromkeys((first, *placeable.values()))
-        self.scheduler.blocked_jobs = BlockedJobs(
-            cluster_state
-        )  # nothing is known against them, nor asked about the others
+        self.scheduler.blocked_jobs = BlockedJobs(cluster_state)  # these jobs are not blocked; no others are checked
 
-    def _successor(self, evicted: Evict) -> list[Inbound]:
+    def _eviction_events(self, evicted: Evict) -> list[Inbound]:
         task = self.cache.cluster_state.tasks[evicted.uid]
         self.evicted[shown(called(task.job) if task.job is not None else task.key, self.hidden)] += 1
         self.victims.append(task)
@@ -159,11 +157,11 @@ def _running(pod: Pod, bind: Bind, now: datetime) -> Pod:
 
 
 def made_anew(pod: Pod) -> Pod:
-    """The pod that its owner makes in the place of one that was evicted."""
+    """Return the pending pod that an owner would create to replace this one."""
     meta = replace(pod.metadata, uid=f"{pod.metadata.uid}'", deletion_timestamp=None)
     return replace(pod, metadata=meta, spec=replace(pod.spec, node_name=""), status=PodStatus(phase="Pending"))
 
 
 def upserts(objects: Iterable[Object]) -> list[Inbound]:
-    """These objects are there now, or as they are here."""
+    """Return watch events that create or update these objects."""
     return [Upsert(obj) for obj in objects]

@@ -28,7 +28,7 @@ MOST_REMOVED: Final = 2_000
 
 
 class BestCase:
-    """The pods of some jobs as possible victims. It is valid until a pod is placed or evicted."""
+    """The cluster as it would be without the evictable pods of some jobs. Valid until a pod is placed or evicted."""
 
     def __init__(self, ssn: Session, losers: Iterable[Job]) -> None:
         self._ssn = ssn

@@ -1,6 +1,6 @@
 """Retry hints for jobs that are not admitted, and whose queue may not reclaim for them yet.
 
-That can change while nothing is freed: a node returns, another queue borrows, or a queue's request falls.
+A queue can gain that right while nothing is freed: a node returns, another queue borrows, or a queue's request falls.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ class _Entitlement:
 
 
 class Entitlements:
-    """Lasts across sessions. Jobs with equal demands share an entry, which lives while one of them is blocked."""
+    """The refused demands, kept across sessions. Equal demands share an entry, which lives while a job waits on it."""
 
     def __init__(self) -> None:
         self._entries: WeakValueDictionary[Hashable, _Entitlement] = WeakValueDictionary()

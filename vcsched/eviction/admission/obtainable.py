@@ -23,7 +23,7 @@ class _InQueue(NamedTuple):
 
 
 class Obtainable:
-    """It lasts across sessions, because retry hints measure it.
+    """Caches what preemption could obtain. The cache lasts across sessions, because retry hints read it.
 
     Key: a queue and a priority. A hint computes an entry again when the queue's usage or admitted minimums of its
     resource have changed.
@@ -36,7 +36,6 @@ class Obtainable:
         self._version = -1
 
     def begin(self, ssn: Session) -> None:
-        """Start a session."""
         self._ssn = ssn
         self._free: list[float] = []
         if self._version != ssn.cluster_state.global_version:

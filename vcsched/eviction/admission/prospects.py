@@ -112,7 +112,7 @@ class EvictionProspects:
         return self._may_fit(job, queue, job.priority)
 
     def _may_fit(self, job: Job, queue: Queue, below: int | None) -> bool:
-        """Ask the placer about a cluster without the queue's jobs below a priority, or (None) without other queues."""
+        """Return whether a job may fit without its queue's jobs below a priority, or (None) without other queues."""
         if not job.pending:
             return True
         ssn, search = self._ssn, ("enqueue", job.uid, below)

@@ -1,4 +1,4 @@
-"""Failed attempts to evict for a job or a task, so that equal ones do not repeat the dry runs."""
+"""Remembers failed attempts to evict for a job or a task, so that equal attempts do not repeat the dry runs."""
 
 from __future__ import annotations
 

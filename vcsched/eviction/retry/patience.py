@@ -1,7 +1,7 @@
 """Defers a reclaim that would lose much work while the borrowers' jobs keep freeing the job's main resource.
 
-Within its own share, a queue waits until that has cost it as much as the victims would lose. Beyond that share it
-evicts no work: it would lose the same resources when the idle queues return, so work would be lost twice.
+Within its own share, a queue waits until waiting has cost as much as the victims would lose. Beyond that share it
+destroys no work: it would lose the same resources when the idle queues return, so work would be lost twice.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 AT_ONCE_S: Final = 3600.0
-"""A reclaim that loses less than this time of waiting would is not deferred."""
+"""A reclaim is not deferred if its victims lose less than the queue would by waiting this long."""
 
 
 def deferral_of(ssn: Session, job: Job, statement: Statement, patience_s: float) -> Deferral | None:

@@ -54,7 +54,7 @@ class EvictionCommitter:
             statement.absorb(self._needless.pop(job))
         self._batch.append((job, statement))
         if self._batches and sum([len(each.ops) for _, each in self._batch]) < BATCH:
-            ssn.committed()  # for the next jobs, as if it were
+            ssn.committed()  # the next jobs see the statement as committed
             freed = [op.node.row for op in statement.ops if op.kind == EVICT and op.node is not None]
             ssn.cluster_state.freed_log.rows.extend(freed)
         else:
@@ -109,7 +109,7 @@ class EvictionCommitter:
 
 
 def _evicting_in_turn(batch: list[tuple[Job, Statement]]) -> set[Job]:
-    """Return the jobs whose queue had just lost pods to another. Sparing those could take it beyond its share."""
+    """Return the jobs whose queue lost pods earlier in the batch. Sparing those pods could exceed the queue's share."""
     jobs: set[Job] = set()
     losers: set[str] = set()
     for job, statement in batch:

@@ -45,7 +45,7 @@ def work_of(ssn: Session, victims: Iterable[Task]) -> float:
 
 
 def minutes_since(ssn: Session, minute: float) -> float:
-    """Return the minutes from the one with this number until now; 0 if it is still to come."""
+    """Return the minutes from a minute of unix time until now; 0 if that minute is in the future."""
     return max(0.0, ssn.now // MINUTE_S - minute)
 
 
@@ -55,7 +55,7 @@ def rounded(work: float) -> float:
 
 
 class PricedUnit:
-    """Pods of one node that go together and what they hold there, with `Pricing.of` all pods that are lost then."""
+    """Pods of one node that are evicted together, their amounts there, and `Pricing.of` all pods lost with them."""
 
     def __init__(self, tasks: list[Task], amounts: Amounts, share: float, since: float) -> None:
         self.tasks = tasks

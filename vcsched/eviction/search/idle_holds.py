@@ -1,7 +1,7 @@
-"""Takes back what a session holds for jobs that do not run, before `reclaim` evicts those that do.
+"""Takes back what a session holds for jobs that do not run, before `reclaim` evicts running jobs.
 
-`allocate` holds nodes for jobs that wait for terminating pods or for their replacements. That counts against their
-queues' shares, and taking it loses no work. Borrowers give way, and so do jobs that crash on what was freed for them.
+`allocate` holds nodes for jobs that wait for terminating pods or for their replacements. A hold counts against its
+queue's share, and ending it loses no work. Borrowers lose their holds, and so do jobs that crash on freed nodes.
 """
 
 from __future__ import annotations
@@ -32,8 +32,8 @@ class IdleHolds:
         self._holds: dict[Job, list[Op]] | None = None
 
     def give_way(self, job: Job, statement: Statement) -> bool:
-        """If a job could reclaim some holds, end about as many as it has victims, and undo its statement. Returns
-        whether it must plan again; fewer holds are left each time."""
+        """End the holds that a job could reclaim, for about as many pods as it has victims, and undo its statement.
+        Return whether the job must plan again; fewer holds are left each time."""
         ssn = self._ssn
         if self._holds is None:
             self._holds = _idle_holds(ssn.journal[: self._earlier])

@@ -38,7 +38,7 @@ PRIORITY_STEPS = 8
 """The number of priorities that the index tells apart. Where there are more, neighbours count as the lowest of them."""
 
 FEW = 8
-"""So many outdated rows are read without asking whether they matter. More are read in growing batches."""
+"""Up to this many outdated rows are read at once, needed or not. More are read in growing batches."""
 
 LOGGED = 10_000
 """How many entries of `VictimIndex.log` are kept."""
@@ -74,7 +74,7 @@ class VictimIndex:
         self._places: dict[int, int] = {}  # row of a node -> its position in the arrays
         self._rows: IntArray = np.zeros(0, dtype=np.int64)
         self._steps: list[int] = []
-        self._sums: FloatArray = np.zeros((3, 0, 0, 0))  # [_ALL.., level, resource, place]
+        self._sums: FloatArray = np.zeros((3, 0, 0, 0))  # [_ALL or _SPARED or _LARGEST, level, resource, place]
         self._least: FloatArray = np.zeros((2, 0))  # [priority, size of a gang; place]
         self._fits: dict[tuple[Shape, int], IntArray] = {}
         self._fits_at = -1
@@ -177,7 +177,7 @@ class VictimIndex:
         return gangs.loss(task) if self._whole_gangs else 2
 
     def _lay_out(self) -> None:
-        """Make the arrays again, for other priorities or resources."""
+        """Rebuild the arrays after the priorities or the resource columns have changed."""
         self._steps = _priority_steps(self._state.priorities.counts)
         self._sums = np.zeros((3, self.kinds * len(self._steps), self._state.space.width, self._least.shape[1]))
         if self._groups:
@@ -442,7 +442,6 @@ class Bounds:
         return self._steps[level % len(self._steps)]
 
     def kind(self, level: IntArray) -> IntArray:
-        """Return the kind of each level."""
         return level // len(self._steps)
 
     def _first_level(self, table: int) -> IntArray:

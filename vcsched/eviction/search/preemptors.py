@@ -40,8 +40,8 @@ def _is_growing(ssn: Session, job: Job) -> bool:
 
 
 def _may_evict(ssn: Session, job: Job) -> bool:
-    """Nothing is evicted for a gang whose replacement pods have not been created yet, for a job that has just lost
-    its freed resources to another scheduler, or for one that waits for new nodes."""
+    """Return whether pods may be evicted for a job. Not if its replacement pods have not been created yet, if it has
+    just lost its freed resources to another scheduler, or if it waits for new nodes."""
     state = ssn.cluster_state
     if (job.key not in state.placeable and job.key not in state.best_effort) or job in ssn.cache.successors.expected:
         return False

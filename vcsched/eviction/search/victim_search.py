@@ -67,7 +67,7 @@ LARGE_PLAN = 32
 """A deferred plan with more pods and victims than this is not made again after every change."""
 
 MANY_STEPS = 500
-"""Nor is a search that has failed after more steps than this (see `framework.search_budget`)."""
+"""A failed search with more steps than this is not repeated after every change (see `framework.search_budget`)."""
 
 PARTNER_SCORE = 1e9
 """Added to the score of a node with further pods of a segment or sub-group that has lost one to the same job."""
@@ -243,7 +243,7 @@ class VictimSearch:
         return step
 
     def _unless_deferred(self, job: Job, signature: Hashable, plan: Callable[[], Statement]) -> Statement | None:
-        """Return the statement of a plan, or None if the job waits. It is made again if idle holds give way."""
+        """Return a plan's statement, or None if the job is deferred. Plan again whenever idle holds are ended."""
         statement = plan()
         while statement.has_evictions and self.ssn.job_pipelined(job):
             self.rules.revise(job, statement)
@@ -471,7 +471,7 @@ class VictimSearch:
     def _improved(
         self, ctx: PreemptionContext, candidate: Candidate, limit: Iterable[Task] | None, found: Eviction, cost: Cost
     ) -> tuple[Eviction, Cost]:
-        """Return a node's plan and its cost, or a cheaper one. The eviction order alone misses that where the victims
+        """Return a node's plan and its cost, or a cheaper plan, which the eviction order alone can miss if the victims
         differ in size."""
         cheapest, trial = _least_loss(ctx, candidate), self.ssn.statement()
         if cheapest is None or cheapest[0] >= cost[:2]:

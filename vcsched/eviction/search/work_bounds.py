@@ -25,10 +25,10 @@ _TERMS = 7
 
 
 class WorkBounds:
-    """What is known of the victims' work. Key: a resource and a node's row. Value: see `_terms`.
+    """Caches summaries of the victims' work. Key: a resource and a node's row. Value: see `_terms`.
 
-    No value depends on the clock. A row is read when it is asked for, until the victim index calls `forget` or the size
-    of the cluster changes.
+    No value depends on the clock. A row is read on first use, and is valid until the victim index calls `forget` or the
+    size of the cluster changes.
     """
 
     def __init__(self) -> None:

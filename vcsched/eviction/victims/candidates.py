@@ -139,8 +139,8 @@ class PreemptionContext:
         return self.vote(self._evictor, candidates)
 
     def allows(self, task: Task) -> bool:
-        """Return whether the plugins allow this pod, a `unit` by itself. In the gang actions `unit` has asked them,
-        because a plugin of any tier may refuse."""
+        """Return whether the plugins allow a pod that is a `unit` by itself. In the gang actions `unit` has already
+        asked them, because a plugin of any tier may refuse."""
         return self._is_for_gangs or bool(self.vote(self._evictor, [task]))
 
     def _sorted(self, tasks: Iterable[Task]) -> list[Task]:
@@ -193,7 +193,7 @@ class PreemptionContext:
         return not all_go(self.ssn, knows_shares, self.ask.task, victims)
 
     def _sparing(self, tasks: list[Task]) -> list[Task]:
-        """Return the pods with those first that their gangs can spare, counting the ones before them."""
+        """Reorder pods: first those that their gangs can spare, given the pods before them, then the rest `by_loss`."""
         left: dict[str, int] = {}
         spared: list[Task] = []
         needed: list[Task] = []

@@ -1,4 +1,4 @@
-"""When its queue's guarantee keeps a gang from being reclaimed as a whole."""
+"""Decides whether a queue's guarantee protects a gang from being reclaimed as a whole."""
 
 from __future__ import annotations
 

@@ -50,13 +50,12 @@ class JobVictims(VictimIndex):
         ]
 
     def jobs(self) -> list[Job]:
-        """Return the indexed jobs."""
         return [job for job in self._jobs if job.priority < self._priority]
 
 
 class _OwnPods(JobVictims):
     def gang_size(self, task: Task) -> int:
-        """A job that exchanges one of its pods for another keeps its minimum."""
+        """Return 0: a job that exchanges one of its pods for another keeps its minimum."""
         return 0
 
 

@@ -48,11 +48,11 @@ class OverShare(VictimIndex):
         self._current: dict[Queue, dict[Request, _Verdict]] = {}
         self._indexed: dict[Queue, dict[Request, _Verdict]] = {}  # the least that any row may have been told
         self._usage: dict[Queue, list[float]] = {}
-        self._unchecked: dict[Queue, None] = {}  # have gained resources since their kinds were compared
-        self._unlogged: dict[Queue, None] = {}  # the same since their rows were added to `log`
+        self._unchecked: dict[Queue, None] = {}  # queues that gained resources since `_check`
+        self._unlogged: dict[Queue, None] = {}  # queues that gained resources since `_log_gains`
         self._crowded: dict[Queue, set[int]] = {}  # by `Spares.crowded`, until a change of shares finds them unused
         self._still_crowded: set[Queue] = set()  # named again since shares last changed
-        self._asked: set[Hashable] = set()  # the kinds of reclaimers for which that was asked in this session
+        self._asked: set[Hashable] = set()  # the keys of the reclaimers that `add_crowded` saw in this session
         self._shares: list[object] = []
         self._voters: list[str] = []
         self._version = 0

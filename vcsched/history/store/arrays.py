@@ -47,6 +47,7 @@ def _blaming(job: JobRecord, run: Any) -> JobRecord:
     if run.reason == EVICTED:  # a run does not say whether its eviction used a retry
         return job
     failure = Failure(run.pod, run.started, run.ended, run.reason, run.exit_code, run.task)
+    # The task counts at the start of the message are not stored anywhere else.
     message = job.message.removesuffix(failures_text(job.progress.first_failures())) + failures_text([failure.exit])
     progress = replace(job.progress, failure=failure, peers=[])
     return replace(job, reason=run.reason, exit_code=run.exit_code, message=message, progress=progress)

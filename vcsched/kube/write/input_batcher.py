@@ -1,8 +1,8 @@
 """Batches the input of the I/O loop: during many writes, arriving data is collected for some milliseconds.
 
-Otherwise each answer and watch event would wake the process with cold CPU caches; in batches they cost a third less
-CPU. The delay does not matter when there are many writes. A turn is short against what an answer takes, so it costs
-little of the rate; and the window of writes grows meanwhile (`parallelism`).
+Otherwise each response and watch event would wake the process with cold CPU caches; in batches they cost a third less
+CPU. The pause is short compared with a request's latency, so it barely lowers the write rate, and the window of
+concurrent writes grows meanwhile (`parallelism`).
 """
 
 from __future__ import annotations
@@ -11,15 +11,15 @@ import asyncio
 import time
 
 MANY = 8
-"""So many writes under way are worth it."""
+"""Input is batched while at least this many writes are in flight."""
 
-_PART, _MOST_S = 0.25, 0.05  # a turn's length: this part of what an answer takes, at most
-_FIRST_S = 0.02  # what an answer is thought to take before the first one; a server may never give one
-_STEPS = 4  # passes of the loop until what gathered has been read, understood and answered
+_PART, _MOST_S = 0.25, 0.05  # a pause is this fraction of the mean latency, up to this limit
+_FIRST_S = 0.02  # the assumed latency until the first response, which may never come
+_STEPS = 4  # iterations of the loop in which the collected input is read, parsed and handled
 
 
 class InputBatcher:
-    """`under_way` is told how many writes there are, `answered` how long one request took; `run` is a task."""
+    """Pauses the loop. Report the writes in flight to `under_way` and each request's latency to `answered`."""
 
     def __init__(self) -> None:
         self._many = asyncio.Event()
@@ -35,7 +35,7 @@ class InputBatcher:
         self._answer_s += (seconds - self._answer_s) / 16.0
 
     async def run(self) -> None:
-        """Never returns; ends by cancellation."""
+        """Block the loop briefly, again and again, while many writes are in flight. Runs until cancelled."""
         while True:
             await self._many.wait()
             time.sleep(min(_MOST_S, self._answer_s * _PART))

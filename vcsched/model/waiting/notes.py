@@ -23,8 +23,8 @@ def _without_numbers(sentence: str) -> str:
 
 
 class Message:
-    """The wording of one obstacle; see `messages`. A note has no code, and pods get none whose `brief` is empty. With
-    `asks_no_nodes`, more nodes do not help whatever the code says."""
+    """The template of one obstacle or note; see `messages`. A note has no code, and is left out for pods if its `brief`
+    is empty. With `asks_no_nodes`, more nodes do not help whatever the code says."""
 
     def __init__(self, code: str, sentence: str, brief: str | None = None, *, asks_no_nodes: bool = False) -> None:
         self.code = code
@@ -65,8 +65,8 @@ class Why:
     remark: str = ""
     message: Message | None = None
     facts: dict[str, object] = field(default_factory=dict)
-    domain: DomainNeed | None = None  # what a gang found none of
-    holder: str = ""  # the key of the job whose hold this is
+    domain: DomainNeed | None = None  # the kind of topology domain that a gang needs and did not find
+    holder: str = ""  # the key of the job whose hold is the obstacle
 
     @property
     def brief(self) -> str:
@@ -99,8 +99,8 @@ class Invalid(NamedTuple):
 class LastReport:
     """The key, context, code and sentence last reported for a job (empty before the first report), and when.
 
-    `other` is a different obstacle that has held `since` then and is not reported yet. `doubts` maps the uid of a pod
-    that was reported as schedulable to the time when it stopped fitting.
+    `other` is a different obstacle that is not reported yet, and `since` is when it appeared. `doubts` maps the uid of
+    a pod that was reported as schedulable to the time when it stopped fitting.
     """
 
     __slots__ = ("asks", "at", "code", "context", "doubts", "obstacle", "other", "sentence", "since")

@@ -1,6 +1,6 @@
 """The admitted jobs that allocate could not start, and the sum of their minimum resources.
 
-A full cluster has thousands of them, and admission needs their sum in every session. Only `cache.accounting` changes
+A full cluster has thousands of them, and admission needs their sum in every session. Only `Accounting` changes
 this state.
 """
 

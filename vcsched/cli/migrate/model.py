@@ -12,6 +12,7 @@ from typing import Any, NamedTuple, TypeVar
 import click
 import msgspec
 
+from vcsched.controllers.objects import without_nulls
 from vcsched.model.amounts.quantity import QuantityError, exact
 
 T = TypeVar("T")
@@ -101,7 +102,7 @@ class Migration:
 def convert(value: Any, shape: type[T], where: str) -> T:
     """Return plain data as a `shape`; nulls count as absent. Raises `InputError`."""
     try:
-        return msgspec.convert(_without_nulls(value), shape, strict=False)
+        return msgspec.convert(without_nulls(value), shape, strict=False)
     except msgspec.ValidationError as error:
         raise InputError(f"{where}: {error}") from None
 
@@ -149,9 +150,3 @@ tiers:
   - name: binpack
   - name: fragmentation
 """
-
-
-def _without_nulls(value: Any) -> Any:
-    if isinstance(value, dict):
-        return {key: _without_nulls(each) for key, each in value.items() if each is not None}
-    return [_without_nulls(each) for each in value] if isinstance(value, list) else value

@@ -182,6 +182,6 @@ class _Before:
             if plugin.name == "proportion":
                 return {n: float(plugin.deserved[c, row]) for c, n in enumerate(space.names[: len(plugin.deserved)])}
             if plugin.name == "capacity":
-                cells = plugin._books.deserved
+                cells = plugin._amounts.deserved
                 return {n: float(cells[c][row]) for c, n in enumerate(space.names[: len(cells)])}
         return None

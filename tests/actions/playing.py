@@ -57,6 +57,13 @@ class _Watched(deque[Evicted]):
         super().append(entry)
 
 
+def _fits(plugin, queue, task):
+    """Return whether a task fits the allowance of `proportion`, or the limits of `capacity`."""
+    if plugin.name == "proportion":
+        return plugin._covers(plugin._allowance, queue, task)
+    return plugin.is_within_limit(queue, task)
+
+
 class LiveWorld(SessionWorld):
     """`rounds` are the sessions played so far; `leave_after` and `come_back` may be changed at any time."""
 
@@ -94,7 +101,7 @@ class LiveWorld(SessionWorld):
     def _may_hold(self, queue: Queue, task: Task) -> bool:
         """Whether the queue may hold the task besides what it holds, was promised, and others are guaranteed."""
         sharing = [plugin for _, plugin in self.scheduler.plugins if plugin.name in ("proportion", "capacity")]
-        return all(plugin.fits(queue, task) and not plugin._guarantees.short(queue, task) for plugin in sharing)
+        return all(_fits(plugin, queue, task) and not plugin._guarantees.short(queue, task) for plugin in sharing)
 
     # -- playing
 

@@ -69,7 +69,7 @@ class Capacity(Plugin):
     _parts: FloatArray  # see `with_parts`
     _tolerance: FloatArray
     _limit_cells: LimitCells
-    _books: QueueAmounts
+    _amounts: QueueAmounts
     _reclaim: Reclaim
     _held: TreeUsage | None  # None without a hierarchy, where the queue table has the sums
 
@@ -101,7 +101,7 @@ class Capacity(Plugin):
         if self._held is not None:
             self._held.begin(ssn)
         self._scale_deserved(ssn)
-        amounts = self._books = QueueAmounts(
+        amounts = self._amounts = QueueAmounts(
             ssn, self._tree, self._held, self._limits, self._limit_cells, self._tolerance
         )
         if amounts.ledger is not None:
@@ -223,7 +223,7 @@ class Capacity(Plugin):
 
     def _fault(self, queue: Queue) -> str:
         """Return why no job of a queue can be scheduled, or "" if its jobs can."""
-        if queue.name in self._books.ways:
+        if queue.name in self._amounts.ways:
             return ""
         if self._global_fault:
             return self._global_fault
@@ -245,19 +245,19 @@ class Capacity(Plugin):
 
     def is_within_limit(self, queue: Queue, task: Task) -> bool:
         """Return whether the task fits the limits of the queue and its ancestors, or only replaces its victims."""
-        way = self._books.ways.get(queue.name)
-        if task.devices is not None and self._devices.excess(self._ssn, self._books, queue, task) is not None:
+        way = self._amounts.ways.get(queue.name)
+        if task.devices is not None and self._devices.excess(self._ssn, self._amounts, queue, task) is not None:
             return False
-        if way is not None and self._books.fits(way, task):
+        if way is not None and self._amounts.fits(way, task):
             return True
-        return self._guarantees.is_exchange(queue, task, self._books.most) and self.is_within_capability(queue, task)
+        return self._guarantees.is_exchange(queue, task, self._amounts.most) and self.is_within_capability(queue, task)
 
     def is_within_capability(self, queue: Queue, task: Task) -> bool:
         """Return whether the queue and its ancestors could hold the task on a cluster of any size."""
-        way, held, capability = self._books.ways.get(queue.name), self._books.held, self._limits.capability
+        way, held, capability = self._amounts.ways.get(queue.name), self._amounts.held, self._limits.capability
         if way is None or not self._is_open(queue):
             return False
-        if task.devices is not None and self._devices.excess(self._ssn, self._books, queue, task) is not None:
+        if task.devices is not None and self._devices.excess(self._ssn, self._amounts, queue, task) is not None:
             return False
         wanted = total_of([task.request]).items()
         return all(held[column][row] + amount <= capability[column, row] for column, amount in wanted for row in way)
@@ -272,11 +272,11 @@ class Capacity(Plugin):
 
     def exceeds(self, queue: Queue, wanted: dict[int, float]) -> bool:
         """Return whether the queue does not deserve these amounts beside what it holds."""
-        return bool(wanted) and not self._books.deserves_main(queue.row, wanted)
+        return bool(wanted) and not self._amounts.deserves_main(queue.row, wanted)
 
     def is_reached(self, queue: Queue) -> bool:
         """Return whether every job of the queue would borrow."""
-        return not self._books.lacks_some(queue.row)
+        return not self._amounts.lacks_some(queue.row)
 
     def why_not_allocatable(self, queue: Queue, task: Task) -> Why | str:
         if fault := self._fault(queue):
@@ -288,14 +288,14 @@ class Capacity(Plugin):
         needs = needs_of(task.job)
         row, found = self._reasons.first_excess(queue, needs.limited())
         why = self._reasons.of_excess(queue, row, found, needs) if found else None
-        why = why or self._devices.excess(self._ssn, self._books, queue, task)
+        why = why or self._devices.excess(self._ssn, self._amounts, queue, task)
         return why or self._guarantees.why(queue, task.job) or ""
 
     def hint(self, queue: Queue, task: Task) -> RetryHint | None:
         """Return what has to change before the queue takes the task, or None if any change may suffice."""
-        if task.devices is not None and self._devices.excess(self._ssn, self._books, queue, task) is not None:
+        if task.devices is not None and self._devices.excess(self._ssn, self._amounts, queue, task) is not None:
             return None
-        if not self._is_open(queue) or queue.name not in self._books.ways:
+        if not self._is_open(queue) or queue.name not in self._amounts.ways:
             return self._hints.of_queue()
         return self._hints.of_task(queue, task) or self._guarantees.hint(queue, task) or self._hints.of_queue()
 
@@ -313,23 +313,23 @@ class Capacity(Plugin):
         """Return whether the queue may reclaim these amounts, and another queue has such resources to spare."""
         if not self._is_entitled(queue, wanted):
             return False
-        least = request_of({column: self._books.least[column] for column in wanted})
+        least = request_of({column: self._amounts.least[column] for column in wanted})
         others = [other for other in self._ssn.queues.values() if other is not queue and other.reclaimable]
         return any(other.jobs and self._reclaim.could_spare(other, least) for other in others)
 
     def _is_entitled(self, queue: Queue, wanted: dict[int, float]) -> bool:
-        if not self._is_open(queue) or queue.name not in self._books.ways:
+        if not self._is_open(queue) or queue.name not in self._amounts.ways:
             return False
-        amounts, row = self._books, queue.row
+        amounts, row = self._amounts, queue.row
         if any(amounts.held[c][row] + amount > amounts.most[c][row] for c, amount in wanted.items()):
             return False
         return any(amounts.may_reclaim(each, wanted) for each in self._deserving(queue))
 
     def wants(self, queue: Queue) -> bool:
         """Return whether the queue may reclaim for any task at all."""
-        if not self._is_open(queue) or queue.name not in self._books.ways:
+        if not self._is_open(queue) or queue.name not in self._amounts.ways:
             return False
-        return any(self._books.lacks_some(row) for row in self._deserving(queue))
+        return any(self._amounts.lacks_some(row) for row in self._deserving(queue))
 
     def _deserving(self, queue: Queue) -> list[int]:
         """Return the rows of a queue and of the ancestors whose deserved amounts also entitle it to reclaim."""
@@ -337,9 +337,9 @@ class Capacity(Plugin):
 
     def claims(self, home: Queue, victim: Request) -> bool:
         """Return whether a queue could reclaim a victim's resources back, because it deserves what it holds of them."""
-        if not self._is_open(home) or home.name not in self._books.ways:
+        if not self._is_open(home) or home.name not in self._amounts.ways:
             return False
-        amounts, row = self._books, home.row
+        amounts, row = self._amounts, home.row
         wanted = total_of([victim.as_pending()])
         if any(amounts.held[column][row] > amounts.most[column][row] for column in wanted):
             return False
@@ -364,7 +364,7 @@ class Capacity(Plugin):
             return PERMIT
         if not self._type_filter.admits(job):
             return REJECT
-        amounts = self._books
+        amounts = self._amounts
         if amounts.admits(queue.name, [(self._column.get(name), amount) for name, amount in job.min_resources.items()]):
             return PERMIT
         row, found = self._reasons.first_excess(queue, job.min_resources, claimed=True)
@@ -384,10 +384,10 @@ class Capacity(Plugin):
         """Reserve an admitted job's minimum in its queue and the queue's ancestors."""
         if job.min_resources is None or job.queue is None:
             return
-        path = self._books.tree.paths.get(job.queue.name, ())
+        path = self._amounts.tree.paths.get(job.queue.name, ())
         if self._held is not None:
             self._held.moved.update(path)
         for name, amount in self._ssn.admission_minimum(job).items():
-            claims = self._books.claims[self._column[name]]
+            claims = self._amounts.claims[self._column[name]]
             for row in path:
                 claims[row] = claims[row] + amount

@@ -8,6 +8,7 @@ from vcsched.model.health import HEALTHY
 
 if TYPE_CHECKING:
     from vcsched.kube.objects import Node as NodeObject
+    from vcsched.kube.objects import Taint
     from vcsched.model.task import Task
 
 
@@ -30,3 +31,12 @@ class Node:
 
     def __repr__(self) -> str:
         return f"Node({self.name})"
+
+
+def name_of(node: Node) -> str:
+    """Return a node's name. Columns of attributes are cached by their reader, so all users share this one."""
+    return node.name
+
+
+def taints_of(node: Node) -> tuple[Taint, ...]:
+    return node.obj.spec.taints

@@ -16,7 +16,7 @@ from vcsched.columns.space import PODS
 from vcsched.columns.table import BoolArray, FloatArray, IntArray
 from vcsched.kube.keys import NODE_GROUP, TAINT_CONTROL_PLANE, TAINTS_OF_DOWN_NODES, TAINTS_OF_NODE_STATE
 from vcsched.kube.objects import Taint, Toleration
-from vcsched.model.rules.node_affinity import NodeRule, evaluate, rule_of
+from vcsched.model.rules.node_affinity import NodeRule, evaluate, readers, rule_of
 from vcsched.model.rules.taints import NO_EXECUTE, NO_SCHEDULE, UNSCHEDULABLE, untolerated
 from vcsched.search.slots import slots_in
 
@@ -25,7 +25,6 @@ if TYPE_CHECKING:
     from vcsched.conf.configuration import Configuration
     from vcsched.model.form import Form
     from vcsched.model.node import Node
-    from vcsched.model.rules.selectors import Requirement
     from vcsched.shares.node_groups import Groups
 
 _CACHED: Final = 10_000  # node masks; all are dropped when there are more
@@ -138,7 +137,7 @@ class NodePools:
         if groups is not None:
             selected &= self._cluster_state.label(NODE_GROUP).select(slice(self._n)).where(groups.__contains__)
         if self._filters.affinity and rule.restricts:
-            selected = evaluate(rule, selected, self._with_label, self._with_name)
+            selected = evaluate(rule, selected, *readers(self._cluster_state, slice(self._n)))
         return selected
 
     def main_taint(self, form: Form, groups: Groups | None) -> Taint | None:
@@ -183,12 +182,6 @@ class NodePools:
             allowed = self._allowed[tolerations, rule, groups] = self.selected(form, groups) & tolerated[self._ids]
         return allowed
 
-    def _with_label(self, part: Requirement) -> BoolArray:
-        return self._cluster_state.label(part.key).select(slice(self._n)).where(part.accepts)
-
-    def _with_name(self, part: Requirement) -> BoolArray:
-        return self._cluster_state.attribute(_name).select(slice(self._n)).where(part.accepts)
-
 
 def _is_out_of_service(taints: tuple[Taint, ...]) -> bool:
     return any(taint.key == TAINT_CONTROL_PLANE or taint.key.startswith(TAINTS_OF_NODE_STATE) for taint in taints)
@@ -214,7 +207,3 @@ def _pool(node: Node) -> Pool:
     pool = _pool_without_taints(node)
     taints = [taint for taint in node.obj.spec.taints if taint.effect in (NO_SCHEDULE, NO_EXECUTE)]
     return Pool((*pool.taints, *taints), pool.closes, pool.is_closed) if taints else pool
-
-
-def _name(node: Node) -> str:
-    return node.name

@@ -13,13 +13,12 @@ import numpy as np
 from vcsched.columns.counters import Clock, Domains, Numbers
 from vcsched.columns.table import BoolArray
 from vcsched.model.form import Form
-from vcsched.model.rules.node_affinity import evaluate, rule_of
+from vcsched.model.node import taints_of
+from vcsched.model.rules.node_affinity import evaluate, readers, rule_of
 from vcsched.model.rules.taints import untolerated
 
 if TYPE_CHECKING:
     from vcsched.cache.sums.tables import Cluster
-    from vcsched.kube.objects import Taint
-    from vcsched.model.node import Node
 
 MOST_READERS = 2000  # sums kept over one partition: at 5,000 nodes 40 kB each
 
@@ -118,22 +117,9 @@ class Topology:
         for key in inclusion.keys:
             mask &= self.by_label(key).of >= 0
         if inclusion.honors_affinity:
-            mask = evaluate(
-                rule_of(form),
-                mask,
-                lambda part: cluster.label(part.key).select(rows).where(part.accepts),
-                lambda part: cluster.attribute(_name).select(rows).where(part.accepts),
-            )
+            mask = evaluate(rule_of(form), mask, *readers(cluster, rows))
         if inclusion.honors_taints:
             tolerations = form.spec.tolerations
-            taints = cluster.attribute(_taints).select(rows)
+            taints = cluster.attribute(taints_of).select(rows)
             mask = mask & taints.where(lambda those: untolerated(those or (), tolerations) is None)
         return mask
-
-
-def _name(node: Node) -> str:
-    return node.name
-
-
-def _taints(node: Node) -> tuple[Taint, ...]:
-    return node.obj.spec.taints

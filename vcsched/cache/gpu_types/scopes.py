@@ -16,20 +16,18 @@ from vcsched.kube.keys import GPU_PRODUCT, TAINTS_OF_NODE_STATE, ZONE
 from vcsched.model.amounts.gpu_types import UNKNOWN, split_name
 from vcsched.model.rules.devices.requests import result_of
 from vcsched.model.rules.devices.selectors import Budget
-from vcsched.model.rules.node_affinity import NodeRule, evaluate, rule_of
+from vcsched.model.rules.node_affinity import NodeRule, evaluate, readers, rule_of
 from vcsched.model.rules.taints import untolerated
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterable
 
     from vcsched.cache.cluster_state import ClusterState
-    from vcsched.columns.table import BoolArray
     from vcsched.kube.objects import Taint, Toleration
     from vcsched.model.amounts.type_columns import TypeColumns
     from vcsched.model.job import Job
     from vcsched.model.node import Node
     from vcsched.model.rules.devices.selectors import Selector
-    from vcsched.model.rules.selectors import Requirement
     from vcsched.model.task import Request, Task
 
 _CACHED: Final = 1_000  # selections; with more, the next change of a node drops them all
@@ -115,7 +113,7 @@ class Scopes:
         table = self._state.nodes
         nodes = table.alive[: table.n]
         if self._rules.affinity:
-            nodes = evaluate(rule, nodes, self._with_label, self._with_name)
+            nodes = evaluate(rule, nodes, *readers(self._state, slice(table.n)))
         if self._rules.taints:
             taints = self._state.attribute(_lasting_taints)
             tolerated = np.array([untolerated(each or (), tolerations) is None for each in taints.values])
@@ -126,12 +124,6 @@ class Scopes:
                 c for c in sorted(types) if c not in self.largest and _would_accept(rule, self._state.space.names[c])
             ]
         return found
-
-    def _with_label(self, part: Requirement) -> BoolArray:
-        return self._state.label(part.key).select(slice(self._state.nodes.n)).where(part.accepts)
-
-    def _with_name(self, part: Requirement) -> BoolArray:
-        return self._state.attribute(_name).select(slice(self._state.nodes.n)).where(part.accepts)
 
     def _claims_allow(self, task: Task, column: int) -> bool:
         """Return whether some request of a pod's claims accepts a type, or none asks for its resource."""
@@ -172,7 +164,3 @@ def _would_accept(rule: NodeRule, name: str) -> bool:
 
 def _lasting_taints(node: Node) -> tuple[Taint, ...]:
     return tuple([taint for taint in node.obj.spec.taints if not taint.key.startswith(TAINTS_OF_NODE_STATE)])
-
-
-def _name(node: Node) -> str:
-    return node.name

@@ -11,6 +11,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from vcsched.kube.objects import NodeSelector, NodeSelectorRequirement, NodeSelectorTerm, PodSpec
+from vcsched.model.node import name_of
 from vcsched.model.rules.selectors import (
     GREATER,
     IN,
@@ -28,6 +29,8 @@ if TYPE_CHECKING:
 
 NODE_OPERATORS = (*LABEL_OPERATORS, GREATER, LESS)
 NAME_FIELD = "metadata.name"
+
+Reader = Callable[[Requirement], Any]
 
 
 class Term(NamedTuple):
@@ -147,12 +150,16 @@ def problem(term: NodeSelectorTerm) -> str:
     return ""
 
 
-def evaluate(
-    rule: NodeRule,
-    everything: Any,
-    label: Callable[[Requirement], Any],
-    name: Callable[[Requirement], Any],
-) -> Any:
+def readers(nodes: Any, rows: Any = None) -> tuple[Reader, Reader]:
+    """Return `label` and `name` for `evaluate`, from the `Nodes` of a filter or from `rows` of the cluster state."""
+
+    def accepted(column: Any, part: Requirement) -> Any:
+        return (column if rows is None else column.select(rows)).where(part.accepts)
+
+    return lambda part: accepted(nodes.label(part.key), part), lambda part: accepted(nodes.attribute(name_of), part)
+
+
+def evaluate(rule: NodeRule, everything: Any, label: Reader, name: Reader) -> Any:
     """`matches` on many nodes at once (or one, with plain booleans).
 
     `everything` is a mask that is true for each node asked; `label` and `name` give the mask of the nodes
@@ -169,12 +176,7 @@ def evaluate(
     return fits & some
 
 
-def evaluate_score(
-    rule: NodeRule,
-    everything: Any,
-    label: Callable[[Requirement], Any],
-    name: Callable[[Requirement], Any],
-) -> Any:
+def evaluate_score(rule: NodeRule, everything: Any, label: Reader, name: Reader) -> Any:
     """`score` on many nodes at once: the weights of the preferred terms, summed as numbers."""
     total = everything * 0
     for weight, term in rule.preferred:
@@ -182,9 +184,7 @@ def evaluate_score(
     return total
 
 
-def _evaluate_term(
-    term: Term, everything: Any, label: Callable[[Requirement], Any], name: Callable[[Requirement], Any]
-) -> Any:
+def _evaluate_term(term: Term, everything: Any, label: Reader, name: Reader) -> Any:
     fits = everything
     for part in term.labels:
         fits = fits & label(part)

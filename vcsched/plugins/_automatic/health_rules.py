@@ -9,6 +9,7 @@ import numpy as np
 
 from vcsched.framework.plugin import UNRESOLVABLE, Ask, Form, Node, Nodes, Plugin, Verdict, shared_by
 from vcsched.model.health import REJECTS_PODS, Health
+from vcsched.model.node import name_of
 from vcsched.model.status import PIPELINED
 
 if TYPE_CHECKING:
@@ -57,7 +58,7 @@ class HealthRules(Plugin):
         verdict.fail(health.where(lambda each: each and each.is_due_by(end)), DUE_FOR_MAINTENANCE, UNRESOLVABLE)
         if barred := ask.shape.exposure.barred_from:
             is_faulty = health.where(lambda each: each and each.fault)  # a blocked job still has its old shape
-            verdict.fail(is_faulty & nodes.attribute(_name).where(barred.__contains__), BARRED, UNRESOLVABLE)
+            verdict.fail(is_faulty & nodes.attribute(name_of).where(barred.__contains__), BARRED, UNRESOLVABLE)
 
     def refuse_second_job(self, ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
         """Refuse a node that has rejected pods while another job awaits its kubelet's answer, so that a node which is
@@ -79,7 +80,7 @@ class HealthRules(Plugin):
 
         total = nodes.attribute(_health).map(penalty)
         if exposure.failed_on:
-            total = total + 2 * _FAULT * nodes.attribute(_name).where(exposure.failed_on.__contains__)
+            total = total + 2 * _FAULT * nodes.attribute(name_of).where(exposure.failed_on.__contains__)
         return -total
 
 
@@ -93,7 +94,3 @@ def _is_admitted(pod: Pod) -> bool:
 
 def _health(node: Node) -> Health:
     return node.health
-
-
-def _name(node: Node) -> str:
-    return node.name

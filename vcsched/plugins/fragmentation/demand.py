@@ -14,16 +14,16 @@ import numpy as np
 
 from vcsched.framework.plugin import Nodes, shared_by
 from vcsched.kube.keys import CPU, MEMORY
-from vcsched.model.rules.node_affinity import evaluate, rule_of
+from vcsched.model.node import taints_of
+from vcsched.model.rules.node_affinity import evaluate, readers, rule_of
 from vcsched.model.rules.taints import tolerations_of, untolerated
 from vcsched.plugins.fragmentation.devices import ONE, Devices
 
 if TYPE_CHECKING:
     from vcsched.columns.table import BoolArray, FloatArray
-    from vcsched.framework.plugin import Ask, Form, Node
+    from vcsched.framework.plugin import Ask, Form
     from vcsched.framework.session import Session
     from vcsched.kube.objects import Taint
-    from vcsched.model.rules.selectors import Requirement
     from vcsched.plugins.fragmentation.mix import Asked
 
 
@@ -92,23 +92,9 @@ class Demand:
 def _allowed(form: Form, nodes: Nodes) -> BoolArray:
     """Whether the taints and labels of a node allow a pod of the form."""
 
-    def label(part: Requirement) -> BoolArray:
-        return nodes.label(part.key).where(part.accepts)
-
-    def name(part: Requirement) -> BoolArray:
-        return nodes.attribute(_name).where(part.accepts)
-
     def is_open(taints: tuple[Taint, ...] | None) -> bool:
         return untolerated(taints or (), tolerations_of(form)) is None
 
-    tolerated: BoolArray = nodes.attribute(_taints).where(is_open)
+    tolerated: BoolArray = nodes.attribute(taints_of).where(is_open)
     rule = rule_of(form)
-    return evaluate(rule, tolerated, label, name) if rule.restricts else tolerated
-
-
-def _name(node: Node) -> str:
-    return node.name
-
-
-def _taints(node: Node) -> tuple[Taint, ...]:
-    return node.obj.spec.taints
+    return evaluate(rule, tolerated, *readers(nodes)) if rule.restricts else tolerated

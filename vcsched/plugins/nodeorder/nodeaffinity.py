@@ -7,13 +7,12 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from vcsched.framework.plugin import shared_by
-from vcsched.model.rules.node_affinity import evaluate_score, rule_of
+from vcsched.model.rules.node_affinity import evaluate_score, readers, rule_of
 
 if TYPE_CHECKING:
     from vcsched.columns.table import FloatArray
-    from vcsched.framework.plugin import Ask, Node, Nodes, Plugin
+    from vcsched.framework.plugin import Ask, Nodes, Plugin
     from vcsched.framework.session import Session
-    from vcsched.model.rules.selectors import Requirement
 
 MAX_SCORE = 100.0
 
@@ -32,15 +31,8 @@ class NodeAffinity:
     @shared_by(rule_of)
     def preference(self, ask: Ask, nodes: Nodes) -> Any:
         """float64[k]: the weights of the terms that each node meets."""
-
-        def label(part: Requirement) -> Any:
-            return nodes.label(part.key).where(part.accepts)
-
-        def name(part: Requirement) -> Any:
-            return nodes.attribute(node_name).where(part.accepts)
-
         everything = np.ones(nodes.k, dtype=np.bool_)
-        return evaluate_score(rule_of(ask.form), everything, label, name).astype(np.float64)
+        return evaluate_score(rule_of(ask.form), everything, *readers(nodes)).astype(np.float64)
 
     def normalise(self, ask: Ask, raw: FloatArray) -> FloatArray:
         """100 for the best candidate, and nothing if no candidate meets any."""
@@ -54,7 +46,3 @@ class NodeAffinity:
 def prefers(ask: Ask) -> bool:
     """Whether the pod has preferred terms that can be read."""
     return bool(rule_of(ask.form).preferred)
-
-
-def node_name(node: Node) -> str:
-    return node.name

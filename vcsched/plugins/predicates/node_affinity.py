@@ -13,8 +13,7 @@ import numpy as np
 from vcsched.columns.table import BoolArray
 from vcsched.framework.plugin import Ask, Form, Nodes, Verdict, shared_by
 from vcsched.model.node import Node
-from vcsched.model.rules.node_affinity import NodeRule, evaluate, rule_of
-from vcsched.model.rules.selectors import Requirement
+from vcsched.model.rules.node_affinity import NodeRule, evaluate, readers, rule_of
 from vcsched.model.status import UNRESOLVABLE
 
 if TYPE_CHECKING:
@@ -35,14 +34,7 @@ def refuse(ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
 
 def matching(rule: NodeRule, nodes: Nodes) -> BoolArray:
     """bool[k]: the nodes that a rule means."""
-
-    def label(part: Requirement) -> object:
-        return nodes.label(part.key).where(part.accepts)
-
-    def name(part: Requirement) -> object:
-        return nodes.attribute(_name).where(part.accepts)
-
-    fits: BoolArray = evaluate(rule, np.ones(nodes.k, dtype=np.bool_), label, name)
+    fits: BoolArray = evaluate(rule, np.ones(nodes.k, dtype=np.bool_), *readers(nodes))
     return fits
 
 
@@ -58,7 +50,3 @@ def missing_labels(task: Task, nodes: Iterable[Node]) -> str:
         wanted = {key: value for key, value in wanted.items() if node.labels.get(key) != value}
     labels = " or ".join(f"{key}={value}" for key, value in wanted.items())
     return f"no node has {labels}, which its nodeSelector asks for" if labels else ""
-
-
-def _name(node: Node) -> str:
-    return node.name

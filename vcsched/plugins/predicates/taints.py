@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from vcsched.framework.plugin import Ask, Nodes, Verdict, shared_by
-from vcsched.model.node import Node
+from vcsched.model.node import taints_of
 from vcsched.model.rules.taints import tolerations_of, untolerated
 from vcsched.model.status import UNRESOLVABLE
 
@@ -22,8 +22,4 @@ def refuse(ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
     def tainted(taints: tuple[Taint, ...] | None) -> bool:
         return untolerated(taints or (), tolerations) is not None
 
-    verdict.fail(nodes.attribute(_taints).where(tainted), REASON, UNRESOLVABLE)
-
-
-def _taints(node: Node) -> tuple[Taint, ...]:
-    return node.obj.spec.taints
+    verdict.fail(nodes.attribute(taints_of).where(tainted), REASON, UNRESOLVABLE)

@@ -12,13 +12,14 @@ import yaml
 
 from vcsched.controllers import kinds
 from vcsched.controllers.cluster import Cluster
-from vcsched.controllers.objects import INVALID_SPEC, Note, Obj, at, is_name, labels_of, name_of, picked, without_nulls
+from vcsched.controllers.objects import INVALID_SPEC, Note, Obj, at, is_name, labels_of, name_of, picked
 from vcsched.controllers.pods import Pods
 from vcsched.controllers.settings import Settings
 from vcsched.controllers.watches import Outlines, Reflection
 from vcsched.controllers.workqueue import WorkQueue
 from vcsched.kube import keys, yaml_text
 from vcsched.kube.http.errors import ApiError
+from vcsched.kube.nesting import without_nulls
 from vcsched.kube.objects import Node
 from vcsched.kube.objects.base import LabelSelector, Wire, part
 from vcsched.model.rules.patterns import compile_pattern

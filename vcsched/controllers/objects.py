@@ -113,15 +113,6 @@ def without_empty(obj: Obj) -> Obj:
     return {name: value for name, value in obj.items() if value}
 
 
-def without_nulls(value: Any) -> Any:
-    """Return a deep copy without null fields. Go clients send them, and schemaless parts of a CRD keep them."""
-    if isinstance(value, dict):
-        return {name: without_nulls(item) for name, item in value.items() if item is not None}
-    if isinstance(value, list):
-        return [without_nulls(item) for item in value]
-    return value
-
-
 def depth_of(value: Any) -> int:
     """Return how many maps and lists lie within each other. It does not recurse."""
     depth, level = 0, [value]

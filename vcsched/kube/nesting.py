@@ -1,13 +1,13 @@
-"""Reads JSON that is nested more deeply than Python can decode, or whose strings are not valid Unicode.
+"""Reads JSON that is nested more deeply than Python can decode, or has invalid Unicode or null fields.
 
-The API server stores both in a field without a schema. One such object must not end the watch of its kind.
+The API server stores all that in a field without a schema. One such object must not end the watch of its kind.
 """
 
 from __future__ import annotations
 
 import re
 from collections.abc import Callable
-from typing import TypeVar
+from typing import Any, TypeVar
 
 import msgspec
 
@@ -50,3 +50,12 @@ def _pruned(raw: bytes) -> bytes:
             if depth == KEPT_LEVELS:
                 start = token.end()
     return b"null".join([*parts, raw[start:]])
+
+
+def without_nulls(value: Any) -> Any:
+    """Return a deep copy without null fields. Go clients send them, and schemaless parts of a CRD keep them."""
+    if isinstance(value, dict):
+        return {name: without_nulls(item) for name, item in value.items() if item is not None}
+    if isinstance(value, list):
+        return [without_nulls(item) for item in value]
+    return value

@@ -18,9 +18,7 @@ from typing import TYPE_CHECKING
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin
 from vcsched.model.amounts.limits import excesses, listed
 from vcsched.model.waiting.blocked import RetryHint
-from vcsched.queues.reasons import (
-    held_for_admitted,
-)
+from vcsched.queues.reasons import held_for_admitted
 
 if TYPE_CHECKING:
     from vcsched.conf.arguments import Arguments

@@ -36,6 +36,10 @@ def shared_by(part: Callable[[Form], Hashable]) -> Callable[[F], F]:
     return mark
 
 
+def no_part(form: Form) -> None:
+    """The argument of `shared_by` for a rule that reads nothing of a form."""
+
+
 @dataclass(slots=True)
 class Ask:
     """The pod that is being placed, with its shape, job and queue. A cached rule may read only `shape`, unless it has

@@ -11,13 +11,7 @@ from vcsched.cache.derived.membership import TOPOLOGY, Member, Workloads, topolo
 from vcsched.cache.derived.minima import role_minima, roles_of
 from vcsched.cache.derived.ray import replica_policies
 from vcsched.kube import keys
-from vcsched.kube.objects import (
-    ObjectMeta,
-    PodGroup,
-    PodGroupSpec,
-    PodGroupStatus,
-    Workload,
-)
+from vcsched.kube.objects import ObjectMeta, PodGroup, PodGroupSpec, PodGroupStatus, Workload
 from vcsched.kube.workloads import kinds
 from vcsched.kube.workloads.outline import FieldError, number_in
 from vcsched.kube.workloads.queues import queue_of

@@ -12,16 +12,7 @@ from typing import TYPE_CHECKING, Any, Generic, Protocol
 
 from vcsched.columns.intern import InternColumn
 from vcsched.columns.space import Space
-from vcsched.columns.table import (
-    Amounts,
-    BoolArray,
-    Cells,
-    Flag,
-    FloatArray,
-    Number,
-    Sums,
-    Table,
-)
+from vcsched.columns.table import Amounts, BoolArray, Cells, Flag, FloatArray, Number, Sums, Table
 
 if TYPE_CHECKING:
     from vcsched.kube.objects import Namespace

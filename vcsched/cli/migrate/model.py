@@ -12,7 +12,7 @@ from typing import Any, NamedTuple, TypeVar
 import click
 import msgspec
 
-from vcsched.controllers.objects import without_nulls
+from vcsched.kube.nesting import without_nulls
 from vcsched.model.amounts.quantity import QuantityError, exact
 
 T = TypeVar("T")

@@ -8,8 +8,9 @@ from typing import Any
 import msgspec
 import yaml
 
-from vcsched.controllers.objects import Obj, annotations_of, namespace_of, without_nulls
+from vcsched.controllers.objects import Obj, annotations_of, namespace_of
 from vcsched.kube import keys, yaml_text
+from vcsched.kube.nesting import without_nulls
 from vcsched.kube.objects.base import Wire, part
 
 

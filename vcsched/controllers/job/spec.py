@@ -12,7 +12,8 @@ from typing import Annotated, Any, TypedDict
 
 import msgspec
 
-from vcsched.controllers.objects import Obj, at, depth_of, name_of, namespace_of, uid_of, without_nulls
+from vcsched.controllers.objects import Obj, at, depth_of, name_of, namespace_of, uid_of
+from vcsched.kube.nesting import without_nulls
 from vcsched.kube.objects.base import Wire
 
 DEFAULT_MAX_RETRY = 3

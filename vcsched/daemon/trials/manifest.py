@@ -16,6 +16,7 @@ from vcsched.conf import go_yaml
 from vcsched.daemon.trials.defaults import ManifestError, Obj, default_priority, default_spec
 from vcsched.daemon.trials.workloads import CONTROLLERS, is_predictable, made_of, why_no_pods
 from vcsched.kube import keys, yaml_text
+from vcsched.kube.nesting import without_nulls
 from vcsched.kube.objects import (
     KINDS,
     DeviceClass,
@@ -139,13 +140,7 @@ def _items(document: Any) -> Iterator[Obj]:
         for item in document["items"] or ():
             yield from _items({**typed, **item} if typed["kind"] else item)
     else:
-        yield _without_nulls(document)
-
-
-def _without_nulls(value: Any) -> Any:
-    if isinstance(value, dict):
-        return {key: _without_nulls(item) for key, item in value.items() if item is not None}
-    return [_without_nulls(item) for item in value] if isinstance(value, list) else value
+        yield without_nulls(document)
 
 
 def _kind(obj: Obj) -> tuple[str, str]:

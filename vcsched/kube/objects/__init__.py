@@ -36,15 +36,7 @@ from vcsched.kube.objects.devices import (
     ResourceSlice,
 )
 from vcsched.kube.objects.kinds import KINDS, Resource, decode, key_of
-from vcsched.kube.objects.node import (
-    ContainerImage,
-    Namespace,
-    Node,
-    NodeCondition,
-    NodeSpec,
-    NodeStatus,
-    Taint,
-)
+from vcsched.kube.objects.node import ContainerImage, Namespace, Node, NodeCondition, NodeSpec, NodeStatus, Taint
 from vcsched.kube.objects.numa import Numatopology, NumatopologySpec
 from vcsched.kube.objects.others import (
     ConfigMap,

@@ -10,6 +10,7 @@ from typing import Any, NamedTuple, TypeVar
 import msgspec
 
 from vcsched.kube.keys import NODE_INFO_GROUP, SCHEDULING_GROUP, SHARD_GROUP, TOPOLOGY_GROUP
+from vcsched.kube.nesting import without_nulls
 from vcsched.kube.objects.admission import LimitRange, RuntimeClass
 from vcsched.kube.objects.base import Object
 from vcsched.kube.objects.devices import (
@@ -154,14 +155,6 @@ def decode(kind: type[O], raw: bytes | bytearray | memoryview | msgspec.Raw) -> 
     try:
         return _DECODERS[kind].decode(raw)  # type: ignore[no-any-return]
     except msgspec.ValidationError:
-        plain = _without_nulls(msgspec.json.decode(raw))
+        plain = without_nulls(msgspec.json.decode(raw))
         set_aside_unknown_fields(kind, plain)
         return msgspec.convert(plain, kind)
-
-
-def _without_nulls(value: Any) -> Any:
-    if isinstance(value, dict):
-        return {key: _without_nulls(item) for key, item in value.items() if item is not None}
-    if isinstance(value, list):
-        return [_without_nulls(item) for item in value]
-    return value

@@ -10,14 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Iterable, Mapping
 
-from vcsched.kube.keys import (
-    CPU,
-    HUGEPAGES_PREFIX,
-    MEMORY,
-    POD_RESIZE_PENDING,
-    PODS,
-    REASON_RESIZE_INFEASIBLE,
-)
+from vcsched.kube.keys import CPU, HUGEPAGES_PREFIX, MEMORY, POD_RESIZE_PENDING, PODS, REASON_RESIZE_INFEASIBLE
 from vcsched.kube.objects import Container, ContainerStatus, Pod, Quantity
 from vcsched.kube.objects.pod import PodStatus
 from vcsched.model.amounts.algebra import add, add_into, set_max

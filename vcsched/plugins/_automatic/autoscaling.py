@@ -9,9 +9,10 @@ from vcsched.autoscaling.replacements import Replacements
 from vcsched.autoscaling.scale_ups import ScaleUps
 from vcsched.cache.autoscaling.autoscaler import is_leaving
 from vcsched.cache.gangs.pod_owners import controller_ref, is_batch
-from vcsched.framework.plugin import UNRESOLVABLE, Ask, Form, Nodes, Plugin, Verdict, shared_by
+from vcsched.framework.plugin import UNRESOLVABLE, Ask, Nodes, Plugin, Verdict, shared_by
 from vcsched.kube.keys import DO_NOT_DISRUPT, SAFE_TO_EVICT
 from vcsched.model.lengths import never_ends
+from vcsched.search.rules import no_part
 
 if TYPE_CHECKING:
     from vcsched.conf.arguments import Arguments
@@ -21,10 +22,6 @@ if TYPE_CHECKING:
 LEAVING: Final = "node(s) were marked for removal"
 _PROTECTION: Final = {SAFE_TO_EVICT: "false", DO_NOT_DISRUPT: "true"}
 _RAY_SERVICE: Final = "ray.io/serve"
-
-
-def _nothing(_: Form) -> None:
-    """Return None, because the filter reads no part of a pod's form."""
 
 
 class Autoscaling(Plugin):
@@ -53,7 +50,7 @@ class Autoscaling(Plugin):
         self._scale_ups.line.close()
         self._replacements.update(ssn)
 
-    @shared_by(_nothing)
+    @shared_by(no_part)
     def refuse(self, ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
         """Refuse the nodes that are about to go, also for a pod that tolerates their taint."""
         verdict.fail(nodes.attribute(is_leaving).where(bool), LEAVING, UNRESOLVABLE)

@@ -7,10 +7,11 @@ from typing import TYPE_CHECKING, Any, Final
 
 import numpy as np
 
-from vcsched.framework.plugin import UNRESOLVABLE, Ask, Form, Node, Nodes, Plugin, Verdict, shared_by
+from vcsched.framework.plugin import UNRESOLVABLE, Ask, Node, Nodes, Plugin, Verdict, shared_by
 from vcsched.model.health import REJECTS_PODS, Health
 from vcsched.model.node import name_of
 from vcsched.model.status import PIPELINED
+from vcsched.search.rules import no_part
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
@@ -23,10 +24,6 @@ ON_TRIAL: Final = "node(s) had rejected pods lately and take one job at a time"
 
 _FAULT: Final = float(2**20)  # outweighs all scores but that of a NodeShard
 _DUE: Final = 100.0  # a bonus, so that pods which end in time leave the other nodes to those which do not
-
-
-def _nothing(_: Form) -> None:
-    """Return None, because the filter and the score read no part of a pod's form."""
 
 
 class HealthRules(Plugin):
@@ -51,7 +48,7 @@ class HealthRules(Plugin):
         if (at := min(reopens, health.next_change, ssn.cluster.lengths.next_credit_at() or inf)) < inf:
             ssn.wake_at(at)
 
-    @shared_by(_nothing)
+    @shared_by(no_part)
     def refuse(self, ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
         health, end = nodes.attribute(_health), ask.shape.exposure.runs_into
         verdict.fail(health.where(lambda each: each and each.is_set_aside), SET_ASIDE, UNRESOLVABLE)
@@ -69,7 +66,7 @@ class HealthRules(Plugin):
             is_busy[node.row] = any(task.status != PIPELINED and not _is_admitted(task.pod) for task in others)
         verdict.fail(is_busy[nodes.rows], ON_TRIAL)
 
-    @shared_by(_nothing)
+    @shared_by(no_part)
     def score(self, ask: Ask, nodes: Nodes) -> Any:
         exposure = ask.shape.exposure
 

@@ -11,7 +11,8 @@ from typing import TYPE_CHECKING, Any, Final
 
 import numpy as np
 
-from vcsched.framework.plugin import UNRESOLVABLE, Ask, Form, Nodes, Plugin, Verdict, shared_by
+from vcsched.framework.plugin import UNRESOLVABLE, Ask, Nodes, Plugin, Verdict, shared_by
+from vcsched.search.rules import no_part
 
 if TYPE_CHECKING:
     from vcsched.columns.table import BoolArray
@@ -21,10 +22,6 @@ if TYPE_CHECKING:
 OUTSIDE: Final = "node isn't in scheduler node shard"
 CONTENDED: Final = "node(s) to which another scheduler is binding pods"
 _PREFERENCE: Final = float(2**24)
-
-
-def _nothing(_: Form) -> None:
-    """Return None, because the filter and the score read no part of a pod's form."""
 
 
 class ShardRules(Plugin):
@@ -56,13 +53,13 @@ class ShardRules(Plugin):
             ssn.node_order.add(self, vector=self.score, reads="node")
             ssn.preferred_nodes = self._inside
 
-    @shared_by(_nothing)
+    @shared_by(no_part)
     def refuse(self, ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
         if self._is_hard:
             verdict.fail(~self._inside[nodes.rows], OUTSIDE, UNRESOLVABLE)
         verdict.fail(self._contended[nodes.rows], CONTENDED, UNRESOLVABLE)
 
-    @shared_by(_nothing)
+    @shared_by(no_part)
     def score(self, ask: Ask, nodes: Nodes) -> Any:
         return self._inside[nodes.rows] * _PREFERENCE
 

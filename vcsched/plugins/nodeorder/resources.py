@@ -32,14 +32,8 @@ class LeastAllocated:
         return _average(ask, nodes, _free_part) * self.weight
 
 
-class MostAllocated:
-    """The part that is then used, averaged over cpu and memory."""
-
-    def __init__(self, weight: int) -> None:
-        self.weight = weight
-
-    def register(self, plugin: Plugin, ssn: Session) -> None:
-        ssn.batch_node_order.add(plugin, vector=self.score, reads="room")
+class MostAllocated(LeastAllocated):
+    """The part that is used once the pod is placed, averaged over cpu and memory."""
 
     def score(self, ask: Ask, nodes: Nodes) -> Any:
         """0 to 100, times the weight."""

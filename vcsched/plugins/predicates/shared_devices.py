@@ -10,6 +10,7 @@ from vcsched.kube.keys import ASCEND_PREFIX, HAMI_REGISTER_PREFIX
 from vcsched.model.node import Node
 from vcsched.model.rules.sharing.kinds import ASCEND_SWITCH
 from vcsched.model.status import UNRESOLVABLE
+from vcsched.search.rules import no_part
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
@@ -28,11 +29,7 @@ class SharedNpus:
         return bool(ask.form.compiled(_asks)) and self._shared.need(ask.form) is None
 
 
-def nothing_of(form: Form) -> None:
-    """The answer does not depend on the pod."""
-
-
-@shared_by(nothing_of)
+@shared_by(no_part)
 def refuse(ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
     verdict.fail(nodes.attribute(_shares).where(bool), REASON, UNRESOLVABLE)
 

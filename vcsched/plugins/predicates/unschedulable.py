@@ -6,6 +6,7 @@ from vcsched.framework.plugin import Ask, Form, Nodes, Verdict, shared_by
 from vcsched.model.node import Node
 from vcsched.model.rules.taints import tolerates_unschedulable
 from vcsched.model.status import UNRESOLVABLE
+from vcsched.search.rules import no_part
 
 REASON = "node(s) were unschedulable"
 
@@ -15,11 +16,7 @@ def applies(ask: Ask) -> bool:
     return not tolerated
 
 
-def nothing_of(form: Form) -> None:
-    """The answer does not depend on the pod."""
-
-
-@shared_by(nothing_of)
+@shared_by(no_part)
 def refuse(ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
     verdict.fail(nodes.attribute(_unschedulable).where(bool), REASON, UNRESOLVABLE)
 

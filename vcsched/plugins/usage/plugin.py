@@ -11,9 +11,10 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from vcsched.conf.load_source import interval_s
-from vcsched.framework.plugin import UNRESOLVABLE, Ask, Form, Nodes, Plugin, Verdict, shared_by
+from vcsched.framework.plugin import UNRESOLVABLE, Ask, Nodes, Plugin, Verdict, shared_by
 from vcsched.plugins.usage.estimator import Estimator
 from vcsched.plugins.usage.node_loads import NodeLoads
+from vcsched.search.rules import no_part
 
 if TYPE_CHECKING:
     from vcsched.columns.table import BoolArray
@@ -23,10 +24,6 @@ if TYPE_CHECKING:
 MAX_SCORE = 100.0
 CPU_REASON = "the CPU load of the node exceeds the upper limit."
 MEMORY_REASON = "the memory load of the node exceeds the upper limit."
-
-
-def _nothing(_: Form) -> None:
-    """The part of a form that the filter reads."""
 
 
 class Usage(Plugin):
@@ -59,7 +56,7 @@ class Usage(Plugin):
             ssn.node_order.add(self, vector=self.score, reads="room", version=self.version)
             ssn.ledgers.add(self, self._loads)
 
-    @shared_by(_nothing)
+    @shared_by(no_part)
     def refuse(self, ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
         """Refuse nodes whose measured load is above a threshold. Estimates do not count here."""
         verdict.fail(self._overloaded[0][nodes.rows], CPU_REASON, UNRESOLVABLE)

@@ -203,7 +203,7 @@ class Scheduler:
         last_tier = len(self.configuration.tiers)
         if self._protected_share.is_needed(self.cache.cluster_state):
             plugins.append((Opening(ProtectedShare.name, last_tier, _always), self._protected_share))
-        if self._pod_limit.is_needed(self.cache.cluster_state.limits):
+        if self.cache.cluster_state.limits.pod_limits():
             plugins.append((Opening(PodLimit.name, last_tier, _always), self._pod_limit))
         if self.cache.autoscaler.detect() or self._autoscaling.was_on:
             plugins.append((Opening(Autoscaling.name, last_tier, _always), self._autoscaling))

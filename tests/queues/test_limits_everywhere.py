@@ -20,6 +20,16 @@ def test_a_gang_counts_as_demand_only_if_the_limits_could_hold_it(layout, capabi
 
 
 @IN_ALL_LAYOUTS
+def test_pods_beyond_a_limit_on_pods_are_no_demand(layout):
+    world = limited(layout, {"pods": 2}, h100=1)
+    world.add_job("a-array", pods=8, min_member=1, gpus=1)
+
+    ssn = world.open()
+
+    assert ssn.usable.requested()[ssn.space.index[GPU]].sum() == (8000 if layout == FLAT else 2000)
+
+
+@IN_ALL_LAYOUTS
 def test_a_pod_of_any_type_demands_no_forbidden_type(layout):
     world = limited(layout, {H100: 0}, h100=1, t4=1)
     world.add_job("a-job")

@@ -76,6 +76,7 @@ class Limits:
         self._version, self._tree_version = _STALE, _STALE
         self._by_queue: dict[str, list[Capability]] = {}
         self._lowest: FloatArray | None = None
+        self._pod_limits: dict[int, float] | None = None
         self._tree = flat({})
 
     def configure(self, configuration: Configuration) -> None:
@@ -105,7 +106,7 @@ class Limits:
     def by_queue(self) -> dict[str, list[Capability]]:
         """Return `over` for all queues that have a capability. The result is the same object while none changes."""
         if self._version != (version := self._current_version()):
-            self._version, self._lowest = version, None
+            self._version, self._lowest, self._pod_limits = version, None, None
             found = self._read() if self.are_enforced else {}
             if _contents(found) != _contents(self._by_queue):
                 self._by_queue = found
@@ -140,9 +141,12 @@ class Limits:
         return self._lowest
 
     def pod_limits(self) -> dict[int, float]:
-        """Return the limit on pods that each queue sets itself, by queue row. Queues without one are left out."""
-        own = [each for name, found in self.by_queue().items() for each in found if each.queue == name]
-        return {each.members[each.queue]: each.most[PODS] for each in own if each.most[PODS] < inf}
+        """Return the lowest limit on pods over each queue that has one, by its row."""
+        by_queue = self.by_queue()
+        if self._pod_limits is None:
+            lowest = {found[0].members[name]: min([c.most[PODS] for c in found]) for name, found in by_queue.items()}
+            self._pod_limits = {row: most for row, most in lowest.items() if most < inf}
+        return self._pod_limits
 
     @property
     def stated(self) -> FloatArray:

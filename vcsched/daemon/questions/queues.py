@@ -54,7 +54,6 @@ def _shares(scheduler: Scheduler, name: str, waits: Mapping[str, int], live: Map
     state = scheduler.cache.cluster_state
     column, idle = state.space.index[name], unavailable(state, name)
     written = lru_cache(None)(partial(resources.human, name))  # many queues have the same amounts
-    pod_limits = state.limits.pod_limits()
     guarantees, limits = bounds(state, column)
     rows = [
         Share(
@@ -65,7 +64,7 @@ def _shares(scheduler: Scheduler, name: str, waits: Mapping[str, int], live: Map
             state="" if queue.obj.status.state == "Open" else queue.obj.status.state,
             protection_limit_seconds=protection_limit(scheduler.cache, queue),
             **_amounts(scheduler, queue, name, guarantees[queue.row], limits[queue.row], written),
-            **(_pods(scheduler, queue, pod_limits[queue.row]) if queue.row in pod_limits else {}),
+            **_pods(scheduler, queue),
         )
         for queue, depth in _tree(state.queues)
     ]
@@ -86,7 +85,11 @@ def _tree(known: Mapping[str, Queue]) -> Iterator[tuple[Queue, int]]:
         waiting += [(child, depth + 1) for child in reversed(below.get(queue.name, []))]
 
 
-def _pods(scheduler: Scheduler, queue: Queue, limit: float) -> dict[str, str]:
+def _pods(scheduler: Scheduler, queue: Queue) -> dict[str, str]:
+    """Return a queue's own limit on pods and its use, if it has one."""
+    own = [each for each in scheduler.cache.cluster_state.limits.over(queue.name) if each.queue == queue.name]
+    if (limit := min([each.most[PODS] for each in own], default=math.inf)) == math.inf:
+        return {}
     sums = scheduler.queue_statuses.held(queue)
     return {"pods": f"{sums[PODS] if len(sums) > PODS else 0:.0f}", "pod_limit": f"{limit:.0f}"}
 

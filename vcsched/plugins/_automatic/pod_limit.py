@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 from functools import partial
-from math import inf
 from typing import TYPE_CHECKING
 
 from vcsched.columns.space import PODS
@@ -18,31 +17,18 @@ from vcsched.queues.demand import needs_of
 from vcsched.queues.reasons import over_limit
 
 if TYPE_CHECKING:
-    from vcsched.conf.arguments import Arguments
     from vcsched.framework.session import Session
     from vcsched.model.queue import Queue
     from vcsched.model.task import Task
     from vcsched.model.waiting.notes import Why
-    from vcsched.queues.limits import Capability, Limits
+    from vcsched.queues.limits import Capability
 
 
 class PodLimit(Plugin):
-    """Enforces limits on the number of pods. It runs after the configured plugins while it `is_needed`."""
+    """Enforces limits on the number of pods. It runs after the configured plugins while some queue has one."""
 
     name = "pod-limit"
     _ssn: Session
-
-    def __init__(self, args: Arguments) -> None:
-        super().__init__(args)
-        self._source: object = None
-        self._limits: dict[str, list[Capability]] = {}  # by queue: its own and its ancestors', if they name pods
-
-    def is_needed(self, capabilities: Limits) -> bool:
-        """Return whether some queue limits its pods."""
-        if (by_queue := capabilities.by_queue()) is not self._source:
-            limits = {name: [each for each in own if each.most[PODS] < inf] for name, own in by_queue.items()}
-            self._source, self._limits = by_queue, {name: own for name, own in limits.items() if own}
-        return bool(self._limits)
 
     def open(self, ssn: Session) -> None:
         self._ssn, ssn.within_pod_limit = ssn, self.fits
@@ -69,7 +55,10 @@ class PodLimit(Plugin):
         return [Limit([queues[name] for name in each.members], {PODS}) for each in self._exceeded(queue, task)]
 
     def _exceeded(self, queue: Queue, task: Task) -> list[Capability]:
-        return [each for each in self._limits.get(queue.name, []) if self._wanted(task) > each.unused(PODS)]
+        limits = self._ssn.limits
+        if queue.row not in limits.pod_limits():
+            return []
+        return [each for each, _ in limits.exceeded(queue.name, {PODS: self._wanted(task)})]
 
     def _wanted(self, task: Task) -> float:
         """Return how many pods to count: all that the gang lacks, because pods without requests are placed last."""

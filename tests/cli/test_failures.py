@@ -1,17 +1,20 @@
 """Which rank `submit -f`, `logs` and `explain` blame, and what they say about the output of a job that fails."""
 
 import re
+from functools import partial
 
 import pytest
 
 from tests.cli.test_kubectl import _nothing_else, serve  # noqa: F401
 from tests.cli.test_logs import ended, run  # noqa: F401
+from tests.workloads.conftest import WorkloadWorld
 from vcsched.cli.explain import command as explain
 from vcsched.cli.logs import progress
 from vcsched.cli.submit import options
+from vcsched.daemon.trials.branch import Branch
+from vcsched.daemon.trials.plan import plan
 from vcsched.kube import keys
 from vcsched.kube.workloads import arrays
-from vcsched.model.waiting import dependencies
 
 # ruff: noqa: F811
 
@@ -186,9 +189,18 @@ def test_following_says_when_a_container_is_restarted(run):
 
 @pytest.mark.parametrize("flag", ["", "--dry-run"])
 def test_submit_after_a_failed_job_advises_an_option(run, monkeypatch, flag):
-    why = dependencies.UNSUCCESSFUL(job="job/a", fate="has failed", remedy="submit that")
+    def ask(daemon, token, route, query, body):
+        world = WorkloadWorld()
+        world.nodes(1, cpu=4)
+        failed = {"conditions": [{"type": "Failed", "status": "True"}]}
+        metadata = {"name": "a", "namespace": query["namespace"], "uid": "a"}
+        spec = {"template": {"spec": {"schedulerName": "volcano"}}}
+        world.upsert([{"apiVersion": "batch/v1", "kind": "Job", "metadata": metadata, "spec": spec, "status": failed}])
+        world.session()
+        return Branch(partial(plan, world.cache, world.scheduler, query | {"manifest": body})).answer(60.0)
+
     for module in ("checks", "command"):
-        monkeypatch.setattr(f"vcsched.cli.submit.{module}.ask", lambda *_: [{"never": why.sentence, "starts": False}])
+        monkeypatch.setattr(f"vcsched.cli.submit.{module}.ask", ask)
     monkeypatch.setattr("vcsched.cli.submit.command.job_lines", lambda *_: [])
 
     said = run(f"submit --image a --after job/a {flag}", ("",)).stderr

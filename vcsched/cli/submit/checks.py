@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import re
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
@@ -20,27 +19,19 @@ from vcsched.kube.workloads.outline import Obj, at
 
 PODS_S = 5.0
 """How long the estimate waits for the Job's pods to reach the scheduler."""
-_CHANGE_ANNOTATION = f"change this job's annotation {keys.AFTER}"
-_UNSUCCESSFUL = re.compile(rf"(it waits for (\S+), which [^;:]*; [^;]* again, or ){re.escape(_CHANGE_ANNOTATION)}")
 
 
-def try_out(job: Obj, wanted: Obj) -> Obj:
-    """Return the scheduler's plan for a Job. If it gives none, the key `unchecked` says why."""
+def try_out(job: Obj, wanted: Obj, command: str = "") -> Obj:
+    """Return the scheduler's plan for a Job. If it gives none, the key `unchecked` says why. The advice is in the terms
+    of `command`."""
     if wanted["array"]:  # one task decides, and thousands would exceed the limits of a plan
         job = job | {"spec": job["spec"] | {"parallelism": 1}}
     try:
-        query = {"namespace": wanted["namespace"]}
+        query = {"namespace": wanted["namespace"], "for": command}
         return dict(ask(wanted["daemon"], wanted["token"], "/plan", query, json.dumps(job, ensure_ascii=False))[0])
     except click.ClickException as error:
         unknown = f"there is no PriorityClass {wanted['priority_class']}"
         return {"never": unknown} if unknown in error.message else {"unchecked": error.message}
-
-
-def with_options(obstacle: str) -> str:
-    """Reword the scheduler's advice on a dependency for a job that does not exist yet, and so has no annotation. This
-    edits the sentence, because a scheduler of release 0.4.0 sends nothing else."""
-    said = _UNSUCCESSFUL.sub(r"\1give --after any:\2 to start after any end", obstacle)
-    return said.replace(_CHANGE_ANNOTATION, "change --after")
 
 
 def obstacles(cluster: Cluster, wanted: Obj, planned: Obj) -> Iterator[str]:

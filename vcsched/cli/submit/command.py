@@ -14,7 +14,7 @@ from vcsched.cli.client.cluster import connected
 from vcsched.cli.logs.progress import Progress, say
 from vcsched.cli.logs.streams import Logs
 from vcsched.cli.plan import job_lines
-from vcsched.cli.submit import checks, fence, files, manifest, options, policies
+from vcsched.cli.submit import fence, files, manifest, options, policies
 from vcsched.cli.submit.creation import create, say_start
 from vcsched.cli.submit.directives import CommandForSlurmUsers
 from vcsched.cli.submit.paths import path_warnings
@@ -160,10 +160,10 @@ def _try(objects: list[Obj], daemon: str, token: str, output: str) -> None:
         click.echo(f"job.batch/{objects[0]['metadata']['name']}")
     else:
         click.echo(text, nl=False)
-    planned = ask(daemon, token, "/plan", {"namespace": objects[0]["metadata"]["namespace"]}, text)
+    planned = ask(daemon, token, "/plan", {"namespace": objects[0]["metadata"]["namespace"], "for": "submit"}, text)
     for line in () if refusals else job_lines(planned, output == "wide"):
         click.echo(printable(line), err=True)
     if never := "; ".join(refusals) or planned[0].get("never"):
-        say(f"the job cannot run: {checks.with_options(never)}")
+        say(f"the job cannot run: {never}")
     if refusals or not all(each["starts"] for each in planned):
         raise SystemExit(1)

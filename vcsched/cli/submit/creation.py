@@ -35,13 +35,11 @@ def create(objects: list[Obj], wanted: Obj) -> tuple[Found, Obj]:
 def _check(cluster: Cluster, job: Obj, wanted: Obj) -> Obj:
     """Fit a Job to its namespace, and return the scheduler's plan. Raises `click.ClickException` if it cannot run."""
     refusals = policies.fit(cluster, job)
-    planned = checks.try_out(job, wanted)
+    planned = checks.try_out(job, wanted, "submit")
     if not (never := "; ".join([*refusals, *checks.obstacles(cluster, wanted, planned)])):
         return planned
     if not wanted["force"]:
-        raise click.ClickException(
-            printable(f"the job cannot run: {checks.with_options(never)} (--force submits it anyway)")
-        )
+        raise click.ClickException(printable(f"the job cannot run: {never} (--force submits it anyway)"))
     return {"never": never}
 
 

@@ -209,7 +209,11 @@ def _planned(asked: Asked) -> dict[str, str] | None:
     query = asked.query
     match query.get("what", "manifest"):
         case "manifest" if asked.body:
-            return {"manifest": asked.body, "namespace": query.get("namespace") or "default"}
+            return {
+                "manifest": asked.body,
+                "namespace": query.get("namespace") or "default",
+                "for": query.get("for", ""),
+            }
         case "configuration" if asked.body:
             return {"configuration": asked.body}
         case "queue" if query.get("queue") and query.get("field") and query.get("value"):

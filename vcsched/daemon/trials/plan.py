@@ -98,7 +98,8 @@ def _of_manifest(cluster: SimulatedCluster, args: Mapping[str, Any]) -> list[Pla
         )
         lasting = "" if found.starts else job.denial or obstacle  # only a session checks the access
         if job.awaited is not None and job.awaited.message is not dependencies.WAITS:
-            lasting = lasting or job.awaited.sentence
+            wording = dependencies.FOR_SUBMIT.get(job.awaited.message) if args.get("for") == "submit" else None
+            lasting = lasting or (wording.format_map(job.awaited.facts) if wording else job.awaited.sentence)
         return Planned(**structs.asdict(found), job=name, queue=job.queue_name, note=note, never=lasting)
 
     stop_after(TRIAL_S, lambda: planned + [told(key, unfinished(cluster, key)) for key in keys[len(planned) :]] + idle)

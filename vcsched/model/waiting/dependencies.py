@@ -10,24 +10,27 @@ from vcsched.model.waiting.notes import Message
 
 AS_CAUSE: Final[dict[Message, str]] = {}
 """How an obstacle of the job `{name}` is worded for the jobs behind it. The default is `{name}: ` and the sentence."""
+FOR_SUBMIT: Final[dict[Message | None, str]] = {}
+"""How an obstacle is worded for a job that `submit` has not created yet, which has an option and no annotation."""
 
 
-def _stuck_on(problem: str, *, suggests_change: bool = True) -> Message:
-    """Return the message for a dependency with a problem, and add its wording for other jobs to `AS_CAUSE`."""
+def _stuck_on(problem: str, option: str = "change --after") -> Message:
+    """Return the message for a dependency with a problem, and record its other wordings. Without an `option`, the
+    problem has all the advice."""
 
-    def wording(who: str, whose: str) -> str:
-        change = f", or change {whose} annotation {AFTER}" if suggests_change else ""
-        return who + " waits for {job}, " + problem + change
+    def wording(who: str, advice: str) -> str:
+        return who + " waits for {job}, " + problem + (f", or {advice}" if option else "")
 
-    message = Message(DEPENDENCY, wording("it", "this job's"))
-    AS_CAUSE[message] = wording("{name}", "{name}'s")
+    message = Message(DEPENDENCY, wording("it", f"change this job's annotation {AFTER}"))
+    AS_CAUSE[message] = wording("{name}", "change {name}'s annotation " + AFTER)
+    FOR_SUBMIT[message] = wording("it", option)
     return message
 
 
 WAITS: Final = Message(DEPENDENCY, "it waits for {job} to {end}{others}", "it waits for other jobs")
-UNSUCCESSFUL: Final = _stuck_on("which {fate}; {remedy} again")
+UNSUCCESSFUL: Final = _stuck_on("which {fate}; {remedy} again", "give --after any:{job} to start after any end")
 MISSING: Final = _stuck_on("which does not exist in its namespace; submit that")
-AMBIGUOUS: Final = _stuck_on("which may be {choices}; write one of them in " + AFTER, suggests_change=False)
+AMBIGUOUS: Final = _stuck_on("which may be {choices}; write one of them in " + AFTER, "")
 UNWATCHED: Final = _stuck_on("whose end the scheduler cannot see; check its --gangs-from")
 CIRCULAR: Final = Message(DEPENDENCY, "its dependencies are circular: {cycle}; change one annotation " + AFTER)
 BEHIND: Final = Message(DEPENDENCY, "it waits for {job}, which cannot start: {cause}")

@@ -17,7 +17,7 @@ from vcsched.model import readiness
 from vcsched.model.amounts.algebra import add_into
 from vcsched.model.amounts.gpu_types import split_name
 from vcsched.model.amounts.resources import dearest_first
-from vcsched.model.status import PIPELINED, SUCCEEDED
+from vcsched.model.status import PIPELINED
 from vcsched.model.task import Request
 
 if TYPE_CHECKING:
@@ -52,16 +52,22 @@ class Needs:
         return min([name for name in whole if split_name(name)[0] == resource], key=len, default=resource)
 
 
-# ---------------------------------------------------------------------- which pods
+def _unplaced(job: Job) -> int:
+    return max(1, job.min_available - readiness.ready(job.counts) - readiness.waiting(job.counts))
 
 
 def needed_tasks(job: Job) -> list[Task]:
     """Return the pending pods that a job lacks for its minima, or else one more. Gated pods are taken last."""
-    missing = max(1, job.min_available - readiness.ready(job.counts) - readiness.waiting(job.counts))
+    missing = _unplaced(job)
     if missing >= len(job.pending) or not (job.gated_count or job.role_minimum):
         return list(islice(job.pending.values(), missing))
     needed, others = job.needed_by_roles(sorted(job.pending.values(), key=lambda task: task.gated))
     return needed + others[: max(0, missing - len(needed))]
+
+
+def next_tasks(job: Job) -> list[Task]:
+    """Return as many pending pods as a job lacks, or else one. This is a cheap `needed_tasks` that ignores roles."""
+    return list(islice(job.pending.values(), max(1, job.missing_pods())))
 
 
 def tasks_to_start(job: Job) -> list[Task]:
@@ -70,9 +76,6 @@ def tasks_to_start(job: Job) -> list[Task]:
     needed, others = job.needed_by_roles(waiting)
     more = job.min_available - readiness.counted(job.counts) - len(needed)
     return needed + others[: max(0, more)]
-
-
-# ---------------------------------------------------------------------- which amounts
 
 
 def minimum_of(job: Job) -> dict[str, float]:
@@ -97,8 +100,7 @@ def needs_of(job: Job) -> Needs:
                 amounts[name] = amounts.get(name, 0.0) + amount * pods
         if request.types is not None:
             add_into(types, {name: amount * pods for name, amount in request.types.amounts.items()})
-    placed = readiness.holding(job.counts) + readiness.waiting(job.counts) + job.counts[SUCCEEDED]
-    return Needs(who, amounts, types, max(1, job.min_available - placed))
+    return Needs(who, amounts, types, _unplaced(job))
 
 
 def amounts_to_start(space: Space, job: Job) -> dict[int, float]:
@@ -113,7 +115,7 @@ def next_amounts(space: Space, job: Job) -> dict[int, float]:
     pod at a time."""
     if job.pending_phase:
         return _admitted_amounts(space, job)
-    tasks = needed_tasks(job) if job.missing_pods() > 0 else islice(job.pending.values(), 1)
+    tasks = needed_tasks(job) if job.missing_pods() > 0 else next_tasks(job)
     return total_of([task.request for task in tasks])
 
 
@@ -128,12 +130,8 @@ def still_needed(task: Task) -> dict[int, float]:
     """Return what a pod adds to its queue together with the others that its gang lacks; nothing once it is placed."""
     if task.job is None or task.status == PIPELINED:
         return {}
-    pods = max(1, task.job.missing_pods())
-    others = [each.request for each in islice(task.job.pending.values(), pods) if each is not task]
-    return total_of([task.request, *others][:pods])
-
-
-# ---------------------------------------------------------------------- sums
+    others = [each.request for each in next_tasks(task.job) if each is not task]
+    return total_of([task.request, *others][: max(1, task.job.missing_pods())])
 
 
 def by_column(space: Space, amounts: Mapping[str, float]) -> dict[int, float]:
@@ -169,9 +167,6 @@ def total_by_name(requests: Iterable[Request]) -> dict[str, float]:
     return total
 
 
-# ---------------------------------------------------------------------- which resource decides
-
-
 def main_resource(wanted: dict[int, float], share: Sequence[float], types: TypeColumns | None = None) -> int | None:
     """Return the column of a job's main resource among those of which its queue has a share: a device if possible, and
     then the one of which it wants the largest part. A GPU job's CPUs come with the node, so they do not count. With
@@ -187,9 +182,6 @@ def main_resource(wanted: dict[int, float], share: Sequence[float], types: TypeC
 def dearest_resource(task: Task) -> str:
     """Return the name of the resource for which a pod's nodes are bought. Shares play no part in that."""
     return next(iter(dearest_first(task.request.by_name)), keys.PODS)
-
-
-# ---------------------------------------------------------------------- hypothetical requests
 
 
 def request_of(amounts: Mapping[int, float]) -> Request:

@@ -89,8 +89,6 @@ def grow(queues: Mapping[str, Queue]) -> Tree:
     tree = Tree()
     tree.name_of = {queue.row: queue.name for queue in queues.values()}
     tree.at = {queue.row: queue for queue in queues.values()}
-    if ROOT in queues:
-        tree.paths[ROOT] = (queues[ROOT].row,)
     for queue in queues.values():
         _place(tree, queues, queue)
     by_depth: list[list[int]] = []

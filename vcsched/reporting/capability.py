@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
+from vcsched.model.amounts.algebra import add_into
 from vcsched.model.amounts.limits import Excess
 from vcsched.queues.demand import by_column
 from vcsched.queues.reasons import over_limit
@@ -58,8 +59,7 @@ def would_get_a_raise(cache: SchedulerCache, demand: JobDemand, capability: Capa
     promised: dict[str, float] = dict(zip(state.space.names, unused.sum(axis=1).tolist(), strict=True))
     for hold in cache.withheld.table().holds:
         if not hold.rows and hold.job is not None and hold.job is not job:
-            for name, amount in (hold.job.min_resources or {}).items():
-                promised[name] = promised.get(name, 0.0) + amount
+            add_into(promised, hold.job.min_resources or {})
     return all(
         asked + promised[name] <= cache.usage.free(name) for name, asked in demand.needs.limited().items() if asked
     )

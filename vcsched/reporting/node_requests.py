@@ -154,8 +154,7 @@ class NodeRequests:
         if not self._of_job:
             return []
         names = ssn.cluster_state.touched_queues
-        found = {cap.name: cap for name in names for cap in self._caps.get(name, []) if cap.granted or cap.denied}
-        return list(found.values())
+        return list({cap: None for name in names for cap in self._caps.get(name, []) if cap.granted or cap.denied})
 
     def _release(self, key: str) -> None:
         for cap in self._of_job.pop(key, []):

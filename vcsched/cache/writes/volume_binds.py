@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from vcsched.cache.writes.pre_bind import DONE, NOT_YET, WRITING, PreBindStep
 from vcsched.kube.link import KeepVolume, SelectNode, Wrote
 from vcsched.model import readiness
-from vcsched.model.rules.node_affinity import evaluate, rule_of
+from vcsched.model.rules.node_affinity import rule_of
 from vcsched.model.rules.taints import tolerates_unschedulable, untolerated
 from vcsched.model.status import BINDING
 
@@ -258,7 +258,8 @@ class VolumeBinds:
         taint = untolerated([each for each in node.obj.spec.taints if each not in before.spec.taints], tolerations)
         if taint is not None:
             return f'node "{node.name}" got the taint {taint.key}'
-        if _selects(held.task, before.metadata.labels, node.name) and not _selects(held.task, node.labels, node.name):
+        rule = rule_of(held.task.form)
+        if rule.matches(before.metadata.labels, node.name) and not rule.matches(node.labels, node.name):
             return f'node "{node.name}" no longer matches the node affinity of the pod'
         return ""
 
@@ -291,12 +292,6 @@ class VolumeBinds:
 
 
 _PROVISIONING = "provisioning failed for"
-
-
-def _selects(task: Task, labels: dict[str, str], name: str) -> bool:
-    """Whether a pod's node selector and required node affinity match a node."""
-    rule = rule_of(task.form)
-    return bool(evaluate(rule, True, lambda part: part.accepts(labels.get(part.key)), lambda part: part.accepts(name)))
 
 
 def _is_whole(job: Job, without: list[Task] | tuple[Task, ...]) -> bool:

@@ -14,6 +14,7 @@ from vcsched.daemon.questions.schema import AboutQueue, QueueUsage, Usage
 from vcsched.daemon.questions.states import PENDING, count_live
 from vcsched.daemon.questions.waiting import listed, waiting_of
 from vcsched.model.amounts import resources
+from vcsched.model.amounts.algebra import add_into
 from vcsched.model.amounts.gpu_types import is_set_of_types
 from vcsched.model.queue import with_named_parents
 from vcsched.model.work import ignored_durations, protection_limit_s
@@ -71,8 +72,7 @@ def usage(
     quantities."""
     space = cache.cluster_state.space.names
     held = {name: amount for name, amount in zip(space, scheduler.queue_statuses.held(queue), strict=False) if amount}
-    for name, amount in charged_devices(cache.cluster_state, queue).items():
-        held[name] = held.get(name, 0.0) + amount
+    add_into(held, charged_devices(cache.cluster_state, queue))
     limit, due = resources.readable_amounts(queue.obj.spec.capability)[0], deserved(scheduler, queue)
     names = resources.in_order({"cpu", "memory", *held, *due} - {"pods"} | {*limit})
     rows = [

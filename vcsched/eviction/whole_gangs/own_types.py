@@ -5,7 +5,6 @@ Such a job is entitled by the share of its types together, but once it runs, it 
 
 from __future__ import annotations
 
-from itertools import islice
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -16,7 +15,7 @@ from vcsched.eviction.victims.shares import is_claimed_back
 from vcsched.eviction.whole_gangs.planner import GangPlanner
 from vcsched.eviction.whole_gangs.plans import concluded
 from vcsched.framework.signatures import job_signature
-from vcsched.queues.demand import total_of
+from vcsched.queues.demand import next_tasks, total_of
 from vcsched.search.summary import EPSILON
 from vcsched.shares.type_filter import choices
 
@@ -101,7 +100,7 @@ class OwnTypes:
         if self._confined is None:
             self._confined = {}
             for each in self._ssn.cluster_state.pending_jobs().values():
-                if any(_is_confined(task) for task in _next_pods(each)):
+                if any(_is_confined(task) for task in next_tasks(each)):
                     self._confined.setdefault(job_signature(self._ssn, each), []).append(each)
         waiting = [next((each for each in reversed(equal) if each.pending), None) for equal in self._confined.values()]
         rivals = [each for each in waiting if each is not None and each.queue not in ignored]
@@ -109,7 +108,7 @@ class OwnTypes:
 
     def _would_take(self, rival: Job, column: int, borrower: Task) -> bool:
         """Return whether a waiting job could reclaim a pod on the type of this column."""
-        ssn, queue, pods = self._ssn, rival.queue, _next_pods(rival)
+        ssn, queue, pods = self._ssn, rival.queue, next_tasks(rival)
         task = next((pod for pod in pods if pod.request.types is not None and column in pod.request.types.scope), None)
         if queue is None or task is None or task.never_preempts or ssn.usable.is_unmet(queue, task):
             return False
@@ -124,11 +123,6 @@ def _rows_within(places: list[tuple[int, dict[int, float]]], column: int, left: 
             left -= amounts[column]
             fits[row] = left >= 0
     return [row for row in fits if fits[row]]
-
-
-def _next_pods(job: Job) -> list[Task]:
-    """Return the pods that a job lacks for its minimum, or else one more."""
-    return list(islice(job.pending.values(), max(1, job.missing_pods())))
 
 
 def _is_confined(task: Task) -> bool:

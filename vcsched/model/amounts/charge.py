@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Container, Iterable, Mapping
 from typing import NamedTuple
 
+from vcsched.model.amounts.algebra import add_into
 from vcsched.model.amounts.resources import Amounts
 
 
@@ -46,9 +47,8 @@ def all_of(charges: Iterable[Charge]) -> Charge:
     least: Amounts = {}
     most: Amounts = {}
     for charge in charges:
-        for sums, amounts in ((least, charge.least), (most, charge.most)):
-            for name, amount in amounts.items():
-                sums[name] = sums.get(name, 0.0) + amount
+        add_into(least, charge.least)
+        add_into(most, charge.most)
     return Charge(least, most)
 
 

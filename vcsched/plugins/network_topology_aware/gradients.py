@@ -12,6 +12,7 @@ import numpy as np
 
 from vcsched.model.amounts.algebra import tolerance
 from vcsched.model.status import PENDING
+from vcsched.queues.demand import total_by_name
 
 if TYPE_CHECKING:
     from vcsched.columns.table import BoolArray, FloatArray
@@ -38,10 +39,7 @@ class Gradients:
 
     def of_sub_job(self, sub: SubJob, start: str, purpose: str) -> list[list[str]]:
         """Return the domains inside `start` that have what the sub-job's pending pods request together."""
-        need: dict[str, float] = {}
-        for task in sub.tasks.values():
-            for name, amount in task.request.by_name.items() if task.status == PENDING else ():
-                need[name] = need.get(name, 0.0) + amount
+        need = total_by_name([task.request.without_types() for task in sub.tasks.values() if task.status == PENDING])
         limit = self._ssn.topology.tier_limit(sub.job, sub.topology)
         return self._groups(limit, sub.allocated_hypernode, need, start, purpose)
 

@@ -12,6 +12,7 @@ from math import inf
 from typing import TYPE_CHECKING
 
 from vcsched.framework.plugin import compare
+from vcsched.queues.demand import total_by_name
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
@@ -50,11 +51,6 @@ class SizeOrder:
         """Return the dominant fraction of a node that a job needs to start, by its pods or else its `minResources`."""
         amounts = job.min_resources or {}
         if len(job.pending) >= job.min_available or not amounts:
-            amounts = {}
-            for task in islice(job.pending.values(), job.min_available):
-                for name, amount in task.request.by_name.items():
-                    amounts[name] = amounts.get(name, 0.0) + amount
-        size = 0.0
-        for name, amount in amounts.items():
-            size = max(size, amount / self._largest.get(name, inf))
-        return size
+            tasks = islice(job.pending.values(), job.min_available)
+            amounts = total_by_name([task.request.without_types() for task in tasks])
+        return max([amount / self._largest.get(name, inf) for name, amount in amounts.items()], default=0.0)

@@ -70,6 +70,20 @@ def test_a_gang_reserves_nodes_only_if_the_limits_could_hold_it(layout):
     assert (waits_beside_a_small_job(world).reserved is not None) == (layout == FLAT)
 
 
+@IN_ALL_LAYOUTS
+def test_a_reservation_ends_at_once_when_a_limit_over_it_is_lowered(layout):
+    world = limited(layout, {GPU: 16}, conf=RESERVING, h100=2)
+    gang = waits_beside_a_small_job(world)
+    assert gang.reserved is not None
+
+    queue = world.get("Queue", "a" if layout == OWN else "p")
+    queue["spec"]["capability"][GPU] = "12"
+    world.show(queue)
+    world.play()
+
+    assert (gang.reserved is not None) == (layout == FLAT)
+
+
 def test_a_gang_reserves_nodes_above_a_capability_that_no_plugin_enforces():
     world = Mixed("conformance", conf=RESERVING, h100=2).teams(capability={GPU: 12})
 

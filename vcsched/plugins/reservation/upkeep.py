@@ -207,7 +207,7 @@ class Upkeep:
             self._update_rank(kept)
         self._note_overruns(kept, strict=False)
         if job.queue is not None:
-            self._queue_versions.setdefault(job.queue, _version_of(job.queue))
+            self._queue_versions.setdefault(job.queue, _version_of(ssn, job.queue))
         ssn.reconsider(job)  # later reservations no longer apply to it
 
     def _end(self, kept: ActiveReservation, *, is_renewed: bool = False) -> None:
@@ -227,7 +227,7 @@ class Upkeep:
         """Return the reservations whose trial must be repeated: all whose nodes or queue have changed, and the oldest
         of the others."""
         reservations, before = self._table.all.values(), self._ssn.steady - CHECK_S
-        versions = {queue: _version_of(queue) for kept in reservations if (queue := kept.queue) is not None}
+        versions = {kept.queue: _version_of(self._ssn, kept.queue) for kept in reservations if kept.queue is not None}
         changed = {queue for queue, version in versions.items() if self._queue_versions.get(queue, version) != version}
         self._queue_versions = versions
         suspect, old = [], []
@@ -364,9 +364,9 @@ def _could_use(ssn: Session, kept: ActiveReservation, rows: list[int], most: lis
     return False
 
 
-def _version_of(queue: Queue) -> object:
+def _version_of(ssn: Session, queue: Queue) -> object:
     """Return a value that changes with a queue's limits and state."""
-    return queue.obj.spec, queue.obj.status.state
+    return [each.obj.spec for each in ssn.limits.lineage(queue)], queue.obj.status.state
 
 
 def _still_waits(ssn: Session, kept: ActiveReservation) -> bool:

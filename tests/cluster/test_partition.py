@@ -5,9 +5,26 @@ from pathlib import Path
 
 import pytest
 
-from tests.cluster.kubectl import get, kubectl, name_of, run, running, wait
+from tests.cluster.kubectl import (
+    ROOT,
+    SYSTEM,
+    VCSCHED,
+    apply,
+    container,
+    get,
+    has,
+    kubectl,
+    leader,
+    live,
+    name_of,
+    run,
+    running,
+    schedulers,
+    wait,
+)
+from tests.cluster.test_helm import helm
 from tests.cluster.test_node_failures import NODES, STATE, volume
-from tests.cluster.test_user import POD, granted, offer_gpus
+from tests.cluster.test_user import GPU, POD, granted, offer_gpus
 
 pytestmark = pytest.mark.skipif(not STATE, reason="needs nodes of its own; see README.md here")
 
@@ -43,19 +60,36 @@ def user(empty_cluster, tmp_path_factory):
         yield made
         run(NODES / "power.sh", STATE, "off", 5)
         kubectl("delete", "node", "node5")
-        kubectl("delete", "pv", "partitioned", "--ignore-not-found", "--wait=false")
+        kubectl("delete", "pv", "partitioned", "gang", "--ignore-not-found", "--wait=false")
 
 
-def test_a_pod_on_a_node_that_is_cut_off_never_writes_over_its_successor(user, tmp_path):
-    def writes(job):
-        file = tmp_path / f"{job}.writes"
-        return [json.loads(line) for line in file.read_text().splitlines()] if file.exists() else []
-
-    def copies(job):
-        return list(dict.fromkeys(each["copy"] for each in writes(job)))
-
+@pytest.fixture
+def writer(tmp_path):
+    """The program, in the folder that becomes the jobs' volume."""
     tmp_path.chmod(0o777)
-    (writer := tmp_path / "writer.py").write_text(WRITER)
+    (file := tmp_path / "writer.py").write_text(WRITER)
+    return file
+
+
+def writes(checkpoint):
+    file = checkpoint.with_suffix(".writes")
+    return [json.loads(line) for line in file.read_text().splitlines()] if file.exists() else []
+
+
+def copies(checkpoint):
+    return list(dict.fromkeys(each["copy"] for each in writes(checkpoint)))
+
+
+def check_writes(checkpoint, count):
+    """So many copies wrote one after the other, no step went back, and only the last copy saved at SIGTERM."""
+    steps, writers = ([each[key] for each in writes(checkpoint)] for key in ("step", "copy"))
+    assert len(copies(checkpoint)) == count
+    assert (steps, writers) == (sorted(steps), sorted(writers, key=copies(checkpoint).index))
+    assert [each["copy"] for each in writes(checkpoint) if each["why"] == "SIGTERM"] == copies(checkpoint)[-1:]
+    assert checkpoint.read_text() == str(steps[-1])
+
+
+def test_a_pod_on_a_node_that_is_cut_off_never_writes_over_its_successor(user, writer, tmp_path):
     submit = f"submit {POD} --gpus 1 --time 1h {volume('partitioned', tmp_path)} --workdir {tmp_path}"
     for line in (
         f"--name script --log-dir logs --script {writer} script",
@@ -63,33 +97,96 @@ def test_a_pod_on_a_node_that_is_cut_off_never_writes_over_its_successor(user, t
         "--name unfenced env python writer.py unfenced",
     ):
         assert (done := user.run(f"{submit} {line}")).returncode == 0, done
-    wait(lambda: all(map(writes, (*JOBS, "unfenced"))))
+    wait(lambda: all(writes(tmp_path / job) for job in (*JOBS, "unfenced")))
     (old,) = running("script")
 
     offer_gpus("node1", "3")
     run(NODES / "power.sh", STATE, "unplug", 5)
-    wait(lambda: all(len(copies(job)) == 2 for job in JOBS), 400)
+    wait(lambda: all(len(copies(tmp_path / job)) == 2 for job in JOBS), 400)
     (new,) = running("script")
     for job in JOBS:
         assert user.run(f"suspend job/{job}").returncode == 0
-    wait(lambda: all(writes(job)[-1]["why"] == "SIGTERM" for job in JOBS))
+    wait(lambda: all(writes(tmp_path / job)[-1]["why"] == "SIGTERM" for job in JOBS))
     run(NODES / "power.sh", STATE, "plug", 5)
     cancelled = user.run("cancel job/unfenced")  # when it has saved, the kubelet has seen all deletions
     assert (cancelled.returncode, "Warning" in cancelled.stderr) == (0, True)
     wait(lambda: not get("pods", "-l", "job-name=unfenced"))
 
     for job in JOBS:
-        steps, writers = ([each[key] for each in writes(job)] for key in ("step", "copy"))
-        assert (steps, writers) == (sorted(steps), sorted(writers, key=copies(job).index))
-        assert [each["copy"] for each in writes(job) if each["why"] == "SIGTERM"] == copies(job)[1:]
-        assert (tmp_path / job).read_text() == str(steps[-1])
+        check_writes(tmp_path / job, 2)
         assert not get("jobs.batch", job)["status"].get("failed")
-    assert (len(copies("unfenced")), writes("unfenced")[-1]["why"]) == (1, "SIGTERM")
+    assert (len(copies(tmp_path / "unfenced")), writes(tmp_path / "unfenced")[-1]["why"]) == (1, "SIGTERM")
 
     parts = [part.splitlines() for part in (tmp_path / "logs/script-0.log").read_text().split("vcsched: ")[1:]]
     assert [(start.split()[0], {line.split()[0] for line in lines}) for start, *lines in parts] == [
-        (name_of(pod), {copy}) for pod, copy in zip((old, new), copies("script"), strict=True)
+        (name_of(pod), {copy}) for pod, copy in zip((old, new), copies(tmp_path / "script"), strict=True)
     ]
     timeline = user.run("explain script --history").stdout
     print(timeline)
     assert "may still run" in timeline
+
+
+@pytest.fixture
+def tree(user):
+    """The queues `training` and `serving` share the three GPUs that their parent may use."""
+    default = (ROOT / "deploy/volcano-scheduler.conf").read_text()
+    conf = default.replace("- name: proportion", "- name: capacity\n    enableHierarchy: true")
+    values = json.dumps({"custom": {"scheduler_config_override": conf}})
+    helm("upgrade", "vcsched", ROOT / "deploy/chart", "--reuse-values", "--values=-", given=values)
+    create = VCSCHED, "queue", "create"
+    wait(lambda: run(*create, "lab", "--parent=root", f"--capability={GPU}=3", ok=False))  # refused until the reload
+    for leaf in "training", "serving":
+        run(*create, leaf, "--parent=lab")
+
+
+@pytest.fixture
+def service(tree):
+    """The running pod of a Deployment in `serving`, which has the only GPU of node2."""
+    offer_gpus("node2", "1")
+    labels, work = {"app": "service"}, container() | {"resources": {"limits": {GPU: 1}}}
+    template = {
+        "metadata": {"labels": labels, "annotations": {"scheduling.volcano.sh/queue-name": "serving"}},
+        "spec": {"schedulerName": "volcano", "nodeSelector": {"kubernetes.io/hostname": "node2"}, "containers": [work]},
+    }
+    spec = {"selector": {"matchLabels": labels}, "template": template}
+    apply({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "service"}, "spec": spec})
+    kubectl("rollout", "status", "deployment/service", "--timeout=240s")
+    yield live("app=service")[0]
+    kubectl("delete", "deployment", "service")
+
+
+def test_a_gang_in_a_full_tree_of_queues_outlives_a_partition_and_a_scheduler_restart(user, service, writer, tmp_path):
+    """Each rank writes a checkpoint, also the one that is cut off. Its successor needs its GPU of the capability."""
+
+    def checkpoint(pod):
+        return tmp_path / f"rank-{pod['metadata']['annotations']['batch.kubernetes.io/job-completion-index']}"
+
+    for node in "node1", "node5":
+        offer_gpus(node, "1")
+    submit = f"submit {POD} --name gang -q training --pods 2 --gpus 1 --time 1h {volume('gang', tmp_path)}"
+    done = user.run(f"{submit} --workdir {tmp_path} sh -c", f"python {writer} rank-$NODE_RANK")
+    assert done.returncode == 0, done
+    wait(lambda: sum(bool(writes(checkpoint(pod))) for pod in running("gang")) == 2)
+    healthy, old = sorted(running("gang"), key=lambda pod: pod["spec"]["nodeName"])
+    kept_by_kubelet = Path(STATE, "node5/lib/kubelet/pods", old["metadata"]["uid"])
+
+    offer_gpus("node2", "2")
+    run(NODES / "power.sh", STATE, "unplug", 5)
+    wait(lambda: not has(get("node", "node5"), "Ready"))
+    kubectl("delete", "pods", *map(name_of, schedulers()), namespace=SYSTEM)
+    assert get("pod", name_of(old))  # so the new scheduler has to force-delete it
+    leader()
+    wait(lambda: len(copies(checkpoint(old))) == 2, 400)
+    assert kept_by_kubelet.exists()
+    run(NODES / "power.sh", STATE, "plug", 5)
+    wait(lambda: not kept_by_kubelet.exists())  # the kubelet has ended the old pod
+
+    assert {pod["spec"]["nodeName"] for pod in running("gang")} == {"node1", "node2"}
+    assert user.run("suspend job/gang").returncode == 0
+    wait(lambda: not get("pods", "-l", "job-name=gang"))
+    check_writes(checkpoint(old), 2)
+    check_writes(checkpoint(healthy), 1)
+    assert not get("jobs.batch", "gang")["status"].get("failed")
+    (serving,) = live("app=service")
+    assert (name_of(serving), serving["status"]) == (name_of(service), service["status"])
+    print(user.run("explain gang --history").stdout, user.run("queues").stdout)

@@ -6,7 +6,6 @@ from tests.harness import SessionWorld
 from tests.week.clock import MINUTE
 from tests.week.cluster.api import VOLCANO
 from tests.week.company.scenario import gpus
-from tests.week.faults.marks import faulty
 from tests.week.objects import GPU
 
 FLAT = """
@@ -18,7 +17,7 @@ tiers:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("queue", ["team", faulty("department", reason="plan does not say that it can never start")])
+@pytest.mark.parametrize("queue", ["team", "department"])
 @pytest.mark.parametrize("capability", [{GPU: "8"}, {"pods": "2"}], ids=["GPUs", "pods"])
 def test_plan_refuses_a_gang_that_exceeds_the_capability_of_its_queue_or_the_parent(company_of, queue, capability):
     cluster = company_of(4)
@@ -32,7 +31,7 @@ def test_plan_refuses_a_gang_that_exceeds_the_capability_of_its_queue_or_the_par
     assert answer.never, answer
 
 
-@pytest.mark.parametrize("parent", [None, faulty("department", reason="the first team takes all 16 GPUs")])
+@pytest.mark.parametrize("parent", [None, "department"])
 @pytest.mark.parametrize("plugin", ["proportion", "capacity"])
 def test_guarantees_shrink_alike_in_an_outage_whatever_the_parent_if_the_hierarchy_is_off(plugin, parent):
     world = SessionWorld(FLAT % plugin)

@@ -6,7 +6,7 @@ import pytest
 
 from tests.harness import SessionWorld
 
-pytest_plugins = ["tests.collector", "tests.seeds", "tests.cases.reporting"]
+pytest_plugins = ["tests.collector", "tests.seeds", "tests.cases.reporting", "tests.queues.moved_limits"]
 
 
 @pytest.fixture

@@ -63,6 +63,7 @@ def test_a_pod_that_asks_for_nothing_keeps_the_node_that_another_left_for_it() -
     assert world.bound("poor") == 1
 
 
+@pytest.mark.limit
 def test_a_gang_that_was_promised_a_part_starts_as_soon_as_its_queue_has_room_for_all() -> None:
     world = SessionWorld(CAPACITY)
     world.queue("small", capability={"cpu": 2})

@@ -196,6 +196,7 @@ def test_a_job_that_overcommit_holds_back_says_so_and_evicts_nobody() -> None:
     assert "no CPU is free: r uses 4 of 4" in world.why("p")
 
 
+@pytest.mark.limit
 def test_a_job_larger_than_the_capability_of_its_queue_says_so_at_once() -> None:
     world = cluster(CAPACITY)
     world.queue("small", capability={"cpu": 2})

@@ -94,6 +94,7 @@ def test_who_is_beyond_a_quota_of_its_namespace_evicts_nobody(way: str, limit: i
     assert ("quota q of namespace default full" in world.why("urgent")) == (not expected)
 
 
+@pytest.mark.limit
 @pytest.mark.parametrize("way", WAYS)
 @pytest.mark.parametrize(("limit", "expected"), [(4, 1), (1, 0)])
 def test_who_is_beyond_the_capability_of_its_queue_evicts_nobody(way: str, limit: int, expected: int) -> None:

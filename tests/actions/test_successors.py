@@ -99,6 +99,7 @@ def test_who_is_back_is_known_by_name(comes_and_goes: bool) -> None:
     assert world.placed("new") == 0
 
 
+@pytest.mark.limit
 def test_a_limit_of_the_queue_is_kept_for_them_too() -> None:
     world = LiveWorld(BUILT_IN)
     world.nodes(1, cpu=8)

@@ -124,6 +124,7 @@ def test_a_name_with_the_amount_zero_keeps_its_column(world, options):
     assert world.cache.cluster_state.space.unoffered == misspelt().keys()
 
 
+@pytest.mark.limit
 @pytest.mark.parametrize(
     "capability",
     [{GPU: 2, TPU: 8}, {f"{GPU}:H100": 2}, {GPU: 2, "cpu": "heaps"}, {GPU: 2} | misspelt(MOST_OF_ONE, "example.com/")],
@@ -140,6 +141,7 @@ def test_a_capability_holds_while_jobs_use_up_the_names(world, capability):
     assert "limited" in [each.name for each in queues(world.cache, world.scheduler, {}).queues]
 
 
+@pytest.mark.limit
 def test_an_entry_that_got_no_column_applies_once_a_node_offers_its_resource(world):
     world.queue("limited", capability={TPU: 2} | misspelt(MOST_OF_ONE))
     world.session()
@@ -151,6 +153,7 @@ def test_an_entry_that_got_no_column_applies_once_a_node_offers_its_resource(wor
     assert world.bound("over") == 2
 
 
+@pytest.mark.limit
 def test_a_namespace_queue_gets_no_further_column_and_keeps_its_other_limits():
     world = tenants()
     typos = world.gang("typos", cpu=1, requests=misspelt())
@@ -165,6 +168,7 @@ def test_a_namespace_queue_gets_no_further_column_and_keeps_its_other_limits():
     assert (world.cache.refused, world.cache.cluster_state.space.unoffered) == ({}, {TPU})
 
 
+@pytest.mark.limit
 @pytest.mark.slow
 @pytest.mark.parametrize("plugin", ["proportion", TREE])
 def test_a_job_starts_within_its_limit_after_other_names_and_gpu_types_have_come_and_gone(plugin):

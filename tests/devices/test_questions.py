@@ -31,6 +31,7 @@ def tried(world, question, **args):
     return Branch(partial(question, world.cache, world.scheduler, args)).answer(60.0)
 
 
+@pytest.mark.limit
 def test_explain_shows_the_devices_of_pods_nodes_and_queues(world):
     world.gpu_nodes(1, 2, capacity={"memory": "16Gi"})
     world.queue("q", capability={f"memory.deviceclass/{DRIVER}": "32Gi"})

@@ -22,6 +22,7 @@ def allocated(world, queue):
     return [write.allocated for write in world.of_type(QueueStatus) if write.name == queue][-1]
 
 
+@pytest.mark.limit
 def test_a_job_above_the_device_quota_is_admitted_and_starts_when_devices_are_released():
     world = configured("capacity")
     world.gpu_nodes(1, 8)
@@ -58,6 +59,7 @@ def test_a_shared_claim_counts_once_in_its_queue_and_in_the_parent():
         assert allocated(world, "q")[GPUS] == held
 
 
+@pytest.mark.limit
 def test_consumable_capacity_has_a_quota():
     world = configured("capacity")
     world.gpu_nodes(1, 1, **SHAREABLE)
@@ -74,6 +76,7 @@ def test_consumable_capacity_has_a_quota():
     assert world.bound("second") == 1
 
 
+@pytest.mark.limit
 @pytest.mark.parametrize(
     ("plugin", "capability"),
     [

@@ -28,6 +28,7 @@ def limited(conf: str, *, nodes: int = 4, cpu: int = 4) -> LiveWorld:
     return world
 
 
+@pytest.mark.limit
 @pytest.mark.parametrize("conf", CONFS.values(), ids=CONFS)
 def test_victims_may_run_on_several_nodes_beside_idle_room(conf: str) -> None:
     world = limited(conf)
@@ -41,6 +42,7 @@ def test_victims_may_run_on_several_nodes_beside_idle_room(conf: str) -> None:
     assert world.placed("urgent") == 1
 
 
+@pytest.mark.limit
 @pytest.mark.parametrize("conf", CONFS.values(), ids=CONFS)
 def test_the_room_may_be_where_no_victim_runs(conf: str) -> None:
     world = limited(conf, nodes=2)
@@ -53,6 +55,7 @@ def test_the_room_may_be_where_no_victim_runs(conf: str) -> None:
     assert world.placed("urgent") == 2
 
 
+@pytest.mark.limit
 @pytest.mark.parametrize("conf", CONFS.values(), ids=CONFS)
 def test_what_a_limit_leaves_to_two_gangs_is_counted_together(conf: str) -> None:
     world = limited(conf)
@@ -66,6 +69,7 @@ def test_what_a_limit_leaves_to_two_gangs_is_counted_together(conf: str) -> None
     assert world.placed("first") == world.placed("second") == 2
 
 
+@pytest.mark.limit
 def test_in_a_full_cluster_those_go_who_leave_room_and_nobody_besides() -> None:
     world = limited(CAPACITY, nodes=2)
     world.running("full", on="n-0", pods=3, cpu=1, queue="other", priority_class="high")
@@ -79,6 +83,7 @@ def test_in_a_full_cluster_those_go_who_leave_room_and_nobody_besides() -> None:
     assert sorted(name.partition("-")[0] for name in world.victims()) == ["there", "there"]
 
 
+@pytest.mark.limit
 def test_a_victim_that_frees_both_node_and_limit_is_the_only_one() -> None:
     world = limited(CAPACITY, nodes=3, cpu=2)
     world.running("theirs", on=["n-0", "n-1"], cpu=1, queue="other", priority_class="high")
@@ -91,6 +96,7 @@ def test_a_victim_that_frees_both_node_and_limit_is_the_only_one() -> None:
     assert [gone.pod for gone in world.cache.evictor.ledger.latest] == ["default/large-0"]
 
 
+@pytest.mark.limit
 def test_a_gang_that_loses_a_pod_for_the_node_and_the_rest_for_the_limit_goes_whole() -> None:
     world = limited(CAPACITY, nodes=3, cpu=3)
     world.running("theirs", on=["n-1", "n-1", "n-2", "n-2"], cpu=1, queue="other", priority_class="high")
@@ -103,6 +109,7 @@ def test_a_gang_that_loses_a_pod_for_the_node_and_the_rest_for_the_limit_goes_wh
     assert sorted(world.victims()) == ["gang-0", "gang-1", "gang-2", "mine-0"]
 
 
+@pytest.mark.limit
 def test_a_limit_that_queues_share_is_made_way_for_by_the_one_that_holds_too_much() -> None:
     world = limited(TREE)
     world.queue("root")
@@ -133,6 +140,7 @@ def asked_to_go(world: LiveWorld, action: str) -> set[str]:
     return asked
 
 
+@pytest.mark.limit
 @pytest.mark.parametrize("conf", [CAPACITY, SHIPPED], ids=["capacity", "proportion"])
 def test_preempt_asks_nobody_who_holds_nothing_of_what_the_limit_lacks(conf: str) -> None:
     world = LiveWorld(conf)
@@ -147,6 +155,7 @@ def test_preempt_asks_nobody_who_holds_nothing_of_what_the_limit_lacks(conf: str
     assert asked_to_go(world, "preempt") == {"busy"}
 
 
+@pytest.mark.limit
 def test_who_holds_nothing_of_what_a_limit_lacks_is_in_nobodys_way() -> None:
     world = LiveWorld(TREE)
     world.node("n", cpu=16, resources={GPU: 2})
@@ -183,6 +192,7 @@ def test_of_a_queue_at_its_limit_only_the_first_pods_are_looked_at(monkeypatch: 
     assert len(asked) == 4 * AT_ONCE
 
 
+@pytest.mark.limit
 @pytest.mark.parametrize("seed", range(5))
 def test_pods_under_a_limit_come_as_if_all_were_sorted_however_far_others_have_looked(seed: int) -> None:
     world, rng = limited(CAPACITY), random.Random(seed)

@@ -79,6 +79,7 @@ def test_a_group_that_does_not_exist_is_not_called_ready() -> None:
     assert condition.message.startswith("pod group is not ready — PodGroup default/nowhere does not exist; create it")
 
 
+@pytest.mark.limit
 def test_pods_are_unschedulable_only_where_one_more_node_could_help() -> None:
     world = SessionWorld()
     world.nodes(1, cpu=4)

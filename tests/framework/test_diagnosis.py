@@ -138,6 +138,7 @@ def test_a_hold_is_not_named_to_a_job_that_would_not_fit_without_it():
     assert world.scheduler.diagnoser.diagnose(world.job("small")).code == "held"
 
 
+@pytest.mark.limit
 @pytest.mark.parametrize("obstacle", ["", "full nodes", "a job ahead", "racks", "a guarantee", "an admitted job"])
 def test_a_higher_capability_is_advised_only_where_it_starts_the_job(obstacle):
     world = cluster((4, 1), (8 if obstacle == "full nodes" else 4, 1))
@@ -162,6 +163,7 @@ def test_a_higher_capability_is_advised_only_where_it_starts_the_job(obstacle):
     assert is_advised == (world.placed("job") == 2) == (not obstacle)
 
 
+@pytest.mark.limit
 def test_a_job_above_its_capability_is_told_again_once_another_takes_a_part_of_it():
     world = cluster((0, 1))
     world.queue("q", capability={GPU: 4})
@@ -173,6 +175,7 @@ def test_a_job_above_its_capability_is_told_again_once_another_takes_a_part_of_i
     assert "4 (3 taken)" in world.get("PodGroup", "job")["status"]["conditions"][-1]["message"]
 
 
+@pytest.mark.limit
 def test_advice_that_no_longer_works_leaves_the_podgroup_and_costs_no_write_of_a_pod():
     world = cluster((0, 1))
     world.queue("q", capability={GPU: 2})
@@ -188,6 +191,7 @@ def test_advice_that_no_longer_works_leaves_the_podgroup_and_costs_no_write_of_a
     assert world.marks()["default/job-0"] is told
 
 
+@pytest.mark.limit
 @pytest.mark.slow
 @pytest.mark.parametrize("seconds", [60, 10**9])
 def test_a_reservation_is_not_named_to_a_job_that_would_end_before_it(seconds):
@@ -205,6 +209,7 @@ def test_a_reservation_is_not_named_to_a_job_that_would_end_before_it(seconds):
     assert is_named == (not world.placed("job")) == (seconds > 60)
 
 
+@pytest.mark.limit
 def test_a_blocked_job_hears_of_a_reservation_that_begins_in_an_unchanged_cluster():
     world = cluster((4, 1), (4, 1), conf=RESERVING)
     world.queue("q", capability={GPU: 2})
@@ -396,6 +401,7 @@ def test_a_shortage_counts_the_nodes_that_are_down_if_the_job_could_use_them():
     assert world.why("job").endswith("this pod needs 4")
 
 
+@pytest.mark.limit(parent=False)
 def test_a_plugin_that_asks_for_the_limit_of_a_job_is_told_of_its_capability():
     world = cluster((0, 1))
     world.queue("team", capability={GPU: 2})

@@ -10,6 +10,7 @@ from vcsched.kube import keys
 from vcsched.simulator.storage.registry import stamp_of
 
 
+@pytest.mark.limit
 @pytest.mark.parametrize("request_for", [keys.TOPOLOGY_REQUIRED, keys.TOPOLOGY_PREFERRED])
 def test_a_gang_with_a_topology_that_its_queue_refuses_waits_for_that_queue(request_for):
     world = SessionWorld()

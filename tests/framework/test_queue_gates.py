@@ -56,6 +56,7 @@ def test_a_pod_that_fits_no_node_loses_its_gate_and_holds_its_quota(world):
     assert (world.bound("next"), world.bound("plain")) == (1, 1)
 
 
+@pytest.mark.limit
 @pytest.mark.parametrize("plugin", ["proportion", "capacity", entry("capacity", enableHierarchy=True)], ids=str)
 @pytest.mark.parametrize("nodes", [0, 1])
 @pytest.mark.parametrize(("capability", "pods"), [({"cpu": 3}, 3), (None, 4)])
@@ -87,6 +88,7 @@ def test_a_gang_loses_its_gates_together_or_not_at_all(world):
     assert "cannot hold the 3 pods that it needs" in world.why("large")
 
 
+@pytest.mark.limit
 def test_an_important_gated_job_comes_before_one_without_gates():
     world = limited(cpu=1)
     world.priority_class("high", 100)
@@ -96,6 +98,7 @@ def test_an_important_gated_job_comes_before_one_without_gates():
     assert (world.bound("urgent"), world.bound("plain")) == (1, 0)
 
 
+@pytest.mark.limit
 @pytest.mark.parametrize("change", [{"gates": [GATE, "other"]}, {"annotations": {}}])
 def test_the_gate_stays_beside_another_gate_and_without_the_annotation(change):
     world = limited()
@@ -103,12 +106,14 @@ def test_the_gate_stays_beside_another_gate_and_without_the_annotation(change):
     assert settle(world) == []
 
 
+@pytest.mark.limit
 def test_the_gate_stays_while_the_feature_is_off():
     world = limited(at_a_time=0)
     world.gang("job", **GATED)
     assert settle(world) == []
 
 
+@pytest.mark.limit
 def test_each_gate_is_removed_once_and_only_so_many_at_a_time():
     world = limited(cpu=10, at_a_time=2)
     world.gang("job", pods=3, **GATED)
@@ -119,6 +124,7 @@ def test_each_gate_is_removed_once_and_only_so_many_at_a_time():
     assert [each.name for each in world.of_type(RemoveGate)] == ["job-0", "job-1", "job-2"]
 
 
+@pytest.mark.limit
 def test_a_refused_removal_is_explained_and_tried_again_later():
     world = limited()
     world.gang("job", **GATED)
@@ -148,6 +154,7 @@ def end_victims(world):
     settle(world)
 
 
+@pytest.mark.limit
 @pytest.mark.parametrize("plugin", ["capacity", "proportion"])
 def test_a_gated_pod_preempts_at_the_limit_of_its_queue(plugin):
     world = evicting("preempt", f"{{name: {plugin}}}")

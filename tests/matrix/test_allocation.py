@@ -87,6 +87,7 @@ def test_a_gang_whose_rack_has_become_too_small_moves_or_is_told_no_start_time(r
     assert cluster.nodes_of("big") != ["A0"] or "expected to be free" not in cluster.why("big"), state_of(cluster)
 
 
+@pytest.mark.limit
 @column("slice-returns", rows=["rack+dra-template"])
 def test_devices_stay_taken_and_charged_while_their_slice_is_missing(row: Row) -> None:
     cluster = row.cluster(shares="capacity")

@@ -374,6 +374,7 @@ def play(shares: str, seed: int) -> None:
             assert cluster.nodes_of(name) or not fits, (seed, name, cluster.why(name))
 
 
+@pytest.mark.limit
 @pytest.mark.slow
 def test_a_job_that_fits_idle_gpus_starts_unless_a_capability_or_guarantee_forbids_it(shares):
     for seed in range(SEED, SEED + 20):

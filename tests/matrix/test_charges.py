@@ -89,6 +89,7 @@ def test_reserved_gpus_are_kept_from_requests_under_the_other_name(one_way, othe
     assert (cluster.nodes_of("big"), cluster.nodes_of("s1")) == (["n", "n"], [])
 
 
+@pytest.mark.limit
 def test_a_limit_on_a_class_counts_only_the_nodes_without_a_device_plugin():
     cluster = with_two_names(4, shares="capacity")
     cluster.node("with-plugin", cpu=64, resources={keys.NVIDIA_GPU: 2})
@@ -100,6 +101,7 @@ def test_a_limit_on_a_class_counts_only_the_nodes_without_a_device_plugin():
     assert cluster.nodes_of("a") == ["n", "with-plugin", "with-plugin"]
 
 
+@pytest.mark.limit
 def test_a_root_queue_that_names_neither_name_of_a_class_does_not_exclude_its_claims():
     cluster = with_two_names(1, shares="{name: capacity, enableHierarchy: true}")
     cluster.queue("root", capability={"cpu": 64, "memory": "1Ti"})
@@ -111,6 +113,7 @@ def test_a_root_queue_that_names_neither_name_of_a_class_does_not_exclude_its_cl
     assert cluster.nodes_of("a") == ["n"]
 
 
+@pytest.mark.limit
 @pytest.mark.parametrize("shares", [*SHARE_PLUGINS, "{name: capacity, enableHierarchy: true}"])
 def test_a_claim_for_all_devices_gets_the_node_that_the_limit_allows(shares):
     cluster = Cluster(configuration(shares=shares))
@@ -128,6 +131,7 @@ def test_a_claim_for_all_devices_gets_the_node_that_the_limit_allows(shares):
     assert cluster.nodes_of("a") == ["n1", "n3"]
 
 
+@pytest.mark.limit
 @pytest.mark.parametrize("shares", SHARE_PLUGINS)
 def test_a_percentage_of_a_card_counts_by_the_card_that_it_gets(shares):
     cluster = Cluster(configuration(shares=shares, plugins=VgpuMemory.plugins))
@@ -154,6 +158,7 @@ def test_a_whole_card_is_given_out_where_the_kubelet_advertises_no_memory():
     assert cluster.nodes_of("a") == ["n"]
 
 
+@pytest.mark.limit
 def test_pending_pods_that_name_a_claim_do_not_lower_what_it_costs():
     cluster = with_two_names(4, shares="capacity")
     cluster.queue("a", capability={DEVICE_CLASS: 2})
@@ -168,6 +173,7 @@ def test_pending_pods_that_name_a_claim_do_not_lower_what_it_costs():
     assert (cluster.nodes_of("runs"), cluster.nodes_of("more")) == (["n"], [])
 
 
+@pytest.mark.limit
 @pytest.mark.parametrize("shares", SHARE_PLUGINS)
 @pytest.mark.parametrize(("holder", "limit", "bound"), [("a", 1, 0), ("a", 7, 0), ("a", 8, 3), ("b", 8, 3)])
 def test_pods_join_a_claim_only_if_the_limit_of_their_queue_covers_all_of_it(shares, holder, limit, bound):
@@ -196,6 +202,7 @@ def two_queues_on_a_claim_of_four(shares: str, **options) -> Cluster:
     return cluster
 
 
+@pytest.mark.limit
 @pytest.mark.slow
 @pytest.mark.parametrize("shares", ["proportion", "capacity"])
 @pytest.mark.parametrize("queue", ["a", "b"], ids=["first", "joined"])
@@ -216,6 +223,7 @@ def test_a_queue_holds_its_limit_for_all_of_a_claim_until_it_leaves_it(shares, q
     assert cluster.count_running("xyz") == 3
 
 
+@pytest.mark.limit
 @pytest.mark.slow
 @pytest.mark.parametrize("shares", ["proportion", "capacity"])
 @pytest.mark.parametrize("action", ["preempt", "gangpreempt"])
@@ -264,6 +272,7 @@ def test_a_queue_reclaims_half_of_a_partitioned_gpu():
     )
 
 
+@pytest.mark.limit
 def test_a_limit_on_whole_gpus_holds_for_their_partitions():
     cluster = with_partitions(shares="capacity")
     cluster.queue("a", capability={DEVICE_CLASS: "250m"})
@@ -286,6 +295,7 @@ def test_partitions_fill_their_gpu():
     assert [len(cluster.nodes_of(job)) for job in ("half", "eighths", "whole")] == [1, 4, 0]
 
 
+@pytest.mark.limit
 @pytest.mark.parametrize("shares", SHARE_PLUGINS)
 @pytest.mark.parametrize("memory", [0, 12_289, 21_527])
 def test_a_limit_on_npu_memory_counts_the_whole_cards_that_pods_are_granted(memory, shares):
@@ -317,6 +327,7 @@ def with_unequal_nodes(action: str) -> Cluster:
 ALL_OF_N1 = {"cpu": 1, "devices": {"gpu": "all"}, "node_selector": {keys.HOSTNAME: "n1"}}
 
 
+@pytest.mark.limit
 @pytest.mark.slow
 @pytest.mark.parametrize("action", ["preempt", "gangpreempt"])
 def test_a_limit_is_relieved_for_what_a_pod_takes_on_the_node_that_it_needs(action):

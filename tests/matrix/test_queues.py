@@ -10,6 +10,7 @@ from tests.matrix.rows import NODES, QUOTA_ROWS, ROWS, Row
 from tests.matrix.situations import SHARE_PLUGINS, assert_big_gang_runs, draft_big_gang, fill, small_jobs
 
 
+@pytest.mark.limit
 @column("limit", rows=QUOTA_ROWS, shares=SHARE_PLUGINS)
 def test_a_queue_that_is_limited_to_two_units_gets_one_node(row: Row, shares: str) -> None:
     cluster = row.cluster(shares=shares)
@@ -22,6 +23,7 @@ def test_a_queue_that_is_limited_to_two_units_gets_one_node(row: Row, shares: st
     assert cluster.count_running(small_jobs(4)) == 1
 
 
+@pytest.mark.limit
 @column("limit-under-other-name", rows=["dra-template", "dra-extended"])
 def test_a_limit_holds_under_both_names_of_a_class_that_backs_an_extended_resource(row: Row) -> None:
     by_class, by_resource = ROWS["dra-template"], ROWS["dra-extended"]

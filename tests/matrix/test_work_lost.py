@@ -178,6 +178,7 @@ def test_a_minimum_run_time_counts_from_the_bind_until_the_kubelet_reports_a_sta
     assert cluster.outcome() == (True, ["gang"])
 
 
+@pytest.mark.limit
 @pytest.mark.parametrize("action", ["preempt", "gangpreempt"])
 @pytest.mark.parametrize(("hours", "victim"), [(1, "gang"), (6, "single")])
 def test_the_limit_of_a_queue_is_relieved_with_the_least_loss(action, hours, victim):

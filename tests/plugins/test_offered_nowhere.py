@@ -42,6 +42,7 @@ def test_where_there_is_no_node_nothing_else_is_said(plugin: str) -> None:
     assert world.why("waits") == "there is no node"
 
 
+@pytest.mark.limit
 @pytest.mark.parametrize("plugin", WORLDS)
 def test_a_queue_that_may_have_none_of_what_some_node_offers_is_named(plugin: str) -> None:
     world = WORLDS[plugin]()

@@ -88,6 +88,7 @@ def test_together_they_refuse_what_each_does(seed: int) -> None:
     assert told == {True, False}
 
 
+@pytest.mark.limit
 def test_who_waits_behind_a_gang_starts_as_soon_as_the_share_holds_both() -> None:
     world = SessionWorld(CONF.replace("{name: predicates}", "{name: predicates}, {name: proportion}"), now=START + 60)
     world.nodes(4, cpu=4)
@@ -109,6 +110,7 @@ def test_who_waits_behind_a_gang_starts_as_soon_as_the_share_holds_both() -> Non
     assert set(world.binds()) == {"default/large-0", "default/small-0"}
 
 
+@pytest.mark.limit
 def test_who_shares_an_answer_does_not_wait_for_more_than_it_asks_for_itself() -> None:
     """A pod's request can be changed while it waits."""
     world = SessionWorld(CONF.replace("{name: predicates}", "{name: predicates}, {name: proportion}"), now=START + 60)
@@ -131,6 +133,7 @@ def test_who_shares_an_answer_does_not_wait_for_more_than_it_asks_for_itself() -
     assert world.bound("stays") == 1
 
 
+@pytest.mark.limit
 def test_a_pod_without_gpus_does_not_wait_for_a_gang_that_lacks_only_those_of_its_share() -> None:
     world = SessionWorld(CONF.replace("{name: predicates}", "{name: predicates}, {name: proportion}"), now=START + 60)
     world.nodes(2, cpu=8, resources={GPU: 4})

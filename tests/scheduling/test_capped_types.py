@@ -5,6 +5,7 @@ import pytest
 from tests.scheduling.mixed import GPU, GUIDE, T4, Mixed
 
 
+@pytest.mark.limit(parent=False)
 @pytest.mark.slow
 @pytest.mark.parametrize("limited", [GPU, T4])
 @pytest.mark.parametrize(("types", "pods"), [("", 11), ("t4", 5)])
@@ -18,6 +19,7 @@ def test_a_backlog_above_a_capability_does_not_shrink_the_shares_of_others(limit
     assert [world.pods_by_type(team).total() for team in "abc"] == [2, pods, pods]
 
 
+@pytest.mark.limit(parent=False)
 @pytest.mark.slow
 @pytest.mark.parametrize("is_labelled", [True, False])
 def test_a_queue_at_the_capability_of_one_type_gets_its_share_of_the_other_gpus(is_labelled):

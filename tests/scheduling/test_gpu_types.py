@@ -27,6 +27,7 @@ def test_a_team_that_has_borrowed_all_of_one_type_reclaims_its_part_of_another(p
     assert (world.pods_by_type("b"), len(world.victims())) == ({"h100": 1, "t4": 4}, 1)
 
 
+@pytest.mark.limit(parent=False)
 @pytest.mark.parametrize("cause", ["label", "taint", "size", "capability"])
 def test_whatever_keeps_a_job_off_the_idle_type_takes_it_out_of_its_share(cause):
     world = Mixed(h100=2).teams("a").teams("b", capability={T4: 0} if cause == "capability" else None)
@@ -347,6 +348,7 @@ def test_protected_pods_that_already_fill_the_cpus_beside_a_type_are_reclaimed(p
 # ---------------------------------------------------------------- amounts in a Queue
 
 
+@pytest.mark.limit
 @pytest.mark.parametrize(("plugin", "limited"), [("proportion", "a"), ("capacity", "a"), (TREE, "p")])
 def test_a_job_without_pods_is_admitted_only_once_the_capability_of_its_type_covers_it(plugin, limited):
     world = Mixed(plugin, h100=2, t4=4)
@@ -365,6 +367,7 @@ def test_a_job_without_pods_is_admitted_only_once_the_capability_of_its_type_cov
     assert world.job("a-h100").phase == "Inqueue"
 
 
+@pytest.mark.limit
 @PLUGINS
 def test_a_capability_limits_one_type(plugin):
     world = Mixed(plugin, h100=3, t4=1).teams(capability={H100: 8})
@@ -377,6 +380,7 @@ def test_a_capability_limits_one_type(plugin):
     assert f"{H100}, of which the queue may take no more" in world.why("a-any1")
 
 
+@pytest.mark.limit
 @pytest.mark.slow
 @PLUGINS
 @pytest.mark.parametrize("types", ["h100", ""])
@@ -394,6 +398,7 @@ def test_a_job_at_the_capability_of_a_type_starts_when_another_ends_or_is_preemp
     assert (world.placed("a-urgent"), world.placed("a1")) == (1, 0)
 
 
+@pytest.mark.limit
 @pytest.mark.slow
 @PLUGINS
 @pytest.mark.parametrize("evicts", ["reclaim,", "gangreclaim,"])
@@ -475,6 +480,7 @@ def test_a_team_gives_back_the_type_that_it_has_borrowed_and_keeps_its_own(plugi
     assert (world.pods_by_type("a"), world.pods_by_type("b"), len(world.victims())) == ({"t4": 2}, {"h100": 2}, 2)
 
 
+@pytest.mark.limit(parent=False)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("queue", "job"),
@@ -518,6 +524,7 @@ def test_children_that_name_no_type_divide_what_their_parent_deserves_of_it():
     assert world.pods_by_type("b") == {"h100": 2}
 
 
+@pytest.mark.limit
 @PLUGINS
 def test_the_product_name_of_a_device_is_its_type(plugin):
     world = Mixed(plugin).teams(capability={f"deviceclass/{DRIVER}:NVIDIA-H100": 1})

@@ -46,6 +46,7 @@ def test_each_team_gets_its_part_of_the_type_that_it_waits_for(number):
     check(f"{SEED}/{number}", [1, 1, 2] if number % 2 else [1])
 
 
+@pytest.mark.limit
 @pytest.mark.seeded
 @NUMBERS
 def test_no_queue_exceeds_a_capability_while_jobs_and_nodes_arrive(number):
@@ -70,6 +71,7 @@ def test_no_queue_exceeds_a_capability_while_jobs_and_nodes_arrive(number):
             assert world.pods_by_type(team).total() <= pods
 
 
+@pytest.mark.limit
 @pytest.mark.seeded
 @NUMBERS
 def test_evictions_end_whatever_pods_request_and_queues_state(number):

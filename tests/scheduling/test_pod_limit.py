@@ -8,6 +8,7 @@ PLUGINS = pytest.mark.parametrize("plugin", ["proportion", "capacity"])
 REQUESTS = pytest.mark.parametrize("requests", [{"gpus": 1}, {"gpus": 0, "cpu": None}], ids=["gpu", "none"])
 
 
+@pytest.mark.limit
 @PLUGINS
 @REQUESTS
 def test_the_next_pod_starts_when_one_ends(plugin, requests):
@@ -22,6 +23,7 @@ def test_the_next_pod_starts_when_one_ends(plugin, requests):
     assert world.pods_by_type("a").total() == 2
 
 
+@pytest.mark.limit
 @REQUESTS
 def test_a_gang_above_the_limit_starts_no_pod(requests):
     world = Mixed(h100=1).teams(capability={"pods": 2})
@@ -32,6 +34,7 @@ def test_a_gang_above_the_limit_starts_no_pod(requests):
     assert "needs 3" in world.why("a")
 
 
+@pytest.mark.limit
 @PLUGINS
 def test_an_important_gang_preempts_within_the_limit(plugin):
     world = Mixed(plugin, h100=1).teams(capability={"pods": 3})
@@ -42,6 +45,7 @@ def test_an_important_gang_preempts_within_the_limit(plugin):
     assert (world.placed("a-urgent"), len(world.victims())) == (2, 2)
 
 
+@pytest.mark.limit(parent=False)
 def test_a_queue_at_its_limit_reclaims_nothing():
     world = Mixed(h100=4).teams("a").teams("b", capability={"pods": 1})
     world.submit("a", jobs=4)
@@ -61,6 +65,7 @@ def test_the_limit_of_a_parent_counts_the_pods_of_all_its_children():
     assert "queue p (above b) may use pods 3 (3 taken)" in world.why("b1")
 
 
+@pytest.mark.limit(parent=False)
 @pytest.mark.slow
 @pytest.mark.parametrize(("minimum", "placed"), [(1, [7, 7, 2]), (16, [8, 8, 0])])
 def test_pods_beyond_the_limit_take_no_share_from_other_queues(minimum, placed):
@@ -73,6 +78,7 @@ def test_pods_beyond_the_limit_take_no_share_from_other_queues(minimum, placed):
     assert [world.placed(name) for name in "abc"] == placed
 
 
+@pytest.mark.limit(parent=False)
 def test_a_large_pod_reclaims_although_many_small_ones_wait_beyond_the_limit():
     world = Mixed(h100=2).teams("a").teams("b", capability={"pods": 1})
     world.submit("a", jobs=2)
@@ -83,6 +89,7 @@ def test_a_large_pod_reclaims_although_many_small_ones_wait_beyond_the_limit():
     assert world.placed("b-large") == 1
 
 
+@pytest.mark.limit(parent=False)
 @pytest.mark.slow
 def test_a_queue_reclaims_more_once_its_limit_is_raised():
     world = Mixed(h100=1).teams("a").teams("b", capability={"pods": 1})
@@ -96,6 +103,7 @@ def test_a_queue_reclaims_more_once_its_limit_is_raised():
     assert world.placed("b") == 3
 
 
+@pytest.mark.limit
 @pytest.mark.parametrize("are_limits", ["false", "true"])
 def test_a_large_pod_preempts_a_small_one_at_the_limit(are_limits, monkeypatch):
     monkeypatch.setattr("tests.scheduling.mixed.CONF", f"{CONF}compatibility:\n  sharesAreLimits: {are_limits}")

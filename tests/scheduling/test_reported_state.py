@@ -55,6 +55,7 @@ def test_no_more_pods_ask_for_nodes_than_their_queue_could_hold():
     assert len(world.writes) == written
 
 
+@pytest.mark.limit
 def test_more_pods_ask_for_nodes_when_the_capability_is_raised():
     world = load(BEYOND)
     world.play(2)
@@ -67,6 +68,7 @@ def test_more_pods_ask_for_nodes_when_the_capability_is_raised():
     assert reasons(world) == {"Unschedulable": 2, "QueueLimit": 1}
 
 
+@pytest.mark.limit
 def test_the_jobs_of_a_queue_share_its_capability_and_follow_its_use():
     world = LiveWorld(conf_of(BEYOND))
     world.nodes(1, cpu=16)

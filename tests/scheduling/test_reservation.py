@@ -95,6 +95,7 @@ def test_a_missing_claim_rules_a_gang_out():
     assert_nothing_is_held(world)
 
 
+@pytest.mark.limit
 @pytest.mark.parametrize("plugin", ["proportion", "capacity"])
 @pytest.mark.parametrize("limit", [7, 8])
 def test_a_queue_limit_rules_a_gang_out_alone_or_with_the_services_of_the_queue(plugin, limit):
@@ -108,6 +109,7 @@ def test_a_queue_limit_rules_a_gang_out_alone_or_with_the_services_of_the_queue(
     assert_nothing_is_held(world, "limited")
 
 
+@pytest.mark.limit
 @pytest.mark.parametrize("plugin", ["proportion", "capacity"])
 def test_jobs_that_fill_the_queue_do_not_rule_a_gang_out(plugin):
     world = busy(4, RESERVING.replace("proportion", plugin))
@@ -165,6 +167,7 @@ def test_a_node_that_no_longer_takes_the_gang_is_replaced_in_the_next_session(ch
     assert reserved(world) == {"n-1"}
 
 
+@pytest.mark.limit
 def test_a_reservation_ends_when_the_queue_limit_is_lowered():
     world = busy()
     queue = world.queue("limited", capability={"cpu": 4})

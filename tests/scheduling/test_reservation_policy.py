@@ -263,6 +263,7 @@ def test_a_disruption_budget_protects_a_guest():
     assert (world.victims(), world.placed("guest")) == ([], 1)
 
 
+@pytest.mark.limit
 def test_a_guest_that_borrows_the_queues_share_runs_only_on_the_lent_nodes():
     world = full(arguments="lend: true")
     world.queue("limited", capability={"cpu": 8}, weight=100)

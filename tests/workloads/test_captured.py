@@ -181,6 +181,7 @@ def test_the_rendezvous_host_of_an_elastic_pytorchjob_gets_its_node_back() -> No
     assert replay.bound("a-worker-0")
 
 
+@pytest.mark.limit
 def test_a_paddlejob_that_exceeds_its_queue_waits_whole() -> None:
     replay = Replay("paddle-of-team")
     replay.world.queue("team", capability={"cpu": 10})

@@ -215,6 +215,7 @@ def test_the_queue_is_that_of_the_pods_the_owner_or_the_namespace(world):
     assert seen == ["of-namespace", "of-namespace", "of-owner", "of-pods"]
 
 
+@pytest.mark.limit
 def test_the_capability_of_a_queue_holds_for_a_derived_gang(world):
     world.queue("team", capability={"cpu": 4})
     world.nodes(1, cpu=9)

@@ -249,6 +249,7 @@ def test_stages_that_follow_each_other_count_by_the_largest(world, stages):
     assert not world.cache.placeholders.held()
 
 
+@pytest.mark.limit
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(40))
 def test_a_sequence_starts_on_empty_nodes_exactly_if_each_stage_fits(world, seed):
@@ -267,6 +268,7 @@ def test_a_sequence_starts_on_empty_nodes_exactly_if_each_stage_fits(world, seed
         end(world, stage)
 
 
+@pytest.mark.limit
 def test_a_sequence_says_that_a_stage_never_fits_rather_than_that_its_queue_is_too_small(world):
     obj = in_sequence((4, 8), (3, 8))
     obj["metadata"]["annotations"] = {keys.QUEUE_NAME: "team"}
@@ -399,6 +401,7 @@ def test_a_stage_that_could_run_anywhere_does_not_lower_the_hold_on_another_pool
     assert placed(second) == 1
 
 
+@pytest.mark.limit
 def test_stages_on_different_pools_count_against_their_queue_by_the_largest(world):
     obj = in_sequence((1, 8), (1, 8))
     obj["metadata"]["annotations"] = {keys.QUEUE_NAME: "team"}
@@ -468,6 +471,7 @@ def test_plan_tries_the_replicas_that_a_leader_worker_set_gains(world):
     assert [each["starts"] for each in planned(world, yaml.safe_dump(obj))] == [True, True, False]
 
 
+@pytest.mark.limit
 def test_all_stages_pass_the_gate_of_their_queue_as_one(monkeypatch):
     monkeypatch.setattr(WorkloadWorld, "gate_removals", 5)
     world = WorkloadWorld(configuration())

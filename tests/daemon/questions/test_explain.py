@@ -3,6 +3,7 @@
 from typing import Any
 
 import msgspec
+import pytest
 
 from tests.harness import SessionWorld
 from vcsched.cli.explain import node, pod, podgroup, queue, waiting
@@ -79,6 +80,7 @@ def test_everything_that_waits_is_listed_the_oldest_first(world: SessionWorld) -
     assert waiting.lines(ask(world, "waiting", "nobody")) == ["Nothing waits."]
 
 
+@pytest.mark.limit(parent=False)
 def test_a_queue_tells_what_it_holds_and_what_waits_in_it(world: SessionWorld) -> None:
     world.nodes(1, cpu=4)
     world.queue("small", capability={"cpu": 1})

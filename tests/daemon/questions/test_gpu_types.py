@@ -38,6 +38,7 @@ def test_queues_and_the_reason_agree_about_a_borrower_that_names_no_type(plugin)
     assert f"borrowed: {borrowed} by queue a" in world.why("b")
 
 
+@pytest.mark.limit(parent=False)
 @pytest.mark.slow
 @pytest.mark.parametrize(("limit", "amount", "types"), [(H100, 8, "h100"), (H100, 8, ""), ("pods", 1, "")])
 def test_a_job_at_a_limit_is_told_what_to_raise_and_when_it_starts(plugin, limit, amount, types):
@@ -50,6 +51,7 @@ def test_a_job_at_a_limit_is_told_what_to_raise_and_when_it_starts(plugin, limit
     assert ask(world, "a1")["seconds"] == pytest.approx(5000, rel=0.1)
 
 
+@pytest.mark.limit(parent=False)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("full", "pods", "raised"), [("h100", 1, f"{T4} 8"), ("t4", 1, f"{H100} 8"), ("", 2, f"{H100} 16, {T4} 16")]

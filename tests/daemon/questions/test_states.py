@@ -58,6 +58,7 @@ def test_a_job_that_has_completed_or_runs_in_another_cluster_does_not_wait_for_p
     assert explain(world.cache, world.scheduler, {"kind": "job", "key": "default/done"}).state == "Completed"
 
 
+@pytest.mark.limit
 @pytest.mark.parametrize("is_owner_first", [True, False])
 def test_the_podgroup_of_a_suspended_job_takes_nothing_of_its_queue(world: WorkloadWorld, is_owner_first: bool) -> None:
     world.nodes(1, cpu=8)

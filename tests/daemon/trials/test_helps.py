@@ -40,6 +40,7 @@ def test_fewer_pods_another_node_or_the_end_of_somebody_else(world: SessionWorld
     assert not world.job("wide").is_ready()
 
 
+@pytest.mark.limit(parent=False)
 def test_a_queue_with_more_room(world: SessionWorld) -> None:
     world.nodes(4, cpu=4)
     world.queue("small", capability={"cpu": 4})
@@ -85,6 +86,7 @@ def test_nothing_helps_a_pod_without_requests_that_stays_without_a_node(world: S
     assert helps(world, "picky") == []
 
 
+@pytest.mark.limit(parent=False)
 def test_two_things_at_once_where_neither_helps_alone(world: SessionWorld) -> None:
     world.nodes(1, cpu=4)
     world.queue("small", capability={"cpu": 2})
@@ -167,6 +169,7 @@ def test_advice_is_reported_as_it_is_found(world: SessionWorld) -> None:
     assert [(each["tried"], len(each["found"])) for each in reports] == [(0, 0), (1, 0), (2, 1)]
 
 
+@pytest.mark.limit
 def test_nobody_is_told_to_wait_for_a_job_on_a_dead_node() -> None:
     world = Mixed(conf=GUIDE, evicts="reclaim,", h100=3).teams(capability={GPU: 16})
     world.submit("a-lost", on=["h100-0"])

@@ -158,6 +158,7 @@ def test_what_the_api_server_would_refuse_is_one_line(world: SessionWorld, manif
     assert "\n" not in str(refused.value)
 
 
+@pytest.mark.limit(parent=False)
 def test_what_a_larger_share_would_change(world: SessionWorld) -> None:
     world.nodes(1, cpu=4)
     world.queue("small", capability={"cpu": 1})

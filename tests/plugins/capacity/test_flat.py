@@ -17,6 +17,7 @@ def world() -> SessionWorld:
     return world_of()
 
 
+@pytest.mark.limit
 @pytest.mark.parametrize(("most", "bound"), [(2, 1), (1.5, 0)])
 def test_a_queue_takes_tasks_up_to_its_capability(world: SessionWorld, most: float, bound: int) -> None:
     world.nodes(1, cpu=8)
@@ -29,6 +30,7 @@ def test_a_queue_takes_tasks_up_to_its_capability(world: SessionWorld, most: flo
     assert world.bound("waits") == bound
 
 
+@pytest.mark.limit
 def test_why_a_queue_takes_no_more_is_said_with_numbers(world: SessionWorld) -> None:
     world.nodes(1, cpu=8)
     world.queue("q", capability={"cpu": 2})
@@ -40,6 +42,7 @@ def test_why_a_queue_takes_no_more_is_said_with_numbers(world: SessionWorld) -> 
     assert world.why("waits") == ("queue q may use cpu 2 (1 taken); this pod needs 2: raise its capability by cpu 1")
 
 
+@pytest.mark.limit
 def test_only_what_is_asked_for_is_compared(world: SessionWorld) -> None:
     world.nodes(2, cpu=3, memory="3Gi")
     world.queue("q", deserved={"cpu": 2, "memory": "2Gi"}, capability={"cpu": 2, "memory": "2Gi"})
@@ -53,6 +56,7 @@ def test_only_what_is_asked_for_is_compared(world: SessionWorld) -> None:
     assert world.job("both").phase == "Pending"
 
 
+@pytest.mark.limit
 def test_a_gang_larger_than_its_queues_capability_is_told_so_at_once(world: SessionWorld) -> None:
     world.nodes(4, cpu=8)
     world.queue("q", capability={"cpu": 4})
@@ -64,6 +68,7 @@ def test_a_gang_larger_than_its_queues_capability_is_told_so_at_once(world: Sess
     assert world.why("huge") == "queue q may use cpu 4; this gang needs 8: raise its capability by cpu 4"
 
 
+@pytest.mark.limit
 def test_admitted_gangs_reserve_their_minimum_and_elastic_pods_give_room(world: SessionWorld) -> None:
     world.nodes(1, cpu=20)
     world.queue("q", capability={"cpu": 8})
@@ -132,6 +137,7 @@ def test_queues_change_places_as_their_tasks_are_placed_and_taken_back() -> None
 # -------------------------------------------------------------------- reclaim
 
 
+@pytest.mark.limit
 @pytest.mark.parametrize("by_any", [True, False])
 def test_a_queue_may_reclaim_if_any_or_its_main_resource_stays_within_what_it_deserves(by_any: bool) -> None:
     world = world_of(compat=f"{{reclaimsByAnyResource: {by_any}}}")
@@ -250,6 +256,7 @@ def test_a_queue_that_would_not_gain_takes_nothing() -> None:
     assert world.evicted() == []
 
 
+@pytest.mark.limit
 def test_gauges_show_what_queues_hold_and_may_have() -> None:
     world = world_of()
     world.nodes(1, cpu=8)

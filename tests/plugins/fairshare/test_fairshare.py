@@ -139,6 +139,7 @@ def test_f7_after_a_restart_use_has_decayed_and_the_order_is_kept(data):
     assert (list(world.binds()), used(world)) == (["b/job-0"], pytest.approx(5, abs=0.001))
 
 
+@pytest.mark.limit(parent=False)
 def test_f8_the_total_is_the_capability_of_the_queue():
     world = fair(**{"resourceKey.small": "cpu"})
     world.nodes(1, cpu=100)

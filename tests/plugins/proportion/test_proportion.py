@@ -154,6 +154,7 @@ def test_a_queue_with_waiting_pods_is_not_overused_since_pods_count(world: Sessi
     assert not ssn.overused(ssn.queues["default"]), "a queue without jobs is never asked to stop"
 
 
+@pytest.mark.limit
 def test_an_admitted_gang_reserves_what_its_minimum_lacks() -> None:
     world = world_with("proportion", actions="enqueue")
     world.nodes(1, cpu=4, memory="8Gi")
@@ -169,6 +170,7 @@ def test_an_admitted_gang_reserves_what_its_minimum_lacks() -> None:
     assert not ssn.job_enqueueable(world.job("b"))
 
 
+@pytest.mark.limit
 def test_a_gang_that_runs_in_full_reserves_nothing_more() -> None:
     world = world_with("proportion", actions="enqueue")
     world.nodes(1, cpu=4, memory="8Gi")
@@ -180,6 +182,7 @@ def test_a_gang_that_runs_in_full_reserves_nothing_more() -> None:
     assert ssn.job_enqueueable(world.job("b"))
 
 
+@pytest.mark.limit
 def test_what_jobs_hold_beyond_their_minimum_is_no_obstacle_to_admission() -> None:
     world = world_with("proportion", actions="enqueue")
     world.nodes(1, cpu=4)

@@ -80,10 +80,10 @@ class ClusterState:
     held: HeldResources
 
     def __init__(self) -> None:
-        self.space = Space()
+        self.space: Space = Space()
         self.nodes = NodeTable(self.space)
         self.job_table = JobTable(self.space)
-        self.queue_table = QueueTable(self.space)
+        self.queue_table: QueueTable = QueueTable(self.space)
         self.limits = Limits(self)
 
         self.node_at: list[Node | None] = []
@@ -136,7 +136,7 @@ class ClusterState:
         self.job_in_turn = ""  # key of the job that an action last turned to, for the watchdog
         self.epoch = 0  # counts renumberings of rows
         self.changes = 0  # counts everything that came in from outside and everything committed
-        self.global_version = 0  # counts what may change any answer: of queues, of the clock, of the numbers of rows
+        self.global_version: int = 0  # counts what may change any answer: queues, the clock, the numbers of rows
 
         self.budgets_version = 0  # counts changes of PodDisruptionBudgets
         self.replacing: dict[Job, float] = {}  # gangs that have lost pods, and until when they keep their minimum

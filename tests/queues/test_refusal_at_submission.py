@@ -33,3 +33,13 @@ def test_a_gang_that_fits_once_others_have_ended_is_accepted(layout):
     world.submit("a-gang", pods=2)
 
     assert (never(world.scheduler, world.job("a-gang")), world.placed("a-gang")) == ("", 0)
+
+
+@IN_ALL_LAYOUTS
+def test_a_job_in_a_parent_queue_is_refused_if_the_hierarchy_is_on(layout):
+    world = limited(layout, {GPU: 16}, h100=1)
+
+    world.submit("p-job")
+
+    is_refused = bool(never(world.scheduler, world.job("p-job")))
+    assert (is_refused, world.placed("p-job")) == ((False, 1) if layout == FLAT else (True, 0))

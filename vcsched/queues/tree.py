@@ -47,6 +47,15 @@ class Tree:
         self.at: dict[int, Queue] = {}  # by row, in a hierarchy
         self.levels: list[tuple[IntArray, IntArray]] = []  # top first: (rows, their parents' rows)
 
+    def fault_of(self, queue: Queue) -> str:
+        """Return why a queue takes no jobs, or "" if it does."""
+        if queue.row not in self.below:
+            return self.faults.get(queue.name, "")
+        inner, leaves = self.below[queue.row]
+        below = sorted(child.name for child in leaves or inner)
+        shown = ", ".join(below[:3]) + (", …" if len(below) > 3 else "")
+        return f"queue {queue.name} has queues below it and takes no jobs; use one of {shown}"
+
     def ancestor(self, queue: Queue, level: int) -> int | None:
         """Return the row of the ancestor that is `level` steps up (1: the parent), or None if there is none."""
         path = self.paths[queue.name]

@@ -30,6 +30,8 @@ def never(scheduler: Scheduler, job: Job) -> str:
         return job.denial or f"queue {job.queue_name} does not exist"
     if not job.queue.is_open(scheduler.compat.stateless_queue_closed):
         return closed(job.queue).sentence
+    if fault := scheduler.cache.cluster_state.limits.tree().fault_of(job.queue):
+        return fault
     task = next(iter(job.pending.values()), None)
     if task is None or len(job.pending) < len(job.tasks):
         return ""

@@ -212,22 +212,12 @@ class Capacity(Plugin):
         for row in self._tree.below:
             queue = ssn.queues[self._tree.name_of[row]]
             if queue.jobs:
-                return self._parent_fault(queue)
+                return self._tree.fault_of(queue)
         return ""
-
-    def _parent_fault(self, queue: Queue) -> str:
-        inner, leaves = self._tree.below[queue.row]
-        below = sorted(child.name for child in leaves or inner)
-        shown = ", ".join(below[:3]) + (", …" if len(below) > 3 else "")
-        return f"queue {queue.name} has queues below it and takes no jobs; use one of {shown}"
 
     def _fault(self, queue: Queue) -> str:
         """Return why no job of a queue can be scheduled, or "" if its jobs can."""
-        if queue.name in self._amounts.ways:
-            return ""
-        if self._global_fault:
-            return self._global_fault
-        return self._tree.faults.get(queue.name) or self._parent_fault(queue)
+        return self._global_fault or self._tree.fault_of(queue)
 
     def _is_open(self, queue: Queue) -> bool:
         return queue.is_open(self._stateless_is_closed)

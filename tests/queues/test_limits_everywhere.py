@@ -6,6 +6,8 @@ from tests.daemon.trials.test_helps import helps
 from tests.queues.layouts import FLAT, IN_ALL_LAYOUTS, OWN, limited
 from tests.scheduling.mixed import CONF, GPU, H100, T4, Mixed
 from vcsched.cache.stages.sequences import limits_of
+from vcsched.daemon.questions.queue import queue
+from vcsched.daemon.questions.queues import queues
 
 
 @IN_ALL_LAYOUTS
@@ -76,9 +78,9 @@ def test_a_reservation_ends_at_once_when_a_limit_over_it_is_lowered(layout):
     gang = waits_beside_a_small_job(world)
     assert gang.reserved is not None
 
-    queue = world.get("Queue", "a" if layout == OWN else "p")
-    queue["spec"]["capability"][GPU] = "12"
-    world.show(queue)
+    owner = world.get("Queue", "a" if layout == OWN else "p")
+    owner["spec"]["capability"][GPU] = "12"
+    world.show(owner)
     world.play()
 
     assert (gang.reserved is not None) == (layout == FLAT)
@@ -107,3 +109,12 @@ def test_the_advice_raises_only_the_capabilities_that_apply(layout):
 
     above = "" if layout in (OWN, FLAT) else f" and of queue p by {GPU} 4"
     assert helps(world, "a-job") == [f"raise the capability of queue a by {GPU} 2{above}"]
+
+
+@IN_ALL_LAYOUTS
+def test_answers_warn_of_a_parents_capability_that_does_not_limit_its_children(layout):
+    world = limited(layout, {GPU: 4}, h100=1)
+    world.submit("a-job")
+
+    for answer in queues(world.cache, world.scheduler, {}), queue(world.cache, world.scheduler, {"key": "a"}):
+        assert [each.partition(":")[0] for each in answer.warnings] == ["queue p"] * (layout == FLAT)

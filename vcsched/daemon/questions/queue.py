@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Container, Iterable, Mapping
+from collections.abc import Collection, Container, Mapping
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
@@ -16,7 +16,7 @@ from vcsched.daemon.questions.waiting import listed, waiting_of
 from vcsched.model.amounts import resources
 from vcsched.model.amounts.algebra import add_into
 from vcsched.model.amounts.gpu_types import is_set_of_types
-from vcsched.model.queue import with_named_parents
+from vcsched.model.queue import ROOT, with_named_parents
 from vcsched.model.work import ignored_durations, protection_limit_s
 from vcsched.reporting.queue_statuses import charged_devices
 
@@ -29,6 +29,7 @@ if TYPE_CHECKING:
 
 SHOWN = 10
 """So many of the jobs that wait are listed."""
+_NOT_INHERITED = "queue {}: its capability does not limit the queues below it; use plugin capacity with enableHierarchy"
 
 
 def queue(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> AboutQueue | None:
@@ -48,7 +49,7 @@ def queue(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) 
         waiting=listed(cache, scheduler, waiting_of(cache, jobs.values()), SHOWN, args.get("hidden", ())),
         queue_usage=usage(cache, scheduler, found, args.get("hidden", ())) if found is not None else None,
         protection_limit_seconds=protection_limit(cache, found),
-        warnings=ignored_annotations(with_named_parents(found, cache.cluster_state.queues)),
+        warnings=ignored_settings(cache.cluster_state, with_named_parents(found, cache.cluster_state.queues)),
     )
 
 
@@ -58,11 +59,11 @@ def protection_limit(cache: SchedulerCache, queue: Queue | None) -> float | None
     return limit_s if limit_s < math.inf else None
 
 
-def ignored_annotations(queues: Iterable[Queue]) -> list[str]:
-    """Return a sentence for each duration in the annotations of these queues that cannot be read."""
-    return [
-        f"queue {each.name}: {text}" for each in queues for text in ignored_durations(each.obj.metadata.annotations)
-    ]
+def ignored_settings(state: ClusterState, queues: Collection[Queue]) -> list[str]:
+    """Return a sentence for each unreadable duration of these queues, and each capability that misses its children."""
+    found = [f"queue {q.name}: {text}" for q in queues for text in ignored_durations(q.obj.metadata.annotations)]
+    parents = {each.obj.spec.parent for each in state.queues.values() if not state.limits.is_hierarchical} - {ROOT}
+    return found + [_NOT_INHERITED.format(q.name) for q in queues if q.name in parents and state.limits.over(q.name)]
 
 
 def usage(

@@ -226,7 +226,7 @@ class AllWaiting(Versioned):
 
 class AboutQueue(Versioned):
     """`explain` of a queue. `protectionLimitSeconds`: the limit in force, which may be an ancestor's. `warnings`: the
-    ignored annotations of the queue and its ancestors."""
+    ignored settings of the queue and its ancestors."""
 
     queue: str
     exists: bool
@@ -323,7 +323,7 @@ class TypeShares(Answer):
 class Queues(Versioned):
     """`queues`: each after its parent. `offered`: the resources that nodes have. `ignored`: the fields of a queue that
     no plugin reads, each with the cause. `unavailable`: the part of `total` that is idle on nodes that take no pods.
-    `types`: the same for each GPU type of the resource. `warnings`: the annotations that are ignored. `autoscaled`: an
+    `types`: the same for each GPU type of the resource. `warnings`: the settings that are ignored. `autoscaled`: an
     autoscaler may add nodes with other resources."""
 
     resource: str

@@ -197,3 +197,24 @@ def test_a_plugin_that_assigns_the_callbacks_of_shares_decides_which_queue_borro
     world.submit("b-newer", min_resources=None)
 
     assert (world.placed("a-older"), world.placed("b-newer")) == (0, 1)
+
+
+@pytest.mark.parametrize("plugin", ["conformance", "proportion"])
+@pytest.mark.parametrize("value", [None, max])
+def test_assigning_one_callback_of_shares_changes_no_other(plugin, value):
+    names = [
+        "shares",
+        "own_shares",
+        "exceeds_share",
+        "is_at_share",
+        "would_reclaim",
+        "within_limit",
+        "within_capability",
+    ]
+    for name in names:
+        ssn = Mixed(plugin, h100=1).open()
+        before = {each: getattr(ssn, each) for each in names}
+
+        setattr(ssn, name, value)
+
+        assert {each: getattr(ssn, each) for each in names} == before | {name: value}

@@ -34,36 +34,39 @@ if TYPE_CHECKING:
     from vcsched.model.waiting.fit_errors import FitRecord
     from vcsched.search.search import NodeSearch
 
+_GIVEN_IF = dict.fromkeys(("own", "would_reclaim", "is_within_limit"), "exist")
+_GIVEN_IF |= dict.fromkeys(("current", "exceeds", "is_reached", "is_within_capability"), "allow_borrowing")
 
-def _callback(member: str, flag: str) -> Any:
-    """Return a property that shows a member of `Session.queue_shares` as an optional callback, which is None unless
-    `flag` is set. Assigning to it replaces that member; `own` and `exceeds` also set their flag."""
 
-    def read(ssn: Any) -> Any:
-        return getattr(ssn.queue_shares, member) if getattr(ssn.queue_shares, flag) else None
+def _callbacks(shares: Any) -> dict[str, Any]:
+    """Return the members of some `Shares` as optional callbacks: None stands for one that no plugin has given."""
+    given = {name: getattr(shares, name) if getattr(shares, flag) else None for name, flag in _GIVEN_IF.items()}
+    return getattr(shares, "callbacks", given)
+
+
+def _callback(member: str) -> Any:
+    """Return a property that reads and replaces one member of `Session.queue_shares`."""
 
     def replace(ssn: Any, function: Any) -> None:
-        default = NoShares(ssn.queue_table)
-        members = {name: getattr(ssn.queue_shares, name) for name in dir(default) if not name.startswith("_")}
-        members[member] = function or getattr(default, member)
-        if member in ("own", "exceeds"):
-            members[flag] = function is not None
-        ssn.queue_shares = SimpleNamespace(**members)
+        given, default = _callbacks(ssn.queue_shares) | {member: function}, NoShares(ssn.queue_table)
+        members = {name: given[name] or getattr(default, name) for name in given}
+        flags = {"exist": given["own"] is not None, "allow_borrowing": given["exceeds"] is not None}
+        ssn.queue_shares = SimpleNamespace(callbacks=given, **members, **flags)
 
-    return property(read, replace)
+    return property(lambda ssn: _callbacks(ssn.queue_shares)[member], replace)
 
 
 @mypyc_attr(native_class=False)
 class SessionAliases(Points):
     """The base class of `Session` that holds its older names."""
 
-    own_shares = _callback("own", "exist")
-    would_reclaim = _callback("would_reclaim", "exist")
-    within_limit = _callback("is_within_limit", "exist")
-    shares = _callback("current", "allow_borrowing")
-    exceeds_share = _callback("exceeds", "allow_borrowing")
-    is_at_share = _callback("is_reached", "allow_borrowing")
-    within_capability = _callback("is_within_capability", "allow_borrowing")
+    own_shares = _callback("own")
+    would_reclaim = _callback("would_reclaim")
+    within_limit = _callback("is_within_limit")
+    shares = _callback("current")
+    exceeds_share = _callback("exceeds")
+    is_at_share = _callback("is_reached")
+    within_capability = _callback("is_within_capability")
 
     @property
     def _ssn(self) -> Session:

@@ -140,8 +140,6 @@ class EvictionProspects:
         """Return whether the queue could reclaim a job's minimum, beside those of the jobs admitted before, once its
         pods exist. The controller of a vcjob creates them only after admission."""
         ssn = self._ssn
-        if not ssn.queue_shares.exist:
-            return False
         before = ssn.queue_table.inqueue[:, queue.row] + self._admitted_amounts.get(queue, 0.0)
         index, types, table = ssn.space.index, ssn.type_columns, ssn.queue_table
         typed = [index[name] for name in minimum if index[name] in types.typed]

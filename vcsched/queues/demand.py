@@ -47,7 +47,7 @@ class Needs:
         return {**self.amounts, **self.types, keys.PODS: float(self.pods)}
 
     def share_name(self, resource: str) -> str:
-        """Return the name under which the job's share of a resource is judged: that with the fewest GPU types."""
+        """Return the name of the share that the job counts against, such as `nvidia.com/gpu:h100` for H100s only."""
         whole = [name for name, amount in self.types.items() if amount == self.amounts.get(resource)]
         return min([name for name in whole if split_name(name)[0] == resource], key=len, default=resource)
 

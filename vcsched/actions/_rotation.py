@@ -120,7 +120,7 @@ class QueueRotation:
             self._queues.push(queue)
 
     def served(self, queue: Queue) -> None:
-        """Record that the current job was admitted or placed. If it borrows, its queue goes behind equal queues."""
+        """Record that the current job was admitted or placed. If it borrows, its queue loses ties in queue order."""
         if self._borrows:
             end_turn(self._ssn, queue)
 

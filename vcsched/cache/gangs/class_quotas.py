@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 
 
 class _Charge(NamedTuple):
-    """What the API server has not charged for a job, by quota name, and the priority that it has without its class."""
+    """A job's usage that the API server has not charged, by quota name, and its priority if a quota is exceeded."""
 
     usage: dict[str, Amounts]
     priority: int

@@ -17,7 +17,7 @@ class EvictionTerms:
         self._told: dict[str, str] = {}
 
     def news(self, uid: str, annotations: Mapping[str, str], now: float) -> str:
-        """Return what is wrong with an object's annotations, unless that has been reported."""
+        """Return the error in an object's eviction annotations; "" if there is none or it was already reported."""
         flaw, before = flaw_of_terms(annotations, now), self._told.pop(uid, "")
         if flaw:
             self._told[uid] = flaw

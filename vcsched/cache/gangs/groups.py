@@ -160,7 +160,7 @@ class Groups:
             self._accounting.touch(job)
 
     def lower_minimum(self, job: Job, most: int, *, is_superseded: bool) -> None:
-        """Limit the minimum of a job, and its `minResources` in proportion; 0 removes the limit."""
+        """Cap a job's minimum at `most` pods (0: no cap), and scale its `minResources` down in proportion."""
         if (most, is_superseded) != (job.lowered_minimum, job.is_superseded):
             job.lowered_minimum, job.is_superseded = most, is_superseded
             _state_minimum(job, job.stated_minimum)
@@ -241,7 +241,7 @@ class Groups:
     # -- sub-jobs and tasks
 
     def join(self, task: Task, job: Job) -> None:
-        """Give a task its job, sub-job and the lists that count it. The caller then adds or moves it."""
+        """Link a task to its job and sub-job. The caller must then add or move the task in the accounting."""
         task.job = job
         self._join_subjob(task, job)
 

@@ -97,7 +97,6 @@ def _controller(cache: SchedulerCache, meta: ObjectMeta) -> Workload | None:
 
 
 def _is_terminating(cache: SchedulerCache, job: Job, owner: Workload | None) -> bool:
-    """Return whether pods of a job are being deleted together with its owner or its PodGroup."""
     is_deleted = (job.obj is None and not job.bare) or (owner is not None and cache.derived.is_deleted(owner))
     return is_deleted and any(task.pod.metadata.deletion_timestamp is not None for task in job.tasks.values())
 

@@ -24,7 +24,7 @@ AT_MOST_S: Final = 3_600.0
 
 
 def longest_wait_s(pod: Pod, now: float) -> float:
-    """Return what is left of `AT_MOST_S` since a pod's deletion was requested, so that a restart does not renew it."""
+    """Return `AT_MOST_S` minus the time since a pod's deletion was requested, so a restart does not extend the wait."""
     meta = pod.metadata
     if meta.deletion_timestamp is None:
         return AT_MOST_S

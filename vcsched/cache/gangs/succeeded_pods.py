@@ -113,7 +113,7 @@ def _restored_name(number: int) -> str:
 
 
 def _is_whole_run(job: Job) -> bool:
-    """Return whether a whole minimum is pending while no pod holds resources."""
+    """Return whether a job is starting over: at least `minMember` pods are pending, and none holds resources."""
     return len(job.pending) >= job.min_available and not readiness.holding(job.counts)
 
 
@@ -123,5 +123,5 @@ def _run_of(job: Job, task: Task) -> str:
 
 
 def _most_needed(job: Job) -> int:
-    """Return how many succeeded pods the minima of a job can need."""
+    """Return the most succeeded pods worth counting: the job's minimum, or the sum for its sub-groups if larger."""
     return max(job.min_available, sum([(p.min_sub_groups or 0) * (p.sub_group_size or 1) for p in job.policies]))

@@ -88,7 +88,7 @@ class Successors:
         return bool(meta.owner_references) and meta.deletion_timestamp is None and not podflags.is_disrupted(task.pod)
 
     def move(self, job: Job, survivors: list[Task]) -> None:
-        """Expect the pods of a gang that were just evicted, so that it starts whole on other nodes."""
+        """Expect replacements for all pods of a gang that was just evicted in order to restart on other nodes."""
         job.is_recovering = True
         for task in [*survivors, *job.pending.values()]:  # or a pending pod would pass for a survivor's successor
             self._await(job, task)
@@ -167,14 +167,14 @@ class Successors:
                     pods.insert(self._cache, task, PENDING)
 
     def _still_lacks_pods(self, job: Job) -> bool:
-        """Return whether a gang still lacks pods. A recovering gang with none on a node does until its owner stops."""
+        """Return whether a gang is partially bound, or is recovering with no pod on a node and no stopped owner."""
         if readiness.holding(job.counts) or not job.is_recovering:
             return job.is_partial_gang()
         owner = owner_of(self._cache, job)
         return job.attached and (owner is None or not (owner.is_stopped or self._cache.derived.is_deleted(owner)))
 
     def are_guessed(self, job: Job) -> bool:
-        """Return whether some expected pods of a gang may ask for more than their successors will."""
+        """Return whether a placeholder of the gang is a guess, and so may request more than the real pod will."""
         return job in self.expected and any(each.is_guess for each in self._lost[job].values())
 
     def leave(self) -> None:

@@ -78,10 +78,9 @@ class StrandedPods:
         return self._outages[task.node].since
 
     def spared_s(self, task: Task) -> float:
-        """Return for how much of an outage only its toleration keeps a pod from force deletion; it may be infinity.
-
-        An eviction would end that protection. It is 0 for a pod that does not allow force deletion.
-        """
+        """Return how many seconds of its node's outage a pod tolerates before it may be force-deleted; possibly
+        infinity. Evicting the pod would end that protection. The result is 0 if the pod does not allow force
+        deletion."""
         assert task.node is not None
         outage, has_opted_in = self._outages[task.node], self._has_opted_in(task)
         allows_it = _follows_kueue(task, outage) if has_opted_in is None else has_opted_in

@@ -90,7 +90,6 @@ class NumaNodes:
             yield name, report, self._pods.get(name, {})
 
     def _is_reported(self, name: str, task: Task) -> bool:
-        """Return whether a node's report includes a pod."""
         pods = self._pods.get(name, ())
         return task.uid in pods or task.key in pods
 
@@ -322,7 +321,6 @@ class NumaNodes:
         return report.without(taken)
 
     def _update_number(self, node: Node) -> None:
-        """Bring the number of a node up to date."""
         numbers, number = self._table.cells.numa, self.number_of(node)
         if numbers[node.row] != number:
             numbers[node.row] = number

@@ -116,7 +116,7 @@ class QueueAccess:
         return ""
 
     def _obstacle(self, queue: str, recorded: set[str]) -> str:
-        """Return why pods with these recorded queues cannot count against a queue that allows them, or ""."""
+        """Return why started pods, recorded in the queues `recorded`, cannot be charged to `queue`; "" if they can."""
         if not queue:
             return "it has no PodGroup"
         if self._can_be_charged(queue) and recorded <= {queue, ""}:  # no move

@@ -232,7 +232,6 @@ class Accounting:
             job.gated_count += sign
 
     def _count(self, job: Job, task: Task, deltas: tuple[Deltas, Deltas], sign: float) -> None:
-        """Add what a task counts to the sums of its job and of the job's queue, or subtract it."""
         of_job, of_queue = deltas
         add(self.cluster_state.job_table.block, job.row, of_job[task.request], sign)
         if job.queue is not None:

@@ -54,8 +54,8 @@ class Deltas(dict[Request, FloatArray]):
 
 
 def counted_in(column: str, request: Request) -> Request:
-    """Return the request that counts in a sum. A queue's demand is the most that its pods can take, because its share
-    is cut to its demand."""
+    """Return the request to add to the sum `column`. For `requested`, a queue's demand, this is the most that the pod
+    can take of each resource and GPU type, because a queue's share is capped at its demand."""
     return request.as_demand() if column == "requested" else request
 
 

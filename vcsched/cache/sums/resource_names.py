@@ -26,14 +26,13 @@ def free_unused_columns(cache: SchedulerCache) -> None:
 
 
 def _lacks_columns(cache: SchedulerCache) -> bool:
-    """Return whether a further name would get no column, or an object that still exists has got none."""
+    """Return whether the columns for resources that no node offers are used up, or an object was refused one."""
     if len(cache.cluster_state.space.unoffered) >= MOST_UNOFFERED:
         return True
     return any(NO_COLUMN in flaw for flaw in cache.refused.values())
 
 
 def _unused(state: ClusterState) -> set[str]:
-    """Return the resources that no node offers, and that no queue, job or pod names."""
     unused = set(state.space.unoffered)
     for queue in state.queues.values():
         spec = queue.obj.spec

@@ -72,7 +72,7 @@ class HoldTable:
         return self._entries[scope]
 
     def without(self, free: FloatArray, scope: HoldScope) -> FloatArray:
-        """Return what some holds leave of free amounts (float64[C, n])."""
+        """Return `free` (by resource and node row) minus the amounts of the holds in `scope`, but at least 0."""
         left, entries = free.copy(), self.entries(scope)
         np.subtract.at(left.T, self.rows[entries], self.amounts[entries])
         return np.maximum(left, 0.0)

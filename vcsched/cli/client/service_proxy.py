@@ -93,7 +93,9 @@ class ServiceProxy:
         return str(issued["status"]["token"])
 
     def _login_token(self, api: Cluster, refusal: ApiError) -> str:
-        """Return the user's login token, if a grant of 0.4.0 needs it. An impersonator's token names the wrong user."""
+        """Return the user's own bearer token, as a fallback for RBAC rules of release 0.4.0, which allow only the plain
+        HTTP Service. Raises `click.ClickException` if the user may not use that Service, has no bearer token, or uses
+        --as: the token would then identify the impersonator, not the impersonated user."""
         scheme, _, own = api.client.login.header.partition(" ")
         old_way = {"resource": "services", "subresource": "proxy", "name": self._plain_service}
         if not api.may(namespace=self._home, verb="get", **old_way):

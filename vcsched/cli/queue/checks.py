@@ -64,12 +64,11 @@ def warn(warnings: Iterable[str]) -> None:
 
 
 def _stated(fields: Obj, *wanted: str) -> list[tuple[str, str, str]]:
-    """Return the field, the resource and the amount of everything that the `wanted` fields set."""
     return [(field, name, amount) for field in wanted for name, amount in fields.get(field, {}).items() if amount]
 
 
 def _above_cluster(fields: Obj, offered: list[str], daemon: str, token: str) -> Iterator[str]:
-    """Yield a warning for each share that all nodes together do not have. It is no error, since nodes may be added."""
+    """Yield a warning for each amount above the cluster's total. It is not an error, since nodes may be added."""
     for field, name, amount in _stated(fields, *_ABOVE_CLUSTER):
         counted = name if name in offered else split_name(name)[0]  # the only type is not counted separately
         if counted not in offered:
@@ -88,8 +87,8 @@ def fractions(fields: Obj) -> Iterator[str]:
 
 
 def above_capability(made: Obj, changed: Obj, daemon: str, token: str) -> Iterator[str]:
-    """Yield a warning for each share that the queue's own capability rules out, if amounts are among the `changed`
-    fields. Admission is optional, and compares only equal names."""
+    """Yield a warning for each guarantee or deserved amount above the queue's own capability, if `changed` has one of
+    these fields. The admission webhook is optional, and does not compare a GPU type with its resource."""
     if not changed.keys() & {"capability", "deserved", "guarantee"}:
         return
     with suppress(QuantityError):  # the scheduler reports an amount that cannot be read
@@ -105,7 +104,7 @@ def above_capability(made: Obj, changed: Obj, daemon: str, token: str) -> Iterat
 def _comparable(
     shares: quota.Amounts, limits: quota.Amounts, daemon: str, token: str
 ) -> Iterator[tuple[list[str], list[str]]]:
-    """Yield names of shares with the names of the capabilities that limit their sum."""
+    """Yield pairs (names in `shares`, names in `limits`) whose sums to compare, e.g. GPU types and their resource."""
     for name, limit in limits.items():
         if limit or name not in (resources.CPU, resources.MEMORY):  # 0 of these is no limit
             if name in shares:
@@ -138,7 +137,7 @@ def _offered_types(resource: str, daemon: str, token: str) -> list[str]:
 
 
 def _types(resource: str, offered: list[str], groups: list[Obj]) -> set[str]:
-    """Return the GPU types of a resource. The scheduler may count them only once there are several."""
+    """Return a resource's GPU types from `offered`, or else from the node `groups`: a lone type may not be listed."""
     types = {each for other, named in map(split_name, offered) if other == resource for each in named}
     return types or {each for group in groups for each in group["gpuType"].split(",") if each}
 

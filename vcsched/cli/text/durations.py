@@ -26,7 +26,7 @@ def duration_s(text: str) -> float | None:
 
 
 def distance_s(text: str) -> float | None:
-    """Return `duration_s` for an option that also takes a date, so None for `08:00:00` and `12-24`."""
+    """Parse a duration for an option that also takes a date; None for `08:00:00` or `12-24`, which look like one."""
     is_ambiguous = ("-" in text) != (":" in text)
     return None if is_ambiguous else duration_s(text)
 

@@ -22,8 +22,8 @@ _JOBS = JOB.resource("v1")
 
 
 def defer(cluster: Cluster, job: Obj) -> None:
-    """Defer a new Job if it has dependencies or is a gang without room in a quota, unless admission suspends it, as
-    Kueue may do without a label."""
+    """Mark a new Job's manifest as suspended and auto-resuming if it has dependencies or its gang exceeds a quota. Skip
+    a Job that a dry-run create shows as managed or suspended by others; Kueue may do that without a label."""
     if deferred.after_of(job) or (missing_pods(job) > 1 and _full_quota(cluster, job)):
         with suppress(ApiError):  # its creation reports the error
             admitted = cluster.request("POST", _JOBS.path(job["metadata"]["namespace"]), job, {"dryRun": "All"})
@@ -33,7 +33,7 @@ def defer(cluster: Cluster, job: Obj) -> None:
 
 
 def confirmed(cluster: Cluster, job: Obj) -> Obj:
-    """Return a Job that was just created. If it is deferred and no controller adopts it, it is resumed first."""
+    """Wait for a controller to adopt a new deferred Job, and return the Job. If none does, warn and resume it."""
     if not deferred.resumes_itself(job):
         return job
     give_up = time.monotonic() + ADOPTION_S

@@ -187,7 +187,7 @@ def find_one(cluster: Cluster, versions: dict[kinds.Source, str], kind: str, nam
 
 
 def _plain(cluster: Cluster, kind: str, namespace: str, name: str) -> list[Found]:
-    """Return the first object of this name among `PLAIN` and the groups of pods, or none."""
+    """Find a name among the `PLAIN` kinds, PodGroups and pods grouped by a label; return at most one match."""
     versions = {each: "v1" for each in PLAIN if each.name == kind}
     for source, version in (versions or cluster.run(served(cluster.client.get, pod_groups.POD_GROUPS))).items():
         if obj := cluster.find(source.resource(version).path(namespace, name)):

@@ -17,7 +17,7 @@ GROUPS = (*POD_GROUPS, *LABELLED)
 
 
 def group_name(source: kinds.Source, pod: Obj) -> str | None:
-    """Return the group of one of the `GROUPS` that a pod names."""
+    """Return the name of the pod's group of the kind `source`, one of `GROUPS`; None if the pod names none."""
     labels = mapping(pod, "metadata.labels")
     if source.label:
         return labels.get(source.label)

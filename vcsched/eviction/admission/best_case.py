@@ -41,8 +41,8 @@ class BestCase:
                     self._free[column, task.node.row] += amount
 
     def may_fit(self, job: Job) -> bool:
-        """Return False if the placer finds no way for the job's minimum. It cannot judge pods that are missing or
-        gated, or that may need a possible victim as their neighbour."""
+        """Return False if the job's minimum cannot be placed even with all possible victims gone. Return True if that
+        cannot be judged, as when pods are missing or gated, or may need a victim as their neighbour."""
         ssn = self._ssn
         tasks, wanted = waiting_tasks(ssn, job), pods_wanted(ssn, job)
         if len(tasks) < wanted or any(_seeks_neighbours(task) for task in tasks):

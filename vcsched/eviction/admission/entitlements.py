@@ -60,7 +60,7 @@ class Entitlements:
                     entry.is_given = True  # the fault recurs in the job's own turn, where it is reported
 
     def hint(self, demand: Demand) -> RetryHint:
-        """Return a hint that is met when a demand that has just been refused is accepted."""
+        """Return a retry hint for a refused demand. The hint is met once the queue may reclaim for the demand."""
         key = demand.queue, tuple([task.request for task in demand.tasks]), tuple(demand.minimum.items())
         entry = self._entries.setdefault(key, _Entitlement(demand))
         entry.demand, entry.is_given = demand, False

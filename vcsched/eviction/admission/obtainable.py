@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 
 
 class _InQueue(NamedTuple):
-    """What less important jobs hold, less what admitted jobs still need, when the queue had these sums by column."""
+    """What less important jobs hold minus what admitted jobs still need, and the queue's sums when it was computed."""
 
     amounts: list[float]
     has_victims: bool
@@ -53,7 +53,7 @@ class Obtainable:
         return RetryHint(partial(self._measure, queue, priority, column), needed, ("preempt", queue, priority, column))
 
     def subtract(self, amounts: list[float], job: Job) -> None:
-        """Take what an admitted job still needs off some amounts."""
+        """Subtract the resources that an admitted job still needs from `amounts`, in place."""
         for name, amount in self._ssn.admission_minimum(job).items():
             if name in self._ssn.space.index:
                 amounts[self._ssn.space.index[name]] -= amount
@@ -83,8 +83,8 @@ class Obtainable:
 
 
 def expects_resources(ssn: Session, job: Job) -> bool:
-    """Return whether an admitted job counts against the next ones of its queue. It does not once it has been tried and
-    has found neither nodes nor victims, or a job that can never start would keep the others from evicting."""
+    """Return whether an admitted job's needs are subtracted from what later jobs of its queue can obtain. They are not
+    once it has found neither nodes nor victims: a job that can never start would keep the others from evicting."""
     if job.phase != "Inqueue":
         return False
     if job.key not in ssn.cluster_state.passed_over or job.reserved is not None:

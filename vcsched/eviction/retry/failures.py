@@ -63,7 +63,7 @@ class FailedAttempts:
             self._failures[key] = _Failure(state.changes, _basis(ssn, index, queue), index.position(), pipelined)
 
     def pause(self, key: Hashable) -> None:
-        """Let a recorded attempt stand until the table is emptied: it is too costly to repeat after every change."""
+        """Do not retry a failed attempt until the table is emptied: repeating it after each change is too costly."""
         if key in self._failures:
             self._paused.add(key)
 

@@ -14,14 +14,14 @@ MAX_AGE_S = 5.0
 
 
 class IdleRuns:
-    """The state in which one action last began a complete run. An eviction changes that state."""
+    """Remembers the cluster state at the start of an action's last complete run. Any eviction changes that state."""
 
     def __init__(self) -> None:
         self._basis: Hashable = None
         self._until = 0.0
 
     def repeats(self, ssn: Session, version: Hashable) -> bool:
-        """Return whether a run would repeat the last one. `version` covers the action's own inputs."""
+        """Return whether the action can skip a run: the cluster state and its own inputs (`version`) are unchanged."""
         state = ssn.cluster_state
         basis = state.changes, len(ssn.cache.successors.expected), version
         if basis == self._basis and ssn.steady < self._until and state.uses_caches:

@@ -61,13 +61,13 @@ def deferral_of(ssn: Session, job: Job, statement: Statement, patience_s: float)
 
 
 def _has_overtaken(ssn: Session, victim: Task, waiting: Task) -> bool:
-    """Return whether a pod started while another waited, and owes its work to a minimum run time."""
+    """Return whether `victim` started after `waiting` was created, and has a minimum run time that let it run on."""
     started = victim.pod.status.start_time
     return started is not None and started.timestamp() > waiting.created and min_runtime_s(victim, ssn.queues) > 0
 
 
 def _waiting_since(ssn: Session, queue: Queue, task: Task) -> float:
-    """Return when the queue began to wait. The time starts again once the pod that was deferred first has a node."""
+    """Return since when the queue's reclaims are deferred. The time restarts once the first deferred pod is bound."""
     uid, since = queue.first_deferred
     first = ssn.cluster_state.tasks.get(uid)
     if first is not None and not first.pod.spec.node_name:

@@ -109,7 +109,7 @@ class EvictionCommitter:
 
 
 def _evicting_in_turn(batch: list[tuple[Job, Statement]]) -> set[Job]:
-    """Return the jobs whose queue lost pods earlier in the batch. Sparing those pods could exceed the queue's share."""
+    """Return the jobs whose queue lost pods earlier in the batch. If those are spared, it may exceed its share."""
     jobs: set[Job] = set()
     losers: set[str] = set()
     for job, statement in batch:

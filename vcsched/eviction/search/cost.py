@@ -55,7 +55,7 @@ def rounded(work: float) -> float:
 
 
 class PricedUnit:
-    """Pods of one node that are evicted together, their amounts there, and `Pricing.of` all pods lost with them."""
+    """Pods of one node that are evicted together: the amounts that they free, and `Pricing.of` all pods lost."""
 
     def __init__(self, tasks: list[Task], amounts: Amounts, share: float, since: float) -> None:
         self.tasks = tasks
@@ -73,8 +73,8 @@ class Pricing:
         self._gangs: dict[str, tuple[float, float]] = {}
 
     def of(self, victims: Iterable[Task]) -> tuple[float, float]:
-        """Return the dominant shares of the pods that have started, and the mean minute of their start or checkpoint.
-        The executors of a Spark driver end with it."""
+        """Return the summed dominant shares of the victims that have started, and the share-weighted mean minute of
+        their start or last checkpoint. A Spark driver's executors are included, because they end with it."""
         lost = list(victims)
         lost += [other for task in lost if _is_driver(task) for other in gangs.others(task)]
         shares = minutes = 0.0
@@ -121,8 +121,8 @@ def priorities_of(task: Task) -> tuple[float, int]:
 
 
 def cheapest_on(ssn: Session, node: Node, request: Request, victims: Iterable[Task]) -> tuple[Loss, list[Task]] | None:
-    """Return the cheapest of a node's victims that free enough for a request, judged by amounts alone, and their cost.
-    None if amounts are not what the node lacks, or if all victims are not enough."""
+    """Return the cost and a cheap set of victims that make a request fit a node, judged by resource amounts only.
+    Return None if the node already has enough free resources, or if evicting all victims would not free enough."""
     future = ssn.node_table.cells.future
     short = minus(dict(request.items), {column: future[column][node.row] for column, _ in request.items})
     units = Pricing(ssn).units(victims) if short else []

@@ -1,4 +1,4 @@
-"""Chooses offers that together cover a shortfall of several resources, at a low cost."""
+"""Picks a cheap set of victims to free missing resources. An *offer* is one victim's cost and the amounts it frees."""
 
 from __future__ import annotations
 
@@ -10,10 +10,10 @@ Amounts = dict[int, float]  # by resource column
 
 
 def cheapest_cover(offers: list[tuple[float, Amounts]], short: Amounts) -> list[int]:
-    """Return the positions of offers, each a cost and amounts, that cover a shortfall cheaply; none if all do not.
+    """Return the indexes of a cheap set of offers that together free the amounts `short`; [] if no set does.
 
-    Offers are taken by their cost for the part of the shortfall that they cover. Before each step, the cheapest offer
-    that would cover all the rest is noted as an alternative.
+    Each greedy step takes the offer with the lowest cost per fraction of the shortfall that it frees. Before each step,
+    every offer that would free all the rest is tried as the last one, and the cheapest complete set wins.
     """
     taken: list[int] = []
     best: tuple[float, list[int]] = inf, []
@@ -44,7 +44,7 @@ def _without_needless(offers: list[tuple[float, Amounts]], taken: list[int], sho
 
 
 def covered(amounts: Amounts, short: Amounts) -> float:
-    """Return the sum of the fractions of a shortfall that some amounts cover."""
+    """Return the fraction of each missing resource that `amounts` frees, summed: 2 of 4 CPUs and 1 of 1 GPU is 1.5."""
     return sum([min(1.0, amounts.get(column, 0.0) / amount) for column, amount in short.items()])
 
 

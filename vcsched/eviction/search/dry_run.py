@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 
 
 class Eviction:
-    """The result of a dry run: the node for the task, and the victims. `kind` is that of a lone victim in the index."""
+    """The result of a dry run: the task's node and the victims. `kind` is a lone victim's, as in `index.Victim`."""
 
     def __init__(self, node: Node, units: list[Unit]) -> None:
         self.node = node
@@ -35,7 +35,7 @@ class Eviction:
         self.kind = 0
 
     def apply(self, ctx: PreemptionContext, parent: Statement) -> bool:
-        """Repeat a dry run that was undone, and add its operations to `parent`. Returns False if a ledger refuses."""
+        """Redo the evictions and pipeline the task, under `parent`. Return False if the task cannot be pipelined."""
         statement = ctx.ssn.statement()
         for unit in self.units:
             for victim in unit:
@@ -50,10 +50,10 @@ class Eviction:
 def evict_on_node(
     ctx: PreemptionContext, node: Node, allowed: Sequence[Task], trial: Statement, limit: Iterable[Task] | None = None
 ) -> Eviction | None:
-    """Evict among the allowed pods of a node until the task fits, and pipeline it. On failure `trial` is rolled back.
+    """Evict `allowed` pods of a node until the task fits, and pipeline it. On failure `trial` is rolled back.
 
-    If the task's queue is at a limit, the victims on the node count against that too. Only what they leave missing is
-    taken from `limit`, and the reprieve considers all victims together.
+    If the task's queue is at a limit, `limit` has the pods on any node that count against it. They are evicted only if
+    the victims on this node do not bring the queue under the limit. The reprieve considers all victims together.
     """
     ssn, ask = ctx.ssn, ctx.ask
     assert ask.queue is not None

@@ -26,7 +26,7 @@ def may_grow(ssn: Session, job: Job) -> bool:
 
 
 def has_parts(ssn: Session, job: Job) -> bool:
-    """Return whether a job has sub-groups or a topology, so that only the gang placer can judge its pods."""
+    """Return whether a job has sub-groups or a topology, so that only the gang placer can tell if its pods fit."""
     return bool(job.policies) or ssn.topology.layout(job) is not None
 
 

@@ -32,8 +32,8 @@ class IdleHolds:
         self._holds: dict[Job, list[Op]] | None = None
 
     def give_way(self, job: Job, statement: Statement) -> bool:
-        """End the holds that a job could reclaim, for about as many pods as it has victims, and undo its statement.
-        Return whether the job must plan again; fewer holds are left each time."""
+        """Undo a job's planned evictions, and instead end other jobs' holds for about as many pods as it had victims.
+        Return True if a hold was ended and the job must plan again; fewer holds are left each time."""
         ssn = self._ssn
         if self._holds is None:
             self._holds = _idle_holds(ssn.journal[: self._earlier])
@@ -75,7 +75,7 @@ def _idle_holds(journal: list[Op]) -> dict[Job, list[Op]]:
 
 
 def _is_idle(job: Job, ops: list[Op]) -> bool:
-    """Return whether no running pod of a reclaimable job depends on these holds."""
+    """Return whether a job's holds may be ended: its queue is reclaimable, and they complete no running gang."""
     running = readiness.holding(job.counts) + readiness.waiting(job.counts) - len(ops)
     return job.queue is not None and job.queue.reclaimable and not 0 < running < job.min_available
 

@@ -104,7 +104,7 @@ class VictimIndex:
     # ------------------------------------------------------------------ upkeep
 
     def invalidate(self, rows: Collection[int]) -> None:
-        """Mark rows whose victims may have changed for good."""
+        """Mark rows as outdated after a lasting change of their victims, so that failed searches are retried there."""
         self._mark(rows)
         self.log.rows.extend(rows)
 
@@ -168,10 +168,8 @@ class VictimIndex:
         return True
 
     def gang_size(self, task: Task) -> int:
-        """Return how many pods are lost with this one because its gang cannot spare it; 0 if the gang can.
-
-        Under `singlePodVictims` the rest of the gang stays, but such a pod still comes after those that are spared.
-        """
+        """Return how many pods are lost with this one because its gang cannot spare it; 0 if the gang can. Under
+        `singlePodVictims` the gang stays, but the result is 2, so that the pod still sorts after the spare ones."""
         if not gangs.breaks(task):
             return 0
         return gangs.loss(task) if self._whole_gangs else 2
@@ -184,7 +182,6 @@ class VictimIndex:
             self._write(list(self._groups))
 
     def _write(self, rows: list[int]) -> None:
-        """Add up the groups of these rows into the arrays."""
         if new := [row for row in rows if row not in self._places]:
             self._places.update(zip(new, range(len(self._rows), len(self._rows) + len(new)), strict=True))
             self._rows = np.concatenate((self._rows, new))
@@ -225,14 +222,14 @@ class VictimIndex:
         return not any(self._groups.values())
 
     def could_fit(self, ssn: Session, ask: Ask, kinds: int) -> bool:
-        """Return whether the task could fit a node if the victims of the first kinds were evicted from it."""
+        """Return whether the task could fit some node after evicting the victims whose kind is below `kinds`."""
         return len(self.possible_rows(ssn, ask, kinds)) > 0
 
     def possible_rows(self, ssn: Session, ask: Ask, kinds: int) -> IntArray:
-        """Return the rows that the task could fit without the victims of the first kinds. If there is one, the rows
-        that have not been read yet are included.
+        """Return the node rows that the task could fit after evicting the victims whose kind is below `kinds`.
 
-        The answer is cached by shape until a row of the index or the cluster state changes.
+        Once one such row is found, outdated rows are included without being read. The result is cached by shape until a
+        row of the index or the cluster state changes.
         """
         if self._fits_at != self._state.changes or not self._state.uses_caches:
             self._fits_at = self._state.changes
@@ -252,18 +249,18 @@ class VictimIndex:
         return fits
 
     def rows_that_could_fit(self, request: Request, kinds: int) -> IntArray:
-        """Return the rows that the request would fit without the victims of the first kinds. Call `read_all` first."""
+        """Return the rows that fit the request without their victims of a kind below `kinds`. Call `read_all` first."""
         return self._rows[self._with_enough(request, kinds)]
 
     def rows_with_victims(self, kinds: int) -> IntArray:
-        """Return the rows that have a victim of the first kinds. Call `read_all` first."""
+        """Return the rows that have a victim whose kind is below `kinds`. Call `read_all` first."""
         if not len(self._rows):
             return self._rows
         return self._rows[self._sums[_ALL, kinds * len(self._steps) - 1, PODS, : len(self._rows)] > 0]
 
     def free_by_level(self, kinds: int) -> list[FloatArray]:
-        """Return, for each level of the first kinds, what would be free without the victims up to that level, by
-        resource and row. Call `read_all` first."""
+        """Return one array (resource by node row) for each level whose kind is below `kinds`: what would be free after
+        evicting all victims up to that level. Call `read_all` first."""
         future = self._state.nodes.future[: self._sums.shape[2], : self._state.nodes.n]
         free: list[FloatArray] = []
         for held in self._sums[_ALL, : kinds * len(self._steps), :, : len(self._rows)]:
@@ -341,7 +338,7 @@ class VictimIndex:
                 return
 
     def _with_enough(self, request: Request, kinds: int) -> IntArray:
-        """Return the up-to-date places that have a victim, and enough resources without their victims."""
+        """Return the array positions of the up-to-date nodes that have victims and fit the request without them."""
         if not len(self._rows):
             return self._rows
         held, future = self._sums[_ALL, kinds * len(self._steps) - 1, :, : len(self._rows)], self._state.nodes.future
@@ -351,7 +348,6 @@ class VictimIndex:
         return enough.nonzero()[0]
 
     def _outdated_for(self, request: Request) -> IntArray:
-        """Return the outdated rows that are large enough for the request."""
         rows: IntArray = self._outdated.nonzero()[0]
         for column, amount in request.items if len(rows) else ():
             rows = rows[self._state.nodes.alloc[column].take(rows) > amount - 2 * EPSILON]
@@ -406,7 +402,7 @@ class Bounds:
             self._shortfalls.append((PODS, np.zeros(len(places))))
 
     def highest_priority(self) -> FloatArray:
-        """Return the lowest priority up to which the victims hold enough."""
+        """Return, for each node, a lower bound on the priority of the most important victim that is needed."""
         count = len(self._steps)
         too_small = np.zeros((count, len(self._places)), dtype=np.bool_)
         for column, shortfall in self._shortfalls if count > 1 else ():
@@ -421,7 +417,7 @@ class Bounds:
         return self._index._work.least(ssn, self.rows, self._shortfalls, self._index.victims_on)
 
     def level_of_one(self) -> IntArray:
-        """Return the first level at which one pod that its gang can spare may be enough; `levels` if there is none."""
+        """Return, per node, the first level at which one pod that its gang can spare may be enough; else `levels`."""
         return self._first_level(_LARGEST)
 
     def level_of_several(self) -> IntArray:

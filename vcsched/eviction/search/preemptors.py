@@ -30,12 +30,11 @@ EquivalenceClass = list["Job"]
 
 
 def is_starving(ssn: Session, job: Job) -> bool:
-    """Return whether a job has pending pods, may be placed, and is below what the plugins let it evict for."""
+    """Return whether pods may be evicted for a job now, and the plugins consider the job starving."""
     return _may_evict(ssn, job) and ssn.job_starving(job)
 
 
 def _is_growing(ssn: Session, job: Job) -> bool:
-    """Return whether a job has its minimum, and may evict for further pods."""
     return job.has_started() and may_grow(ssn, job) and _may_evict(ssn, job)
 
 
@@ -141,7 +140,8 @@ class PreemptorQueue:
         self.members: list[Job] = []
 
     def add(self, jobs: EquivalenceClass) -> None:
-        """Add a class. One that holds nothing cannot change before its queue's turn, so it is examined only then."""
+        """Add an equivalence class. If its jobs have only pending pods, they cannot change before their queue's turn,
+        so examining them is put off until then."""
         if self._key is not None and jobs[0].is_all_pending():
             self._deferred.append(jobs)
             return

@@ -96,7 +96,7 @@ class ReferencePreempt(_Reference):
         return False
 
     def exchange(self, task: Task, rules: VictimRules) -> bool:
-        """Evict for one task under other rules, and commit whether or not its job can then start."""
+        """Evict pods of the task's own job for it, and commit even if the job still cannot start."""
         assert task.job is not None
         statement = self._place_under(task, rules)
         if not statement:

@@ -83,8 +83,8 @@ def _spare_in_place(ssn: Session, statement: Statement, action: str, entitled: C
 
 
 def _spare_by_moving(ssn: Session, statement: Statement, action: str, entitled: Container[Job | None]) -> bool:
-    """Undo the evictions whose pipelined tasks also fit what is left on other nodes, and keep the minimum of an elastic
-    job where that fits. The tasks of a job with a topology stay where the gang placer has put them."""
+    """Spare more victims by moving pipelined tasks to other nodes, or spare just the minimum of an evicted elastic job.
+    Tasks of a job with a topology are not moved. Return False if a task has lost its node in the process."""
     units, pipelined = _units(statement, action), _pipelined(statement)
     cores = [core for unit in units if len(unit) > 1 for core in _cores(ssn, unit)]
     if len(units) < 2 and not cores:
@@ -113,8 +113,8 @@ def _spare_by_moving(ssn: Session, statement: Statement, action: str, entitled: 
 
 
 def _repackings(ssn: Session, pipelined: list[_Pipelined], movable: set[Job]) -> list[list[_Pipelined]]:
-    """Return all movable tasks, largest first, if they are few and differ. A small one may have taken the only place
-    of a large one."""
+    """Return one more attempt: moving all movable tasks, largest first, since a small one may have taken the only node
+    that fits a large one. Return [] if there are too many tasks, or all have the same request."""
     tasks = [each for each in pipelined if each.task.job in movable]
     if len(tasks) > MOST_REPACKED or len({each.task.form.request for each in tasks}) < 2:
         return []
@@ -152,7 +152,7 @@ def _spare_with(
 
 
 def _cores(ssn: Session, gang: list[tuple[Task, str]]) -> list[list[tuple[Task, str]]]:
-    """Return some sets of an evicted gang's pods with which it would keep its minimum."""
+    """Return up to `MOST_CORES` subsets of a gang's evicted pods; sparing any one subset keeps its minimum."""
     job = gang[0][0].job
     if job is None or job.is_indivisible() or job.role_minimum or job.policies or partition_of(ssn, gang[0][0]):
         return []
@@ -186,8 +186,8 @@ def _move(ssn: Session, statement: Statement, withdrawn: list[_Pipelined], rows:
 
 
 def _beside_reserver(ssn: Session, task: Task, moving: list[_Pipelined]) -> Node | None:
-    """Return a node for a task among those that other moving jobs have reserved. They get all that they need in the
-    same statement, so their reservations do not apply."""
+    """Return a node that fits the task and is reserved for another job in `moving`, or None. That job gets all it needs
+    in the same statement, so its reservation need not be respected."""
     for job in dict.fromkeys([each.task.job for each in moving]):
         if job is not None and job is not task.job and job.reserved is not None:
             for name in job.reserved.nodes:
@@ -226,9 +226,9 @@ def _is_room_left(ssn: Session, unit: list[tuple[Task, str]]) -> bool:
 def _first_displaced(
     ssn: Session, statement: Statement, pipelined: list[_Pipelined], entitled: Container[Job | None]
 ) -> list[_Pipelined]:
-    """Pipeline the tasks again, one after the other, until one no longer fits its node or its queue's limit. Returns
-    the tasks that are left withdrawn. Those that may share a claim are withdrawn together, or each would keep its
-    devices or volumes for the others."""
+    """Withdraw each pipelined task and pipeline it again. At the first that no longer fits its node or queue, stop and
+    return the tasks left withdrawn; [] if all fit. Tasks that may share a claim are withdrawn together, or each would
+    keep the claim's devices or volumes allocated for the others."""
     tied = [each for each in pipelined if any(kind.ties(each.task) for kind in each.task.held)]
     for group in [tied, *[[each] for each in pipelined if not tied or each not in tied]]:
         for placement in reversed(group):

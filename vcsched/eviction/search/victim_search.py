@@ -211,14 +211,14 @@ class VictimSearch:
             self._failed.add(self.ssn, job)
 
     def _conclude(self, statement: Statement, job: Job, *, is_reprieved: bool = False) -> bool:
-        """Add the further pods of a job that has its minimum with this statement. Returns whether it is kept."""
+        """Add pods above the minimum if the job can start, then settle the statement. Return whether it is kept."""
         mark = statement.mark()
         if self._further and self.ssn.job_pipelined(job):
             self._grow(job, statement)
         return self._committer.settle(statement, job, is_reprieved=is_reprieved and mark == statement.mark())
 
     def _grow(self, job: Job, statement: Statement) -> None:
-        """Pipeline further pods. Each is entitled, and deferred, as a job of its own would be."""
+        """Pipeline pods above the job's minimum. Like a new job, each must be entitled to evict and may be deferred."""
         if job not in self._further_pods:
             self._further_pods[job] = FurtherPods(self.ssn, job)
         pods, left = self._further_pods[job], self._further
@@ -274,7 +274,7 @@ class VictimSearch:
         return self.ssn.eviction_policy.preempt_spares and any(is_so(task) for is_so in self.ssn.limited_by_node)
 
     def exchange(self, task: Task, rules: VictimRules) -> bool:
-        """Evict for one task under other rules, and commit if its job is then pipelined. Returns whether it is."""
+        """Evict pods of the task's own job for it. Commit and return True only if the job can then start."""
         assert task.job is not None
         return self._committer.settle(self._place_under(task, rules), task.job)
 
@@ -307,7 +307,7 @@ class VictimSearch:
         return rules.holds_free_resources and not ssn.search.full.is_kept_from(ask)
 
     def _finds_all_reserved(self, ask: Ask, rows: IntArray) -> bool:
-        """Return whether a job's only pod lacks nothing but a node, and these rows and the free ones are reserved."""
+        """Return whether a one-pod job is at no queue limit, but others have reserved `rows` and all free nodes."""
         reserved_against, job = self.ssn.reserved_against, ask.task.job
         if reserved_against is None or job is None or len(job.tasks) > 1:
             return False
@@ -412,8 +412,8 @@ class VictimSearch:
             ctx.exclude_pods_like(rival)
 
     def _node_after(self, ask: Ask, victims: list[Unit]) -> Node | None:
-        """Return a node for a task that has evicted under a limit. Where guarantees keep nodes idle, it takes the place
-        of its victims if it can, so that those nodes stay whole."""
+        """Return a node for a task after evictions that brought its queue under a limit. If guarantees keep nodes idle,
+        prefer the victims' nodes, so that the idle nodes stay completely free."""
         if self.ssn.set_preemptor is None or not victims:
             return self.free_node(ask)
         freed = NodeSet(sorted({task.node.row for unit in victims for task in unit if task.node is not None}))
@@ -471,8 +471,8 @@ class VictimSearch:
     def _improved(
         self, ctx: PreemptionContext, candidate: Candidate, limit: Iterable[Task] | None, found: Eviction, cost: Cost
     ) -> tuple[Eviction, Cost]:
-        """Return a node's plan and its cost, or a cheaper plan, which the eviction order alone can miss if the victims
-        differ in size."""
+        """Return `found` and its cost, or a cheaper set of victims on the same node. Evicting in the usual order can
+        miss the cheapest set if the victims differ in size."""
         cheapest, trial = _least_loss(ctx, candidate), self.ssn.statement()
         if cheapest is None or cheapest[0] >= cost[:2]:
             return found, cost

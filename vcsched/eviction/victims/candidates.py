@@ -139,12 +139,11 @@ class PreemptionContext:
         return self.vote(self._evictor, candidates)
 
     def allows(self, task: Task) -> bool:
-        """Return whether the plugins allow a pod that is a `unit` by itself. In the gang actions `unit` has already
-        asked them, because a plugin of any tier may refuse."""
+        """Return whether the plugins allow evicting this single pod. Always True in the gang actions, where `unit` has
+        already asked them, because a plugin of any tier may refuse."""
         return self._is_for_gangs or bool(self.vote(self._evictor, [task]))
 
     def _sorted(self, tasks: Iterable[Task]) -> list[Task]:
-        """Return the pods in their current eviction order."""
         tasks = list(tasks)
         if self.ssn.eviction_policy.protects and len({task.job.queue for task in tasks if task.job is not None}) == 1:
             by_keys = victim_order.first_to_last(self.ssn, self.ask.task, tasks)
@@ -189,7 +188,7 @@ class PreemptionContext:
         return sorted(tasks, key=lambda task: (costs[task.job_key], _loss(task, self.ask.task)))
 
     def goes_below_share(self, victims: Sequence[Task]) -> bool:
-        """Return whether a queue would be down to its share before the last of these pods is evicted."""
+        """Return whether evicting all these pods would take more from a queue than it holds beyond its share."""
         return not all_go(self.ssn, knows_shares, self.ask.task, victims)
 
     def _sparing(self, tasks: list[Task]) -> list[Task]:
@@ -257,7 +256,7 @@ def rows_to_try(ssn: Session, ask: Ask, *, are_all: bool) -> IntArray:
 
 
 def by_preference(ssn: Session, rows: IntArray) -> list[IntArray]:
-    """Return the rows in groups that are tried one after the other: with soft sharding, the own shard first."""
+    """Split node rows into groups to try in order: with soft sharding, this scheduler's shard and then the rest."""
     preferred = ssn.preferred_nodes
     return [rows] if preferred is None else [rows[preferred[rows]], rows[~preferred[rows]]]
 

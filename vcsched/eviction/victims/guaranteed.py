@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 
 def is_guaranteed(cache: SchedulerCache, usable: Usable, gang: Sequence[Task], reclaimer: Task | None) -> bool:
-    """Return whether a gang stays, because its queue would fall below its guarantee without it."""
+    """Return whether a gang is protected from reclaim, because its queue would fall below its guarantee without it."""
     queue = gang[0].job.queue if gang[0].job is not None else None
     if queue is None or (reclaimer is not None and _has_lent_guarantee(cache, reclaimer)):
         return False
@@ -32,7 +32,7 @@ def is_guaranteed(cache: SchedulerCache, usable: Usable, gang: Sequence[Task], r
 
 
 def _has_lent_guarantee(cache: SchedulerCache, task: Task) -> bool:
-    """Return whether a pod's gang is within a guarantee that was not kept free, because its pool scales."""
+    """Return whether a pod's gang fits its queue's guarantee, which was not kept free since its nodes autoscale."""
     state, job = cache.cluster_state, task.job
     if job is None or job.queue is None or not cache.autoscaler.adds_nodes_for(task):
         return False

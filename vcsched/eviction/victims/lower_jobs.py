@@ -143,8 +143,8 @@ class LowerJobs:
         return not self._is_vetoed[queue]
 
     def possible_preemptors(self, queue: Queue, jobs: Iterable[Job]) -> list[Job]:
-        """Return those of the jobs that are more important than a running job of their queue that could lose a pod,
-        or that could lose a pod to themselves."""
+        """Return the jobs that may preempt: those with a higher priority than some running, preemptable job of the
+        queue, and those that are preemptable themselves, since they may replace one of their own pods."""
         losers = self._losers.get(queue)
         if not losers:
             return []

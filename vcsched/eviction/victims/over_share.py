@@ -107,7 +107,7 @@ class OverShare(VictimIndex):
                     self.invalidate(new)
 
     def kinds_for(self, ask: Ask) -> int:
-        """Return how many kinds the task may take. OWED pods do not go to a queue that would exceed its share."""
+        """Return the first kind that the task may not evict: OWED if its queue would exceed its share, else KEPT."""
         return OWED if self.would_exceed_share(ask) else KEPT
 
     def would_exceed_share(self, ask: Ask) -> bool:
@@ -143,7 +143,7 @@ class OverShare(VictimIndex):
         return super().changed_since(position)
 
     def _log_gains(self) -> None:
-        """Log the nodes of queues that have gained resources: they may give more pods, though of the same kinds."""
+        """Add to `log` the nodes of queues whose usage has grown, since more of their pods may now be reclaimed."""
         for queue in self._unlogged:
             if any(kind != KEPT for kind, _ in self._indexed.get(queue, {}).values()):
                 self.log.rows.extend(rows_of(queue.jobs.values()))

@@ -32,22 +32,22 @@ def weighs_queues(traits: VictimPolicyTraits) -> bool:
 
 
 def limits_go_by_amounts(ssn: Session) -> bool:
-    """Return whether tasks with equal signatures get equal answers about their queue's limit. That is not known of a
-    plugin that neither computes shares nor adds to the signature; it might decide by a pod's name."""
+    """Return whether one task's result of the queue limit check also holds for tasks with an equal signature. False if
+    a plugin in that check neither computes shares nor adds to the signature: it might decide by pod name."""
     entries = [entry for entry in ssn.allocatable.registered if entry.plugin not in ssn.allocatable.alike]
     entries += ssn.simulate_allocatable.registered
     return all(knows_shares(ssn.reclaimable.traits(entry)) for entry in entries)
 
 
 def share_lets_go(ssn: Session, reclaimer: Task, victim: Task) -> bool:
-    """Return whether all plugins that know shares allow this one victim now."""
+    """Return whether every plugin that computes queue shares allows `reclaimer` to evict `victim` now."""
     return all_go(ssn, knows_shares, reclaimer, [victim])
 
 
 def all_go(
     ssn: Session, is_asked: Callable[[VictimPolicyTraits], bool], reclaimer: Task, tasks: Sequence[Task]
 ) -> bool:
-    """Return whether each plugin that `is_asked` selects allows all of the victims together."""
+    """Return whether each reclaim plugin whose traits satisfy `is_asked` allows evicting all `tasks` together."""
     voters = ssn.reclaimable
     for entry in voters.registered:
         if is_asked(voters.traits(entry)):
@@ -88,8 +88,8 @@ def may_take(ssn: Session, ask: Ask, victim: Task) -> bool:
 
 
 def under_limit(ssn: Session, ask: Ask) -> Limit | None:
-    """Return the limit that holds the task back, if there is one and a plugin describes it. If other plugins have a
-    say too, every resource is assumed to count against it."""
+    """Return the queue limit that blocks the task, as queues and resources; None if there is none or no plugin
+    describes it. If a plugin checks limits without describing them, all resources are assumed to be limited."""
     if ask.queue is None or may_hold(ssn, ask.queue, ask.task):
         return None
     found = ssn.reclaimable.limits(ask.queue, ask.task)
@@ -106,8 +106,8 @@ def under_limit(ssn: Session, ask: Ask) -> Limit | None:
 
 
 def predictors(ssn: Session) -> list[TakesBack]:
-    """Return the plugins' predictions of `is_claimed_back`, all of which must agree. The list is empty if a plugin
-    that has a say makes no prediction; then only a dry run tells."""
+    """Return the plugins' functions that predict `is_claimed_back` without a dry run; all of them must agree. Return []
+    if a plugin that takes part in that decision has no such function."""
     traits = {entry.plugin: ssn.reclaimable.traits(entry) for entry in ssn.reclaimable.registered}
     weighing = {plugin: each.takes_back for plugin, each in traits.items() if each.weighs_queues}
     found = [takes_back for takes_back in weighing.values() if takes_back is not None]

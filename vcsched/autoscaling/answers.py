@@ -60,8 +60,8 @@ class Answers:
 
 
 def has_silent_order(ssn: Session, state: ScaleUp) -> bool:
-    """Return whether a node boots for a job that asks again because its pool has room. Karpenter reports no further
-    purchase for a pod within two minutes."""
+    """Return whether a job is asking again because its pool has room, and a pool that suits it has begun to boot a node
+    since. That counts as an order, because Karpenter reports no second purchase for a pod within two minutes."""
     if not state.has_new_chance or state.task is None:
         return False
     booting = ssn.cache.autoscaler.pools_booting_since(state.asked_at)

@@ -35,7 +35,7 @@ LOSES_NODE: Final = "which is about to lose a node"
 
 
 class Demand(NamedTuple):
-    """Pods that count on free slots `until` a steady time. `domains` has each pod's value of `label`, or ""."""
+    """Pods for which free slots are held `until` a steady time. `domains` maps each to its `label` value, or ""."""
 
     domains: dict[Task, str]
     label: str
@@ -114,7 +114,7 @@ class Arrivals:
         return fitting
 
     def _respected(self, ask: Ask) -> int:
-        """Return how many holds count for a pod: none if it completes a running gang, or has a nominated node."""
+        """Return how many holds, from the first, a pod must respect; 0 if it is nominated or its gang partly bound."""
         if ask.job is not None and (ask.job.partially_bound or nominated_node_name(ask.task)):
             return 0
         return self._before.get(ask.job, len(self._holds))
@@ -132,14 +132,14 @@ class Arrivals:
         return RetryHint(partial(self._room, ask.request, openings), 1.0, (REASON, openings))
 
     def _room(self, request: Request, openings: Openings) -> float:
-        """Return an upper bound of the slots that all holds leave."""
+        """Return an upper bound on how many pods with this request fit the nodes beside all holds."""
         if (room := openings.room()) in (0.0, inf) or not self._holds:
             return room
         closed = self._closed(request, len(self._holds))
         return float(sum([pods for row, pods in openings.rows.items() if not closed[row]]))
 
     def _closed(self, request: Request, count: int, ignored: tuple[Job, ...] = ()) -> BoolArray:
-        """Return by node row whether the first `count` holds leave too little for a request."""
+        """Return a mask of the nodes on which the first `count` holds leave too little for a pod with this request."""
         table = self._ssn.node_table
         held = np.zeros((table.n, self._ssn.space.width))
         for job, hold in islice(self._holds.items(), count):

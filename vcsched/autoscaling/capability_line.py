@@ -64,7 +64,7 @@ class CapabilityLine:
                 del self._lines[kind]
 
     def open(self, plugin: Plugin, ssn: Session, awaiting: dict[Job, ScaleUp]) -> None:
-        """Give the next jobs their turn, and register the limit that holds capability for them and `awaiting`."""
+        """Let the next jobs ask for nodes, and keep other pods from the capability that they and `awaiting` need."""
         self._ssn, self._held, self._called = ssn, {}, set()
         self._holders, self._placed, self._is_open = {}, 0, True
         if self._lines and self._changes != ssn.cluster_state.changes:
@@ -87,7 +87,7 @@ class CapabilityLine:
         return any(amount > self._left(job.queue_name, priority, column) for column, amount in state.amounts)
 
     def _call_next(self) -> None:
-        """Divide what is left of the capabilities in the order of jobs."""
+        """Let the jobs in line ask for nodes, in job order, as far as the unused capabilities cover their pods."""
         ssn, waiting = self._ssn, orders.job_queue(self._ssn)
         unasked = {queue: ssn.node_requests.unasked(ssn, queue) for queue in {kind.queue for kind in self._lines}}
         for kind, line in self._lines.items():
@@ -127,7 +127,7 @@ class CapabilityLine:
         return inf if has_turn else float(job.priority)
 
     def _left(self, queue: str, priority: float, column: int) -> float:
-        """Return what the holds leave of the capabilities over a queue, or infinity if no hold counts."""
+        """Return the least that a queue's capabilities have left after holds of at least `priority`; inf if none."""
         if priority == inf or not self._is_open:
             return inf
         placed, left = self._ssn.placed, inf

@@ -36,15 +36,15 @@ def rivals_of(state: ScaleUp, states: dict[Job, ScaleUp]) -> Iterator[tuple[Job,
 
 
 def is_behind_arrivals(state: ScaleUp, gangs: list[tuple[Job, ScaleUp]]) -> bool:
-    """Return whether a job has no order yet, and one of these gangs holds nodes which the job might use."""
+    """Return whether no node is ordered for a job yet, while one of `gangs` holds nodes that the job might use."""
     return not state.is_confirmed and any(
         theirs.fitting > 0 and theirs.awaits and compete(state.task, theirs.task) for _, theirs in gangs
     )
 
 
 def new_turns(states: dict[Job, ScaleUp], at_maximum: list[Task], steady: float) -> list[Job]:
-    """Return the denied jobs that might get nodes, followed by the refused jobs that keep asking. The list is empty
-    unless there are both. The pods `at_maximum` have found their pools full."""
+    """Return the jobs that a capability kept from asking and that might get nodes, then those that keep asking after
+    the autoscaler refused them; [] unless there are both. `at_maximum` are pods whose pools were found full."""
     resting = [(job, state, state.task) for job, state in states.items() if state.task and not state.is_open]
     refused = {job: task.form for job, state, task in resting if state.keeps_asking}
     denied = {job: task for job, state, task in resting if state.is_denied and not state.pause.lasts(steady)}

@@ -85,8 +85,9 @@ def has_one_size(pool: NodePool) -> bool:
 
 
 class Ceiling:
-    """How many of a job's `pods` like `task` the nodes could hold if they were empty and the pools at their limits.
-    `slots` counts by row for the present nodes, and `likely` adds new nodes of the sizes seen so far."""
+    """An estimate of how many pods like `task` the cluster could hold when empty; the job needs `pods` of them. `slots`
+    has the count for each present node. `likely` is the total once the pools have grown to their limits with nodes of
+    the sizes seen so far."""
 
     def __init__(self, cache: SchedulerCache, usable: Usable, job: Job, task: Task, pods: int) -> None:
         self._cache, self.task, self.pods, table = cache, task, pods, cache.cluster_state.nodes

@@ -55,7 +55,8 @@ def forget_outdated_failure(ssn: Session, job: Job, state: ScaleUp) -> None:
 
 
 def _freed_domain(peaks: dict[str, tuple[float, float]], room: Room, pods: int) -> str | None:
-    """Update the peaks of a full pool, and return a domain that could buy enough again since pods have left it."""
+    """Return a domain of a full pool whose use has fallen so far that it could buy nodes for `pods` pods, or None. Also
+    updates `peaks`: by domain, the largest capacity and the highest use seen, both in pods."""
     for domain in sorted({*peaks, *room.capacity}):
         size, most_used = peaks.get(domain, (0.0, 0.0))
         size, used = max(size, room.capacity.get(domain, 0.0)), room.used(domain)
@@ -86,7 +87,7 @@ def _domain_with_room(state: ScaleUp, room: Room, steady: float) -> str | None:
 
 
 def _could_buy(room: Room, domain: str, size: float, pods: int) -> bool:
-    """Return whether a domain lacks nodes for these pods, and would hold them at its full size."""
+    """Return whether `pods` more pods do not fit a domain now, but would if it grew to a capacity of `size` pods."""
     return size - room.used(domain) >= pods > room.free.get(domain, 0.0)
 
 
@@ -110,7 +111,7 @@ def leaves_spare_nodes(ssn: Session, state: ScaleUp) -> bool:
 
 
 def refused_guarantees(ssn: Session, job: Job, state: ScaleUp, room: Room) -> list[int]:
-    """Return the columns in which a job that would fit the nodes is within its queue's guarantee."""
+    """Return the resource columns in which a job fits its queue's guarantee; [] if even empty nodes are too few."""
     if job.queue is None or state.task is None or sum(room.capacity.values()) < state.pods:
         return []
     return ssn.queue_table.guaranteed_columns(job.queue.row, state.task.request.items, state.pods)

@@ -36,7 +36,7 @@ class Replacements:
         self._ranks: dict[Job, dict[str, _Rank]] = {}  # by uid
 
     def demands(self, steady: float) -> dict[Job, Demand]:
-        """Return the ranks that still ask, for which free slots are held."""
+        """Return, by job, the pods on leaving nodes whose node requests have not expired. Slots are held for them."""
         found = {}
         for job, ranks in self._ranks.items():
             if job.attached and (asking := [rank for rank in ranks.values() if rank.until > steady]):

@@ -226,15 +226,14 @@ class ScaleUps:
             self._expect(state)
 
     def _pass_turns(self) -> None:
-        """Have denied jobs judged before the refused jobs that keep asking for other nodes. The refused jobs would
-        otherwise fill a capability for ever."""
+        """Have jobs that a capability kept from asking judged before those that keep asking after the autoscaler
+        refused them. The requests of the refused jobs would otherwise fill the capability for ever."""
         self._has_stopped, touched = False, self._ssn.cluster_state.touched
         for job in new_turns(self._states, self._at_maximum, self._ssn.steady):
             touched.pop(job.key, None)
             touched[job.key] = job
 
     def _observe(self, job: Job, state: ScaleUp, room: Room) -> None:
-        """Follow the nodes that come and go during an attempt or a pause."""
         if not state.is_open:
             follow_pause(self._ssn, job, state, room)
         elif not state.is_confirmed and (room.newest >= state.asked_at or has_silent_order(self._ssn, state)):
@@ -353,7 +352,8 @@ class ScaleUps:
         )
 
     def _asks(self, job: Job, state: ScaleUp) -> bool:
-        """Return whether a job asks for nodes. Its reservation would be useless if others bought the drained nodes."""
+        """Return whether a job asks for nodes now. A job with a reservation may ask even after a failed attempt,
+        because the reservation would be useless if other jobs bought the drained nodes."""
         if state.is_open or state.keeps_asking:
             return True
         if job.reserved is None or state.task is None or not state.cause or state.is_unhelped or state.is_denied:

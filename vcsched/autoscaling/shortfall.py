@@ -58,7 +58,8 @@ def _label(part: GangPart) -> str:
 def requests_in_place(
     ssn: Session, job: Job, tasks: list[Task], label: str, homes: dict[Task, str]
 ) -> list[NodeRequest]:
-    """Return the requests for pods that have a node, each within its domain from `domains_of`."""
+    """Return a node request for each of `tasks`, which already have nodes, if a request pod can stand for it. If
+    `homes` names a domain for the pod, the requested node must have that value of `label`; see `domains_of`."""
     return [
         request_for(ssn, job, task, [Requirement(label, IN, (homes[task],))] if homes.get(task) else [])
         for task in tasks
@@ -159,7 +160,7 @@ class Shortfall:
         return [requirement(keys.NODE_GROUP, IN, [group for group in groups if group])]
 
     def _count_types(self) -> None:
-        """Find how many pods may ask for each GPU type that a capability limits, and that their nodes would decide."""
+        """Work out how many pods may ask for each limited GPU type that the pods accept but do not name."""
         ssn, request = self._ssn, self.task.request
         for column in [column for types in ssn.type_columns.of_base.values() for column in types]:
             resource, types = split_name(name := ssn.space.names[column])
@@ -171,7 +172,6 @@ class Shortfall:
                     self.pods_of_type[types[0]] = pods
 
     def _of_queue(self, number: int) -> list[Requirement]:
-        """Return what the queue requires of the node for the pod at a position in `tasks`."""
         barred = [gpu_type for gpu_type, pods in self.pods_of_type.items() if pods <= number]
         return self._groups + ([requirement(keys.GPU_PRODUCT, NOT_IN, barred)] if barred else [])
 

@@ -79,7 +79,7 @@ def _outranking(ssn: Session, gang: Job, jobs: list[Job], states: dict[Job, Scal
 
 
 def _is_reclaimable(ssn: Session, gang: Job, states: dict[Job, ScaleUp]) -> bool:
-    """Return whether a gang could be reclaimed, because it would borrow together with its queue's starting jobs."""
+    """Return whether a gang risks reclaim: its queue would exceed its share once all jobs whose nodes came start."""
     queue = gang.queue
     if queue is None or not ssn.queue_shares.allow_borrowing or not (queue.reclaimable and reclaims(ssn)):
         return False

@@ -56,7 +56,7 @@ class Borrowers:
         return self._by_column[column]
 
     def _shares_of(self, name: str) -> FloatArray | None:
-        """Return the shares of a resource by queue row, or None if there are none or they are outdated."""
+        """Return what each queue deserves of a resource, by row; None if borrowing is off or the data is outdated."""
         state = self._state
         if not self._shares.allow_borrowing or self._version != (state.global_version, state.space.width):
             return None
@@ -77,7 +77,7 @@ class Borrowers:
         return [messages.WOULD_BORROW(queue=queue.name, **facts)]
 
     def notes(self, queue: Queue, name: str, amount: float, kinds: Sequence[PodKind] = ()) -> list[Why]:
-        """Return the notes for a job that lacks this amount for these pods."""
+        """Return notes on who has borrowed the share that a job of `queue` needs, and on what prevents reclaim."""
         owing = self._owing(queue, name, amount)
         if not owing:
             return self._protected.on_nodes(queue, {}, kinds) if owing is not None and self._reclaims else []

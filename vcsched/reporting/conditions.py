@@ -117,7 +117,6 @@ def _last(conditions: Listed, kind: str) -> PodGroupCondition | None:
 
 
 def _merged(older: Listed, newer: Listed) -> Listed:
-    """Return the older conditions followed by the newer ones, which replace older ones of the same type."""
     if older and newer:
         older = tuple([each for each in older if _last(newer, each.type) is None])
     return older + newer

@@ -51,8 +51,8 @@ class Findings:
         return demand, finding
 
     def _signature(self, job: Job) -> Hashable | None:
-        """Return all that `Supply.demand_of` and a shortage read of a job. It is None if the job has placed pods or
-        results of node filters, which no other job shares."""
+        """Return the cache key of a job: every field that `Supply.demand_of` and `shortage` read. It is None if the job
+        has placed pods or results of node filters, which no other job shares."""
         if job.fit_errors or not job.is_all_pending():
             return None
         minimum = (*(job.min_resources or {}).items(), *(job.min_types or {})) if job.pending_phase else ()

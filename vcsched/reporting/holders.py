@@ -73,7 +73,6 @@ def _hold_of(cache: SchedulerCache, key: str) -> Hold | None:
 
 
 def _facts(hold: Hold, namespace: str, now: float) -> dict[str, object]:
-    """Return the facts of a hold, for a message to a namespace."""
     holder = "a pod" if hold.job is None else as_holder(hold.job, namespace)
     lead = " and is expected to start at" if hold.due == hold.until else ", until about"
     until = f"{lead} {time_text(hold.until, now)}" if now < hold.until < inf else ""

@@ -47,7 +47,7 @@ def misfit(supply: Supply, demand: JobDemand) -> Why | None:
 
 
 def _beside_daemons(supply: Supply, kind: PodKind) -> Why | None:
-    """Return what a pod lacks beside the DaemonSet pods of each of its nodes, or None. One node is tried first."""
+    """Return a reason if DaemonSet pods leave too little of a resource for a pod on every node it fits, or None."""
     state, request = supply.state, kind.task.request
     slots = kind.nodes.slots(supply.allocatable(), request)
     node = state.node_at[int(slots.argmax())]

@@ -47,7 +47,7 @@ class Cap:
         return left
 
     def promised(self, ssn: Session, task: Task) -> FloatArray:
-        """Return, by resource, what a pod must leave to reserved and partially bound gangs that do not ask yet."""
+        """Return, by resource, the capability kept from `task` for reserved and partly bound gangs yet to ask."""
         amounts = np.zeros(len(self.most))
         for column, amount in () if ssn.reserved_in is None else ssn.reserved_in(self.members, task)[0].items():
             amounts[column] += amount
@@ -57,7 +57,7 @@ class Cap:
 
 
 def lost_in(ssn: Session, queues: Container[str]) -> dict[int, float]:
-    """Return by column what gangs of these queues have just lost, and will ask an autoscaler for."""
+    """Return, by column, the requests of pods that gangs of these queues just lost and will ask new nodes for."""
     lost: list[Request] = []
     for job in ssn.cluster_state.replacing:
         if job.partially_bound and job.queue_name in queues and (job.scale_up is None or job.scale_up.has_started):
@@ -140,7 +140,8 @@ class NodeRequests:
         return min([float((cap.left(ssn) + cap.granted.get(job.key, 0.0))[column]) for cap in caps], default=np.inf)
 
     def unasked(self, ssn: Session, queue: str) -> list[float]:
-        """Return by column what a queue's jobs could still ask for; nothing while `begin` has a change to take in."""
+        """Return, by column, the capability that a queue has neither used nor asked nodes for. It is all zeros if the
+        queue has none, or if the capabilities have changed since `begin`."""
         caps = self._caps.get(queue) if ssn.limits.by_queue() is self._capabilities else None
         left: list[float] = np.min([cap.left(ssn) for cap in caps], axis=0).tolist() if caps else []
         return left or [0.0] * ssn.space.width

@@ -83,7 +83,7 @@ class ProtectedBorrowers:
         return notes if without >= kind.count else []
 
     def _in_the_way(self, home: Queue, owing: dict[Queue, float], row: int) -> list[tuple[Task, Queue, str]]:
-        """Return the pods of borrowers and the protected ones of other queues, each with its queue and protection."""
+        """Return (pod, queue, protection) for a node's evictable pods of borrowers, and protected ones of the rest."""
         if row not in self._on_node:
             self._on_node[row] = self._by_queue(row)
         return [
@@ -113,7 +113,6 @@ class ProtectedBorrowers:
         return self._covered[job].get(task, "")
 
     def _slots(self, request: Request, row: int, gone: list[Task]) -> int:
-        """Return how many pods with this request fit a node without the pods that are `gone`."""
         free, freed = self._state.nodes.cells.future, total_of([task.request for task in gone])
         slots = [(free[c][row] + freed.get(c, 0.0)) // amount for c, amount in total_of([request]).items()]
         return max(0, int(min(slots, default=0.0)))

@@ -38,8 +38,6 @@ REST_S = 5.0
 
 @dataclass(slots=True)
 class _Status:
-    """The write state of one queue's status."""
-
     queue: Queue
     written: Mapping[str, object] | None = None  # what was written last
     rests_until: float = 0.0  # steady time of the earliest next write; 0: now
@@ -98,7 +96,8 @@ class QueueStatuses:
         return list(statuses)
 
     def held(self, queue: Queue) -> list[float]:
-        """Return by column what a queue and its descendants held after the last session; [] for a newer queue."""
+        """Return what a queue and its descendants held at the end of the last session, indexed by resource column. The
+        list is empty if the queue was created after that session."""
         status = self._at[queue.row] if queue.row < len(self._at) else None
         return self._sums.total[queue.row].tolist() if status is not None and status.queue is queue else []
 
@@ -128,7 +127,7 @@ class QueueStatuses:
 
 
 def charged_devices(cluster_state: ClusterState, queue: Queue) -> dict[str, int]:
-    """Return what a queue and those below it were granted of cards beyond the charges of their pods."""
+    """Return, by resource, how much more of shared cards the pods in and below a queue got than they are charged."""
     found: dict[str, int] = {}
     for other, sums in cluster_state.shared.beyond_requests().items():
         if queue.row in _way(cluster_state.queues, other):

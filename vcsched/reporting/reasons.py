@@ -133,7 +133,6 @@ class Diagnoser:
         return notes
 
     def _flaw_of_pods(self, job: Job, task: Task | None, fit: FitRecord | None) -> Why | None:
-        """Return what is wrong with the job's later pods, with a pod's parts of cards or with its claims, or None."""
         placeholders = self._cache.placeholders
         if placeholders.awaited(job)[0] and (obstacle := placeholders.obstacle(job)):
             return messages.LATER_PODS_UNFIT(obstacle=obstacle)
@@ -143,7 +142,7 @@ class Diagnoser:
         return None if fit is None else fit.unmet
 
     def _limits(self, demand: JobDemand) -> list[Why]:
-        """Return the capabilities and other limits that free resources would not lift."""
+        """Return the reasons that more free resources would not remove: capabilities, quotas and other limits."""
         refusal, limits = demand.job.refusal, self.over_capabilities(demand.job, demand.needs)
         if refusal is None or refusal.message is messages.OVER_CAPABILITY:
             return limits
@@ -171,8 +170,8 @@ class Diagnoser:
         return self._held_or_refused(job, held)
 
     def _held_or_refused(self, job: Job, held: Why | None) -> list[Why]:
-        """Return the causes of a job for which enough is idle within its limits: a hold on nodes, and its refusal
-        unless that follows from the hold."""
+        """Return why a job waits although enough is idle and within its limits: `held`, a hold on its nodes, and the
+        refusal from its last attempt unless that follows from the hold."""
         refusal = None if job.refusal is None else held_in_sums(self._cache, job, job.refusal)
         if held is None or refusal is None:
             return [why for why in (held, refusal) if why is not None]

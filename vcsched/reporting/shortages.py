@@ -41,7 +41,8 @@ def _in_sum(supply: Supply, demand: JobDemand, name: str) -> Why:
 
 
 def _scattered(supply: Supply, demand: JobDemand, kind: PodKind, short: str) -> Why | None:
-    """Return the first resource that leaves too few slots for some pods; None if that is the one `short` in sum."""
+    """Return a reason if a resource is too fragmented across nodes for the pods of `kind`, or None. Resources are tried
+    from the dearest, stopping at `short`, the one of which too little is free in total."""
     asked, unused, mask = kind.task.request.by_name, supply.unused(), kind.nodes.mask
     each = "each pod" if kind.count > 1 else "a pod" if len(demand.kinds) > 1 else demand.needs.who
     together, names = np.where(mask, np.inf, 0.0), dearest_first(asked)

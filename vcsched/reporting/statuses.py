@@ -59,7 +59,7 @@ def write_statuses(ssn: Session) -> None:
 
 
 def _rebalance(ssn: Session, cap: Cap) -> None:
-    """Let fewer or more pods ask for nodes after the use of a capability has changed, also those of unchanged jobs."""
+    """Redo which pods may ask for nodes under a capability whose use has changed, even those of unchanged jobs."""
     for key in list(cap.granted)[::-1] if (cap.left(ssn) < 0).any() else []:
         _mark_again(ssn, key)
         if not (cap.left(ssn) < 0).any():

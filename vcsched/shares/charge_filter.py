@@ -55,7 +55,6 @@ class ChargeFilter:
         )
 
     def _allows(self, ask: Ask, request: Request | None) -> bool:
-        """Return whether the queue's limit leaves room for the pod with this request."""
         task, ssn = ask.task, self._ssn
         if request is None or ask.queue is None or task.node is not None or ssn.open_trials:
             return True

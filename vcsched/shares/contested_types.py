@@ -22,22 +22,23 @@ class ContestedTypes:
         self._main: dict[Request, dict[int, float]] = {}
 
     def main(self, request: Request) -> dict[int, float]:
-        """Return the amounts by which a pod is judged while it waits."""
+        """Return the pending pod's amounts that decide reclaim: its GPUs, or else its other devices, or else all."""
         found = self._main.get(request)
         if found is None:
             found = self._main[request] = self.columns.main(total_of([request.as_pending()]))
         return found
 
     def common(self, reclaimer: Request, victim: Request) -> list[int]:
-        """Return the reclaimer's main devices that the victim holds. For a victim with another GPU type, return the
-        resource's own column, which matters under a limit that the queues share."""
+        """Return the columns of the reclaimer's `main` devices that the victim holds too. If the victim holds another
+        GPU type, return the untyped column, such as `nvidia.com/gpu`, which matters under a limit that queues share."""
         names = self._names
         found = [c if victim.get(names[c]) else self.columns.base_of(c) for c in self.main(reclaimer)]
         return [column for column in found if "/" in names[column] and victim.get(names[column])]
 
     def remaining(self, reclaimer: Task, victim: Request, headroom: Callable[[int], float]) -> list[int]:
-        """Return the victim's types that the reclaimer may reclaim as if it named them: those that it accepts, if its
-        queue's `headroom` of another type is too small for its gang, or its guarantee of them covers the gang."""
+        """Return the victim's GPU types that a reclaimer which accepts several may reclaim as if it had named them:
+        all, if its queue's `headroom` for another type is too small for its gang, or else those that a guarantee
+        covers."""
         types, names = reclaimer.request.types, self._names
         if types is None:
             return []
@@ -54,20 +55,20 @@ class ContestedTypes:
         return cells.charged[column][queue.row] + still_needed(task).get(self.columns.base_of(column), 0.0) <= guarantee
 
     def gives_way(self, victim: Request, column: int, is_over: Callable[[int], bool]) -> bool:
-        """Return whether a victim yields to a job that is judged in this column. If the victim accepts fewer types, its
-        queue must also exceed the share of those types, or the victim would reclaim its place."""
+        """Return whether a victim's queue exceeds its share (`is_over`) of `column`, so that the pod may be reclaimed.
+        A victim that accepts fewer GPU types needs an excess of those too, or it would reclaim its place back."""
         columns, base = self.columns, self.columns.base_of(column)
         own = [each for each in self.main(victim) if columns.base_of(each) == base]
         return is_over(column) and all(columns.members(column) <= columns.members(c) or is_over(c) for c in own)
 
     def has_own_type(self, victim: Request, column: int, is_over: Callable[[int], bool]) -> bool:
-        """Return whether a pod's type is within its queue's share, while another type of this column is not."""
+        """Return whether the victim's queue exceeds its share of a GPU type in `column`, but not of the victim's."""
         types = self.columns.members(column)
         held = [each for each in types if victim.get(self._names[each])]
         return bool(held) and not any(map(is_over, held)) and any(map(is_over, types))
 
     def wins(self, reclaimer: Task, victim: Request, column: int, owed: float, is_over: Callable[[int], bool]) -> bool:
-        """Return whether a victim yields to a gang that needs at most the amount `owed` to its queue in this column."""
+        """Return whether `gives_way` holds, and the reclaimer's gang needs no more of the resource than `owed`."""
         if not self.gives_way(victim, column, is_over):
             return False
         return still_needed(reclaimer).get(self.columns.base_of(column), 0.0) <= owed

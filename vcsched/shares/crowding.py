@@ -120,7 +120,8 @@ class Crowding:
         return self._concerned[job]
 
     def gives_way(self, reclaimer: Task, victim: Task, earlier: Sequence[Task]) -> bool:
-        """Return whether a pod's queue still exceeds its part of what the node lacks, without the earlier victims."""
+        """Return whether `victim` may be evicted because its queue holds more than its part of the CPUs or memory that
+        the reclaimer lacks on that node, even after losing the `earlier` victims."""
         queue, node = _queue_of(victim), victim.node
         if queue is None or node is None:
             return False
@@ -134,7 +135,7 @@ class Crowding:
         return False
 
     def in_place_of(self, reclaimer: Task, home: Queue, victim: Task) -> tuple[Request, list[float]]:
-        """Return the reclaimer's request on the victim's node, and what its queue holds with the gang on such nodes."""
+        """Return the reclaimer's request on the victim's node, and what `home` would hold with its gang started."""
         types, needed, request = self._ssn.cluster_state.gpu_types, still_needed(reclaimer), reclaimer.request
         if request.types is not None:
             request = types.on_node(reclaimer, request, victim.node)
@@ -144,8 +145,8 @@ class Crowding:
         return request, held
 
     def _has_own_claim(self, reclaimer: Task, victim: Task, earlier: Sequence[Task], pool: _Pool, column: int) -> bool:
-        """Return whether a pod would take its place in a selected pool back: its job is judged by devices, or it cannot
-        use all of these nodes and is within its queue's part of its own pool."""
+        """Return whether the victim could reclaim its place in `pool` back: its job has devices, or it is confined to
+        another pool, which lacks some of these nodes and in which its queue is within its part."""
         home, queue = _queue_of(reclaimer), _queue_of(victim)
         if home is None or queue is None or victim.job is None or has_devices(self._ssn, victim.job):
             return True

@@ -36,7 +36,8 @@ def excess_by_divided_charges(
 
 
 def _paid_by_others(ssn: Session, task: Task, name: str, is_inside: Callable[[str], bool]) -> float:
-    """Return the other pods' parts of a resource. A charge that the pod itself would join is in its own request."""
+    """Return what pods outside the limit pay of charges split with pods inside it. Charges that `task` would join are
+    left out, because its own request includes them."""
     jobs, rest = ssn.cluster_state.jobs, 0.0
     for charge in ssn.cluster_state.held.divided.values():
         if name in charge.amounts and task.uid not in charge.users:

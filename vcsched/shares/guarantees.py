@@ -93,8 +93,8 @@ class Guarantees:
                 self._lent[column] = [max(0.0, -margin) for margin in self._margins(job.queue, column, _rank(job))]
 
     def is_exchange(self, queue: Queue, task: Task, limit: Cells) -> bool:
-        """Return whether a task only replaces its victims in a queue that is above the limit which others' guarantees
-        leave it. The caller checks capabilities."""
+        """Return whether a preempting or nominated task may start because it only takes what its victims held, even if
+        its queue is above the `limit` that others' guarantees leave it. The caller checks capabilities."""
         if not self.columns or not (task.job is self._preemptor or nominated_node_name(task)):
             return False
         for column, amount in task.request.items:

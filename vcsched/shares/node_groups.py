@@ -61,7 +61,6 @@ def shared_groups(state: ClusterState, allowed: dict[int, Groups]) -> tuple[Floa
 
 
 def _sizes(state: ClusterState) -> dict[str | None, FloatArray]:
-    """Return the allocatable resources of each node group."""
     label, rows = state.label(NODE_GROUP), np.flatnonzero(state.nodes.alive[: state.nodes.n])
     ids, count = label.ids[rows], len(label.values)
     sums = np.array([np.bincount(ids, weights=alloc, minlength=count) for alloc in state.nodes.alloc[:, rows]])

@@ -61,8 +61,8 @@ class Surplus:
         return all(amount <= self._owed(column, queue.row) for column, amount in wanted.items())
 
     def _owed(self, column: int, row: int) -> float:
-        """Return what a queue may still reclaim. The division stops within the tolerance of the exact shares, which
-        Volcano's rules ignore."""
+        """Return how much of a resource a queue may still reclaim. Shares are computed only to within a tolerance,
+        which is added here except under Volcano's rules."""
         error = 0.0 if self._rivals is None else self._terms[column][2]
         return self._lasting[column][row] - self._charged[column][row] + error
 
@@ -108,15 +108,15 @@ class Surplus:
         return TakesBack(self.claims, self.owes, self.lacks)
 
     def claims(self, home: Queue, victim: Request) -> bool:
-        """Return whether a queue could reclaim for a pod like `victim` after losing one: it is open, and within
-        `lasting` in the resources by which the pod is judged."""
+        """Return whether `home` could reclaim a pod like `victim` back after losing it: the queue is open, and holds no
+        more than `lasting` of the resources that decide reclaim for the pod."""
         if not self.is_open(home):
             return False
         judged = total_of([victim.as_pending()]) if self._rivals is None else self._rivals.main(victim)
         return all(self._owed(column, home.row) >= 0 for column in judged)
 
     def owes(self, queue: Queue, request: Request) -> bool:
-        """Return whether a queue could lose a pod with this request if it held one more."""
+        """Return whether a pod with this request could be reclaimed from a queue if the queue started it now."""
         if self._rivals is None:
             return self.could_spare(queue, request, more=1.0)
         main, row = self._rivals.main(request), queue.row
@@ -157,7 +157,7 @@ class Surplus:
         return any(is_over(c) and self._charged[c][home.row] < self._lasting[c][home.row] for c in others)
 
     def _crowds(self, reclaimer: Task, victim: Task, earlier: list[Task]) -> bool:
-        """Return whether a pod keeps GPUs from the reclaimer, and could not evict it in turn by the other rules."""
+        """Return whether `Crowding` lets the reclaimer evict a pod, and that pod could not then reclaim its place."""
         home = reclaimer.job.queue if reclaimer.job is not None else None
         if home is None or self._crowding is None or not self._crowding.gives_way(reclaimer, victim, earlier):
             return False

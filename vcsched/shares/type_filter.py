@@ -47,7 +47,7 @@ def unlimited_types(ssn: Session) -> list[int]:
 
 
 def choices(ssn: Session, task: Task) -> dict[int, float]:
-    """Return the types among which the node of a pending pod decides, with what it would take of each."""
+    """Return, by column, the GPU types that a pending pod may get depending on its node, with the amount of each."""
     request, names, columns = task.request, ssn.space.names, ssn.type_columns
     if request.types is None or task.node is not None:
         return {}
@@ -126,7 +126,7 @@ class TypeFilter:
         return tuple(found)
 
     def _probe(self, task: Task, column: int, amount: float) -> Task:
-        """Return a stand-in that requests only one type. A nomination entitles it to the type of that node alone."""
+        """Return a stand-in pod that requests one GPU type. It stays nominated only if that node has the type."""
         probe, node = stand_in(task, request_of({column: amount})), self._ssn.nodes.get(nominated_node_name(task))
         if node is None or not self._ssn.node_table.alloc[column, node.row]:
             probe.marked, probe.nominated = None, ""

@@ -332,7 +332,7 @@ class Usable:
 
 
 def _beyond_largest(requests: list[tuple[float, int]], count: int) -> float:
-    """Sum requests, given as (amount, pods), without the `count` largest. Any of the pods may be the next to start."""
+    """Sum (amount, number of pods) pairs without the `count` largest pods, as any pod may be the next to start."""
     rest = 0.0
     for amount, pods in sorted(requests, reverse=True):
         rest += amount * max(0, pods - count)

@@ -80,7 +80,7 @@ class LabelLayouts:
         return gang
 
     def _podset(self, requests: Requests, key: TreeKey | None) -> GangPart:
-        """Return the part of the pods that share one of Kueue's requests, or that have none."""
+        """Return the `GangPart`, with its segments, for the pods of one Kueue pod set, or for those without one."""
         first, request = next(iter(requests.items()))
         key = key or self._tree_key(_inner(list(dict.fromkeys(requests.values()))))
         name = request.podset_group or _role(first)
@@ -131,12 +131,12 @@ class LabelLayouts:
 
 
 def _role(task: Task) -> str:
-    """Return the role whose topology a pod shares."""
     return WORKER if task.role == RENDEZVOUS else task.role
 
 
 def _in_own_domain(task: Task, request: PodRequest) -> PodRequest:
-    """Add exclusive placement to a request: the operator sends all pods of a replica to the domain of the first."""
+    """Apply a JobSet's or LeaderWorkerSet's exclusive-topology annotation: all pods of a replica share a domain,
+    because the operator sends them to that of the first pod."""
     meta = task.pod.metadata
     level = meta.annotations.get(keys.JOBSET_EXCLUSIVE) or meta.annotations.get(keys.LWS_EXCLUSIVE)
     if not level:
@@ -151,7 +151,6 @@ def _inner(requests: list[PodRequest]) -> list[Levels]:
 
 
 def _agreed(labels: list[str]) -> str:
-    """Return the one label that the pods of a gang name, or ""."""
     named = sorted({label for label in labels if label})
     if len(named) > 1:
         raise _Unusable(f"its pods ask for different topology levels, {named[0]} and {named[1]}; give them the same")

@@ -200,7 +200,6 @@ class Topology:
         return self._labelled(layout, task, ALL_NODES)
 
     def _labelled(self, layout: GangLayout, task: Task, nodes: NodeSet) -> NodeSet:
-        """Return those of the nodes that are in an allowed domain of every part that contains the task."""
         rows = np.arange(self._ssn.node_table.n) if nodes.rows is None else nodes.rows
         count = len(rows)
         for part in layout.parts_of(task):

@@ -21,8 +21,8 @@ if TYPE_CHECKING:
 
 
 def could_evict_for(ssn: Session, tasks: list[Task], together: Task, is_within: Callable[[], bool]) -> bool:
-    """Return whether `is_within` holds without the pods that these tasks of one job may evict. `together` is a stand-in
-    with the sum of the tasks' requests. All trial evictions are rolled back."""
+    """Return whether evictions for `tasks`, which are of one job, could make the limit check `is_within` pass. The
+    evictions are a dry run. `together` is a stand-in pod with the sum of the tasks' requests."""
     if ssn.compat.admission_ignores_evictions or any(task.never_preempts for task in tasks):
         return False
     trial, was_quiet = ssn.trial(), ssn.accounting.quiet
@@ -40,7 +40,6 @@ def could_evict_for(ssn: Session, tasks: list[Task], together: Task, is_within: 
 
 
 def _victims(ssn: Session, tasks: list[Task], together: Task) -> Iterator[list[Task]]:
-    """Yield the pods that the plugins allow as victims, job by job."""
     job = tasks[0].job
     if job is None or job.queue is None:
         return

@@ -65,7 +65,7 @@ class Pools:
                 self._waiting[job] = list({task.form: task for task in job.pending.values()}.values())
 
     def of(self, job: Job, task: Task) -> list[Pool]:
-        """Return the pools that a pod counts against wherever it runs. `beside_gpus` divides the nodes of a GPU."""
+        """Return the pools of the nodes that a pod can use, except those of GPU nodes, which `beside_gpus` divides."""
         return [pool for pool in self._usable_by(job, task) if pool.nodes not in self._of_gpus]
 
     def _usable_by(self, job: Job, task: Task) -> list[Pool]:
@@ -102,9 +102,9 @@ def gpu_columns(ssn: Session) -> list[int]:
 
 
 def beside_gpus(alloc: FloatArray, parts: dict[int, float], own: list[float]) -> dict[tuple[int, int], float]:
-    """Return a queue's CPUs and memory on the nodes of each GPU column, by that column and resource; infinite if the
-    queue owns all. `parts` are its fractions of those GPUs, and it owns the same fractions of their nodes. Beside the
-    GPUs of other queues it gets only the part of its `own` share that fits nowhere else."""
+    """Return the CPUs and memory that a queue owns on GPU nodes, by (GPU column, resource); inf if it owns all. `parts`
+    has its fraction of each kind of GPU: with a quarter of the A100s, it owns a quarter of the A100 nodes' CPUs. It
+    gets more there only if its `own` share exceeds what it owns on all nodes, those without GPUs included."""
     nodes = {gpu: alloc[gpu] > 0 for gpu in parts}
     of_node = np.full(alloc.shape[1], -1.0)
     for gpu, part in parts.items():

@@ -29,7 +29,8 @@ Amounts = dict[Key, float]
 
 
 class Share(NamedTuple):
-    """A queue's own share: `amounts` by column or `beside` key, with the tolerance, and its fractions of any pool."""
+    """A queue's own share. `amounts` has its limits, tolerance included, by resource column or `beside` key. `of_pools`
+    has the fractions of the CPUs and of the memory that the queue owns in any pool of nodes."""
 
     amounts: dict[int, float]
     of_pools: list[float]
@@ -70,7 +71,8 @@ class Account:
         return self.most(key) - self.held.get(key, 0.0)
 
     def wanted(self, tasks: list[Task]) -> Amounts:
-        """Return what pods request, by column and once more by pool."""
+        """Return the summed requests of `tasks` by resource column. The result also has an entry for each `Pool` that
+        the pods count against, with their CPUs or memory, because the share limits each pool separately."""
         wanted: Amounts = {}
         wanted.update(total_of([task.request for task in tasks]).items())
         for task in tasks:
@@ -82,7 +84,8 @@ class Account:
         return wanted
 
     def exceeded(self, held: Amounts, wanted: Amounts) -> Key | None:
-        """Return a key whose share does not cover `held` plus `wanted`: a device if possible, and a pool last."""
+        """Return a resource or pool in which `held` plus `wanted` exceeds the share, or None. If there are several,
+        devices come first and pools last."""
         over = [key for key, amount in wanted.items() if held.get(key, 0.0) + amount > self.most(key)]
         return max(over, key=lambda key: key if isinstance(key, int) else -1) if over else None
 
@@ -96,7 +99,7 @@ class Accounts(Ledger):
         self.gpus: dict[int, memoryview[float]] = {}  # by type and node row
 
     def held_by(self, account: Account, tasks: list[Task]) -> Amounts:
-        """Return what placed pods request, with their CPUs and memory once more `beside` the types of their nodes."""
+        """Return `account.wanted(tasks)`, plus the pods' CPUs and memory on the nodes of each GPU type (`beside`)."""
         held = account.wanted(tasks)
         for gpu_type, gpus in self.gpus.items():
             if there := total_of([task.request for task in tasks if task.node is not None and gpus[task.node.row]]):
@@ -171,7 +174,7 @@ def column_of(key: Key) -> int:
 
 
 def beside(gpu_type: int, column: int) -> int:
-    """Return the key of the CPUs or the memory on the nodes of a type. It is negative, unlike any column."""
+    """Return the `Amounts` key for CPUs or memory on the nodes of a GPU type. It is negative, unlike any column."""
     return -(2 * gpu_type + column)
 
 

@@ -156,7 +156,6 @@ class ProtectedShare(Plugin):
     # ------------------------------------------------------------------ running pods beyond the share
 
     def _follow_shares(self, ssn: Session) -> None:
-        """Settle the accounts whose jobs, share or pools have changed."""
         own, accounts = ssn.queue_shares.own(), self._accounts.of
         self._accounts.gpus = {column: ssn.node_table.cells.alloc[column] for column in gpu_columns(ssn)}
         basis = own.tobytes(), ssn.usable.pools(), self._version, list(accounts)
@@ -226,7 +225,7 @@ class ProtectedShare(Plugin):
         return self._accounts.charged_for(task) is not None or (job.min_available > 1 and job.missing_pods() > 0)
 
     def alike(self, task: Task) -> Hashable:
-        """Return a pod's pools, in which pods with equal requests can differ; None if the share ignores the pod."""
+        """Return the pools that a pod counts against, as equal requests can differ in them; None if it is exempt."""
         if task.job is None or not self.counts(task):
             return None
         return tuple(self._accounts.of[self._units[task.job].queue].pools.get(task, []))
@@ -240,7 +239,8 @@ class ProtectedShare(Plugin):
         return None if self._ssn.cache.autoscaler.adds_nodes_for(task) else self._accounts.of[self._units[job].queue]
 
     def _refusing(self, task: Task) -> Amounts:
-        """Return what keeps a pod from starting, with its request: one resource, or all the GPU types it accepts."""
+        """Return the pod's request of each thing whose share keeps it from starting: one resource or pool, or else all
+        GPU types that it accepts. The result is empty if the share lets the pod start."""
         if (account := self._limiting(task)) is None:
             return {}
         wanted, types = account.wanted([task]), choices(self._ssn, task)
@@ -263,8 +263,8 @@ class ProtectedShare(Plugin):
         return tuple([self._names[gpu_type] for gpu_type in full])
 
     def _exceeds(self, ask: Ask, key: int, column: int, amount: float) -> bool:
-        """Return whether an amount of a column exceeds the share under this key. A trial assumes that pods have ended,
-        so it counts at most what the pod's own job holds."""
+        """Return whether `amount` more of the resource `column` would exceed the share's limit for `key`. A dry run
+        assumes that pods have ended, so there at most what the pod's own job holds counts as used."""
         if (account := self._limiting(ask.task)) is None or ask.job is None:
             return False
         held = account.held.get(key, 0.0)
@@ -302,7 +302,6 @@ class ProtectedShare(Plugin):
         return self._obstacle(job, account, account.held)
 
     def _obstacle(self, job: Job, account: Account, held: Amounts) -> Why | None:
-        """Return why the share does not cover the next protected pods of a job beside these amounts, or None."""
         unit: list[Task] = next((unit for unit in account.jobs[job].stated if len(placed_among(unit)) < len(unit)), [])
         pending = [task for task in unit if task.status == PENDING]
         if not pending or job.partially_bound or any(map(self._ssn.cache.autoscaler.adds_nodes_for, pending)):
@@ -359,8 +358,8 @@ class ProtectedShare(Plugin):
 
 
 def _by_node(jobs: list[Job], units: dict[Job, Units]) -> list[Job]:
-    """Group jobs with a disruption budget by their fullest node, so that a share which covers only some of them leaves
-    whole nodes."""
+    """Reorder jobs with a disruption budget so that those with the same fullest node are adjacent. If the share covers
+    only some of the jobs, the unprotected ones then tend to fill whole nodes, which reclaim can empty."""
     groups: dict[str, list[Job]] = {}
     for job in jobs:
         groups.setdefault(units[job].budgeted[0][0].node_name, []).append(job)

@@ -115,7 +115,6 @@ class QueueGates(Plugin):
         return bool(self._gated) and (self._judged_at != ssn.cluster.changes or self._retry_at <= ssn.steady)
 
     def _follow(self, ssn: Session) -> None:
-        """Read the opted-in pods of the jobs that have changed."""
         changed = self._cursor.take(ssn.cluster.job_log)
         for job in [*self._gated, *self._ungated, *ssn.jobs.values()] if changed is None else changed:
             pending = job.pending.values() if job.queue is not None else ()
@@ -151,7 +150,7 @@ class QueueGates(Plugin):
         return is_within(queue, self._as_one(tasks, self._reservations.amounts.get(queue, {})))
 
     def _as_one(self, tasks: list[Task], more: dict[str, float]) -> Task:
-        """Return a stand-in for the first task that requests what all of them do, and `more` of those resources."""
+        """Return one stand-in pod that requests the sum of `tasks`, plus `more` of each resource that they request."""
         own = total_by_name([task.request for task in tasks])
         total = {name: amount + more.get(name, 0.0) for name, amount in own.items() if amount > 0}
         return stand_in(tasks[0], Request(tuple(by_column(self._ssn.space, total).items()), total, False, 0.0, 0.0))
@@ -219,7 +218,6 @@ class QueueGates(Plugin):
         return all(function(queue, together) for function in others) and self._is_within_limit(queue, tasks)
 
     def _could_evict(self, job: Job, queue: Queue, tasks: list[Task], starting: dict[str, float]) -> bool:
-        """Return whether the queue could hold these tasks after evictions for them."""
         signature = queue, job.priority, tuple([task.request for task in tasks])
         if signature in self._beyond_help:
             return False

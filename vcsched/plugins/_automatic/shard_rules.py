@@ -65,7 +65,7 @@ class ShardRules(Plugin):
 
 
 def _replaced(ssn: Session, before: BoolArray, names: Iterable[str]) -> BoolArray:
-    """Return the mask of these nodes by row, and have the rows reconsidered in which it differs from `before`."""
+    """Return a mask of the nodes in `names`, and have the session reconsider those that differ from `before`."""
     mask = np.zeros(ssn.node_table.n, dtype=np.bool_)
     mask[[ssn.nodes[name].row for name in names if name in ssn.nodes]] = True
     n = min(len(before), len(mask))

@@ -70,8 +70,8 @@ class BorrowerWindows:
             self._until[active.uid], self._next_at[key] = ssn.now + length_s, ssn.now + length_s / FRACTION
 
     def _shields(self, active: ActiveReservation) -> bool:
-        """Return whether the job's queue runs more than its own share on the reserved nodes, where owners could no
-        longer reclaim it. The reservation drains those pods without a turn."""
+        """Return whether the job's queue runs more than its own share on the reserved nodes. A turn would keep other
+        queues from reclaiming those pods, and the reservation drains them without one."""
         ssn, queue = self._ssn, active.queue
         if queue is None or not ssn.queue_shares.exist:
             return False

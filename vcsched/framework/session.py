@@ -131,8 +131,10 @@ class Session(SessionAliases):
         self.usable = usable
         self.admitted_jobs = admitted_jobs
         self._reporter = reporter
-        self.diagnoser, self.reminders = reporter.diagnoser, reporter.reminders
-        self.node_requests, self.review = reporter.node_requests, reporter.review
+        self.diagnoser = reporter.diagnoser
+        self.reminders = reporter.reminders
+        self.node_requests = reporter.node_requests
+        self.review = reporter.review
         self.limited.over_capabilities = self.diagnoser.over_capabilities
         self.reserved_in: Callable[[Container[str], Task], tuple[dict[int, float], str]] | None = None
         self.scale_ups: ScaleUps | None = None  # set on a cluster with an autoscaler

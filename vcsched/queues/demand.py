@@ -121,9 +121,7 @@ def next_amounts(space: Space, job: Job) -> dict[int, float]:
 
 def _admitted_amounts(space: Space, job: Job) -> dict[int, float]:
     """Return what the admission of a job adds to its queue's share."""
-    amounts = by_column(space, minimum_of(job))
-    amounts.pop(PODS, None)
-    return amounts
+    return {column: amount for column, amount in by_column(space, minimum_of(job)).items() if column != PODS}
 
 
 def still_needed(task: Task) -> dict[int, float]:

@@ -61,10 +61,6 @@ class Capability:
         """Alias of `unused`."""
         return self.unused(column)
 
-    def title(self, queue: str) -> str:
-        """Return how a message to a job of this queue names the limiting one, such as `team (above alice)`."""
-        return queue if queue == self.queue else f"{self.queue} (above {queue})"
-
 
 class Limits:
     """The capabilities that apply to each queue. They are cached until a queue, the set of resources or the
@@ -85,8 +81,6 @@ class Limits:
         self.is_hierarchical = configuration.is_hierarchical("capacity")
         self._limits_pods = not configuration.compatibility.ignores_pod_limits
         self._version = self._tree_version = _STALE
-
-    # ------------------------------------------------------------------ which limits apply
 
     def tree(self) -> Tree:
         """Return the tree along which limits and shares apply. Without a hierarchy, each queue stands alone."""
@@ -111,8 +105,6 @@ class Limits:
             if _contents(found) != _contents(self._by_queue):
                 self._by_queue = found
         return self._by_queue
-
-    # ------------------------------------------------------------------ what they allow
 
     def left(self, queue: str, column: int) -> float:
         """Return how much more of a resource a queue may use."""
@@ -142,10 +134,9 @@ class Limits:
 
     def pod_limits(self) -> dict[int, float]:
         """Return the lowest limit on pods over each queue that has one, by its row."""
-        by_queue = self.by_queue()
+        lowest = self.lowest()
         if self._pod_limits is None:
-            lowest = {found[0].members[name]: min([c.most[PODS] for c in found]) for name, found in by_queue.items()}
-            self._pod_limits = {row: most for row, most in lowest.items() if most < inf}
+            self._pod_limits = {row: most for row, most in enumerate(lowest[PODS].tolist()) if most < inf}
         return self._pod_limits
 
     @property
@@ -154,8 +145,6 @@ class Limits:
         showing a queue, and does not say what a job may use."""
         stated: FloatArray = self._table.capability[:, : self._table.n]
         return stated
-
-    # ------------------------------------------------------------------ reading the queues
 
     def _current_version(self) -> tuple[int, int]:
         return self._state.global_version, self._state.space.version

@@ -22,6 +22,11 @@ def closed(queue: Queue) -> Why:
     return messages.QUEUE_NOT_OPEN(queue=queue.name, state=queue.obj.status.state or "without a state")
 
 
+def title(owner: str, queue: str) -> str:
+    """Return how a message to a job of `queue` names the owner of a limit: `alice`, or `team (above alice)`."""
+    return queue if queue == owner else f"{owner} (above {queue})"
+
+
 def over_limit(queue: str, found: list[Excess], needs: Needs) -> Why:
     """Explain that a job would exceed a queue's capability."""
     asked = ", ".join([f"{e.name} {human(e.name, e.asked)}" for e in found])

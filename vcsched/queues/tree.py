@@ -34,7 +34,7 @@ class Tree:
     the other queues, by row.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, queues: Mapping[str, Queue]) -> None:
         self.paths: dict[str, Path] = {}
         self.ways: dict[str, Path] = {}
         self.faults: dict[str, str] = {}  # queue -> why it is faulty
@@ -43,8 +43,8 @@ class Tree:
         self.jobless: set[Queue] = set()  # faulty queues and parents, which may have no jobs
         self.jobless_rows = 0
         self.has_ranks = False  # whether queues differ in priority
-        self.name_of: dict[int, str] = {}
-        self.at: dict[int, Queue] = {}  # by row, in a hierarchy
+        self.name_of: dict[int, str] = {queue.row: queue.name for queue in queues.values()}
+        self.at: dict[int, Queue] = {queue.row: queue for queue in queues.values()}
         self.levels: list[tuple[IntArray, IntArray]] = []  # top first: (rows, their parents' rows)
 
     def fault_of(self, queue: Queue) -> str:
@@ -86,18 +86,14 @@ class Tree:
 
 def flat(queues: Mapping[str, Queue]) -> Tree:
     """Return a tree without a hierarchy, in which each queue has only its own limits."""
-    tree = Tree()
-    tree.paths = {queue.name: (queue.row,) for queue in queues.values()}
-    tree.ways = dict(tree.paths)
-    tree.name_of = {queue.row: queue.name for queue in queues.values()}
+    tree = Tree(queues)
+    tree.paths = tree.ways = {queue.name: (queue.row,) for queue in queues.values()}
     return tree
 
 
 def grow(queues: Mapping[str, Queue]) -> Tree:
     """Return the tree that `spec.parent` of the queues describes."""
-    tree = Tree()
-    tree.name_of = {queue.row: queue.name for queue in queues.values()}
-    tree.at = {queue.row: queue for queue in queues.values()}
+    tree = Tree(queues)
     for queue in queues.values():
         _place(tree, queues, queue)
     by_depth: list[list[int]] = []

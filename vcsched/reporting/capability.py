@@ -9,7 +9,7 @@ import numpy as np
 from vcsched.model.amounts.algebra import add_into
 from vcsched.model.amounts.limits import Excess
 from vcsched.queues.demand import by_column
-from vcsched.queues.reasons import over_limit
+from vcsched.queues.reasons import over_limit, title
 from vcsched.topology.topology import asks_for_topology
 
 if TYPE_CHECKING:
@@ -33,7 +33,9 @@ def over_capabilities(cache: SchedulerCache, job: Job, needs: Needs) -> list[Why
         name, most = state.space.names[column], capability.most[column]
         if (bound := capability.used(column) - _withheld(cache, job, capability, name)) + wanted[column] > most:
             found.setdefault(capability, []).append(Excess(name, bound, most, wanted[column]))
-    return [over_limit(capability.title(job.queue_name), excesses, needs) for capability, excesses in found.items()]
+    return [
+        over_limit(title(capability.queue, job.queue_name), excesses, needs) for capability, excesses in found.items()
+    ]
 
 
 def _withheld(cache: SchedulerCache, job: Job, capability: Capability, name: str) -> float:

@@ -322,13 +322,10 @@ class Usable:
         left = total - self.out_of_service
         if not (table.guarantee[:, : table.n].sum(axis=1) > left).any():
             return
-        top = [each.row for each in state.queues.values() if self._is_top(each)]
+        is_tree, queues = self._limits.is_hierarchical, state.queues.values()  # a child's guarantee is in its parent's
+        top = [each.row for each in queues if each.name != ROOT and (not is_tree or each.obj.spec.parent in ("", ROOT))]
         claimed = np.minimum(table.guarantee[:, top].sum(axis=1), total)
         np.divide(left, claimed, out=self.guarantee_scale, where=claimed > left)
-
-    def _is_top(self, queue: Queue) -> bool:
-        """Return whether a queue's guarantee is no part of another one."""
-        return queue.name != ROOT and (not self._limits.is_hierarchical or queue.obj.spec.parent in ("", ROOT))
 
 
 def _beyond_largest(requests: list[tuple[float, int]], count: int) -> float:

@@ -67,9 +67,9 @@ class Scopes:
 
     def follow_queues(self) -> bool:
         """Read which types each queue may not use. Returns whether that has changed."""
-        before, self._barred, limits = self._barred, {}, self._state.limits
-        for name in limits.by_queue():
-            if barred := [column for column in self._columns.typed if not limits.could_ever_hold(name, {column: 1.0})]:
+        before, self._barred = self._barred, {}
+        for name, capabilities in self._state.limits.by_queue().items():
+            if barred := [column for each in capabilities for column in self._columns.typed if each.most[column] <= 0]:
                 self._barred[name] = frozenset(barred)
         return before != self._barred
 

@@ -8,7 +8,7 @@ from weakref import WeakKeyDictionary
 import numpy as np
 
 from vcsched.columns.counters import Numbers
-from vcsched.model.rules.node_affinity import evaluate
+from vcsched.model.rules.node_affinity import evaluate, readers
 from vcsched.model.rules.selectors import IN
 
 if TYPE_CHECKING:
@@ -60,15 +60,8 @@ class Reaching:
             if len(parts) == 1 and parts[0].operator == IN and len(parts[0].values) == 1:
                 return self._with_label(parts[0].key, parts[0].values[0])
         every: BoolArray = alive.copy()
-        rows = slice(0, nodes.n)
-        return np.flatnonzero(
-            evaluate(
-                rule,
-                every,
-                lambda part: self._cluster.label(part.key).select(rows).where(part.accepts),
-                lambda part: every,
-            )
-        )
+        label, _ = readers(self._cluster, slice(nodes.n))
+        return np.flatnonzero(evaluate(rule, every, label, lambda part: every))
 
     def _with_label(self, key: str, value: str) -> Numbers:
         of_value = self._of_label.get(key)

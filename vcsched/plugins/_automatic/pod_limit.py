@@ -41,8 +41,7 @@ class PodLimit(Plugin):
     def why_not(self, queue: Queue, task: Task) -> Why | str:
         if task.job is None or not (exceeded := self._exceeded(queue, task)):
             return ""
-        most = exceeded[0].most[PODS]
-        excess = Excess(keys.PODS, exceeded[0].used(PODS), most, self._wanted(task))
+        excess = Excess(keys.PODS, exceeded[0].used(PODS), exceeded[0].most[PODS], self._wanted(task))
         return over_limit(exceeded[0].queue, [excess], needs_of(task.job))
 
     def hint(self, queue: Queue, task: Task) -> RetryHint | None:

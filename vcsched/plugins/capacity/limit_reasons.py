@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.model.amounts.limits import Excess, excesses
 from vcsched.queues.demand import Needs
-from vcsched.queues.reasons import dearest, guaranteed_away, over_limit
+from vcsched.queues.reasons import dearest, guaranteed_away, over_limit, title
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
@@ -48,13 +48,10 @@ class LimitReasons:
 
     def of_excess(self, queue: Queue, row: int, found: list[Excess], needs: Needs) -> Why | None:
         """Return the reason for an exceeded limit: the queue's capability, or else its siblings' guarantees."""
+        owner = title(self._amounts.tree.name_of[row], queue.name)
         if capped := [e for e in found if e.limit == self._capability[self._column[e.name], row]]:
-            return over_limit(self._title(queue, row), capped, needs)
+            return over_limit(owner, capped, needs)
         excess = dearest(found)
         guarantee = self._amounts.guarantee[self._column[excess.name]]
         others = {name: guarantee[other] for name, other in self._amounts.tree.siblings(row).items()}
-        return guaranteed_away(self._title(queue, row), excess, needs, others)
-
-    def _title(self, queue: Queue, row: int) -> str:
-        """Return how a message names the limiting queue: `alice`, or `team (above alice)`."""
-        return queue.name if row == queue.row else f"{self._amounts.tree.name_of[row]} (above {queue.name})"
+        return guaranteed_away(owner, excess, needs, others)

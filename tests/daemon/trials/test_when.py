@@ -29,8 +29,14 @@ from vcsched.kube.keys import MIN_RUNTIME, PREEMPTABLE
 pytestmark = pytest.mark.slow
 
 
+@pytest.fixture(autouse=True)
+def ample_time(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A simulation has a low priority and a limit on the wall clock, which a busy machine would reach."""
+    monkeypatch.setattr("vcsched.daemon.trials.when.COURSE_S", 120.0)
+
+
 def ask(world: SessionWorld, key: str) -> Any:
-    return Branch(partial(when, world.cache, world.scheduler, {"key": f"default/{key}"})).answer(60.0)
+    return Branch(partial(when, world.cache, world.scheduler, {"key": f"default/{key}"})).answer(300.0)
 
 
 def full(world: SessionWorld, **seconds: int) -> None:

@@ -51,14 +51,14 @@ def blames(request, monkeypatch):
             record = {"state": "Failed", "kind": "Job", "namespace": "default", "name": "t", "uid": "u"}
             record |= {"queue": "q", "priority": 0, "gpuHours": 0, "cpuHours": 0, "submitted": 0}
             said = f"pod {pod} failed (exit code 1)"
-            entries = [
-                {"at": 0, "what": "ended", "message": f"Failed: {said}", "failedPods": [pod], "failureText": said}
-            ]
+            end = {"at": 0, "what": "ended", "message": f"Failed: {said}", "failedPods": [pod], "failureText": said}
+            entries = [end | {"beforeFailure": "Failed: "}]
             timeline = {"job": record, "entries": entries, "runs": [], "recordedSince": 0, "gaps": []}
             monkeypatch.setattr(explain, "find_timeline", lambda *_: timeline)
             return "explain t --history"
         said = f"pod {pod}: Error, exit code 1"
         trouble = {"sentence": f"it has failed; {said}", "pod": pod, "failedPods": [pod], "failureText": said}
+        trouble["beforeFailure"] = "it has failed; "
         answer = {"state": "Failed", "kind": "Job", "name": "default/t", "trouble": trouble, "why": None, "gang": {}}
         monkeypatch.setattr(explain, "answer_about", lambda *_: answer)
         monkeypatch.setattr(explain.podgroup, "lines", lambda each, *_: explain.podgroup.words.trouble(each))

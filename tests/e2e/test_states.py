@@ -113,6 +113,7 @@ def test_a_crashed_task_of_an_array_is_named_by_its_number(user: User) -> None:
     expect(user, "explain job/a", "Failed", "task 5: Error, exit code 3")
     trouble = json.loads(said(user, "explain job/a -o json"))["trouble"]
     assert (trouble["task"], trouble["failedPods"], trouble["failureText"]) == (5, [pod], "task 5: Error, exit code 3")
+    assert trouble["beforeFailure"] + trouble["failureText"] == trouble["sentence"]
 
 
 @EACH_GANG

@@ -443,6 +443,8 @@ def test_the_failures_of_an_array_name_its_tasks_and_carry_its_pods(world, liste
         ("first",): f"task {task} on {found.runs[0].node} failed (exit code 9)",
         ("retry",): f"task {task} failed (exit code 9)",
     }
+    end = found.entries[-1]
+    assert end.before_failure + end.failure_text == end.message
 
 
 @pytest.mark.slow

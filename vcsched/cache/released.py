@@ -52,5 +52,5 @@ class IdleResourceHolds:
                 would_fit = all(unused[column, row] >= amount for column, amount in items)
                 fits = all(left[column, row] >= amount for column, amount in items)
                 if would_fit and not fits and (node := self._cache.cluster_state.node_at[row]) is not None:
-                    return IdleResourceHold(node.name, key, hold.purpose.removeprefix("which waits for "))
+                    return IdleResourceHold(node.name, key, hold.awaited or hold.purpose)
         return None

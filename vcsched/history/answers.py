@@ -109,6 +109,7 @@ class Entry(Part, kw_only=True):
     `message` says all of it and can be printed after `what`. An eviction has its cause in `reason`, and in
     `beneficiary` "namespace/name", "another job" if the caller may not see it, or "" if it was for no job. A failure,
     and the end that one causes, has those that failed first in `failed_pods`, and its words on them in `failure_text`.
+    The message of such an end is `before_failure` and then `failure_text`.
     """
 
     at: float
@@ -118,6 +119,7 @@ class Entry(Part, kw_only=True):
     beneficiary: str = ""
     failed_pods: tuple[str, ...] = ()
     failure_text: str = ""
+    before_failure: str = ""
 
 
 class Timeline(Answer, kw_only=True):

@@ -116,6 +116,17 @@ class JobRecord(msgspec.Struct, kw_only=True):
     is_tracked: bool = False
 
 
+def ending_text(*clauses: str) -> str:
+    """Return the message of an ended job, from an array's task counts and the cause of the end."""
+    return "; ".join(filter(None, clauses))
+
+
+def read_ending(stored: str) -> tuple[str, str]:
+    """Return the task counts and the cause, both of which the database keeps in the column `message`."""
+    counts, _, cause = stored.partition("; ")
+    return (counts, cause) if counts[:1].isdigit() else ("", stored)
+
+
 class Batch(msgspec.Struct, kw_only=True):
     """The changes of one transaction. None deletes a row.
 

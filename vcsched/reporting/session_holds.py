@@ -59,7 +59,8 @@ def _holds(cache: SchedulerCache, by_job: dict[Job, list[_Place]], replacing: se
                 releasing[column, node.row] -= freed
                 amounts[index, column] = amount - freed
         awaited, until = _awaited(cache, job, places, is_replacing=job in replacing)
-        holds.append(Hold(job, f"which waits for {awaited}", until, tuple([each.node.row for each in places]), amounts))
+        rows = tuple([each.node.row for each in places])
+        holds.append(Hold(job, f"which waits for {awaited}", until, rows, amounts, awaited=awaited))
     return holds
 
 

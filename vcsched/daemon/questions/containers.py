@@ -77,9 +77,10 @@ def _completed(read: Read, namespace: str, state: str, trouble: Trouble, progres
     trouble = replace(trouble, task=task_of(mapping(pod, "metadata.annotations"), tasks_in(pod, bool(progress))))
     if reason:
         said = f"{pod_text(trouble.pod, trouble.task)}: {reason}" + (f", {detail[:_LONGEST_MESSAGE]}" if detail else "")
-        trouble = replace(trouble, stage=reason, sentence=f"{trouble.sentence}; {said}")
+        before = f"{trouble.sentence}; "
+        trouble = replace(trouble, stage=reason, sentence=before + said)
         if text(pod, "status.phase") == "Failed":
-            trouble = replace(trouble, failed_pods=(trouble.pod,), failure_text=said)
+            trouble = replace(trouble, failed_pods=(trouble.pod,), before_failure=before, failure_text=said)
     return FAILING if has_crashed and state not in ENDED else state, trouble
 
 

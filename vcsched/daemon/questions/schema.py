@@ -32,7 +32,7 @@ class Reason(Answer):
 
 class Trouble(Answer):
     """Why a job does not do its work, where the cause is not the scheduler's. `pod` is one that shows it, and `task`
-    its number in an array. If the sentence ends with the failure of `failed_pods`, that part is `failure_text`."""
+    its number in an array. A sentence that blames `failed_pods` is `before_failure` and then `failure_text`."""
 
     stage: str
     sentence: str
@@ -40,6 +40,7 @@ class Trouble(Answer):
     task: int | None = None
     failed_pods: tuple[str, ...] = ()
     failure_text: str = ""
+    before_failure: str = ""
 
 
 class Gang(Answer):

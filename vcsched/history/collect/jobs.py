@@ -19,7 +19,7 @@ from vcsched.history.answers import (
 )
 from vcsched.history.collect.catalogue import Catalogue
 from vcsched.history.collect.pods import TrackedPod, as_text
-from vcsched.history.records import DEADLINE, DELETED, EVICTED, OPEN, JobRecord
+from vcsched.history.records import DEADLINE, DELETED, EVICTED, OPEN, JobRecord, ending_text
 from vcsched.kube import keys
 from vcsched.kube.objects import PodCondition, PodGroup, PodGroupCondition
 from vcsched.kube.objects.workload import Summary
@@ -47,8 +47,6 @@ def refresh(job: JobRecord, pods: Collection[TrackedPod], known: Catalogue, now:
     state = _state(job, pods, summary, group)
     if state in ENDED:
         _end(job, state, summary or Summary(), now)
-        if summary is not None and summary.progress:
-            job.message = "; ".join(filter(None, (summary.progress, job.message)))
     elif not state:
         if job.state not in ENDED:
             _end(job, UNKNOWN if gap else CANCELLED, Summary(), now)
@@ -112,8 +110,13 @@ def _end(job: JobRecord, state: str, summary: Summary, now: float) -> None:
     job.reason, job.message, job.exit_code = "", _ENDINGS.get(state, ""), 0 if state == COMPLETED else None
     if state == CANCELLED and summary.message:
         job.message = f"it was stopped: {as_text(summary.message)}"
-    if state != FAILED:
-        return
+    if state == FAILED:
+        _blame(job, summary)
+    job.message = ending_text(summary.progress, job.message)
+
+
+def _blame(job: JobRecord, summary: Summary) -> None:
+    progress = job.progress
     if summary.reason == DEADLINE:
         job.reason, job.message = DEADLINE, "it reached its time limit"
     elif first := progress.first_failures():

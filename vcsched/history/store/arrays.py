@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from sqlalchemy import Subquery, and_, case, func, select
 
 from vcsched.history.answers import COMPLETED, FAILED, UNKNOWN
-from vcsched.history.records import DELETED, EVICTED, Failure, JobRecord
+from vcsched.history.records import DELETED, EVICTED, Failure, JobRecord, ending_text, read_ending
 from vcsched.history.store.query import Query
 from vcsched.history.store.tables import runs
 from vcsched.kube.workloads.failures import failures_text
@@ -40,14 +40,13 @@ def _failed(uids: list[str]) -> Subquery:
 
 def _blames_task(job: JobRecord) -> bool:
     first = job.progress.first_failures() if job.state == FAILED else []
-    return bool(first) and first[0].task is not None and job.message.endswith(failures_text(first))
+    return bool(first) and first[0].task is not None and read_ending(job.message)[1] == failures_text(first)
 
 
 def _blaming(job: JobRecord, run: Any) -> JobRecord:
     if run.reason == EVICTED:  # a run does not say whether its eviction used a retry
         return job
     failure = Failure(run.pod, run.started, run.ended, run.reason, run.exit_code, run.task)
-    # The task counts at the start of the message are not stored anywhere else.
-    message = job.message.removesuffix(failures_text(job.progress.first_failures())) + failures_text([failure.exit])
+    message = ending_text(read_ending(job.message)[0], failures_text([failure.exit]))
     progress = replace(job.progress, failure=failure, peers=[])
     return replace(job, reason=run.reason, exit_code=run.exit_code, message=message, progress=progress)

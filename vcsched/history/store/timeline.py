@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from sqlalchemy import func, select
 
 from vcsched.history.answers import COMPLETED, FAILED, UNKNOWN, Entry, Run, Timeline
-from vcsched.history.records import DELETED, EVICTED, LOST_NODE, OPEN, JobRecord
+from vcsched.history.records import DELETED, EVICTED, LOST_NODE, OPEN, JobRecord, ending_text, read_ending
 from vcsched.history.store.arrays import blame_lowest_tasks, failed_tasks
 from vcsched.history.store.listing import fields_for, with_sums
 from vcsched.history.store.peers import explains
@@ -52,22 +52,25 @@ def timeline(query: Query) -> Timeline:
     entries += sorted([*events, *_attempts(first, job, events)], key=_order)
     (shown,) = with_sums(query, [job])
     if job.ended != OPEN:
-        message = f"{job.state}: {shown.message}" if shown.message else job.state
-        if job.state != COMPLETED and (tasks := failed_tasks_text(failed_tasks(query, job))):
-            counts, separator, cause = message.partition("; ")  # clients expect the cause at the end
-            message = f"{counts}; {tasks}{separator}{cause}"
-        end = Entry(at=job.ended, what="ended", reason=job.reason, message=message)
-        entries.append(_with_failures(end, job.progress.first_failures()))
+        entries.append(_end(query, job, *read_ending(shown.message)))
     count = query.db.execute(select(func.count()).where(own)).scalar_one()
     covered = query.coverage(job.submitted, job.ended)
     return Timeline(job=shown, labels=job.labels, entries=entries, runs=first, run_count=count, **covered)
 
 
+def _end(query: Query, job: JobRecord, counts: str, cause: str) -> Entry:
+    """Return the last entry of an ended job. Clients expect the cause at the end of its message."""
+    tasks = "" if job.state == COMPLETED else failed_tasks_text(failed_tasks(query, job))
+    message = ": ".join(filter(None, (job.state, ending_text(counts, tasks, cause))))
+    entry = Entry(at=job.ended, what="ended", reason=job.reason, message=message)
+    if not cause or cause != failures_text(first := job.progress.first_failures()):
+        return entry  # it has ended for another reason than a failure of its pods
+    before = "".join([f"{clause}; " for clause in (counts, tasks) if clause])
+    return _with_failures(replace(entry, before_failure=f"{job.state}: {before}"), first)
+
+
 def _with_failures(entry: Entry, first: list[Exit]) -> Entry:
-    """Return an entry with the pods that its message blames. A job may have ended for another reason than these."""
-    if (said := failures_text(first)) not in entry.message:
-        return entry
-    return replace(entry, failed_pods=tuple(end.pod for end in first), failure_text=said)
+    return replace(entry, failed_pods=tuple(end.pod for end in first), failure_text=failures_text(first))
 
 
 def _order(entry: Entry) -> tuple[float, bool]:

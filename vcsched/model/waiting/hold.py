@@ -27,3 +27,4 @@ class Hold(NamedTuple):
     due: float = -inf
     is_firm: bool = False
     is_of_capability: bool = False
+    awaited: str = ""  # what a job with placed pods waits for

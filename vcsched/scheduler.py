@@ -162,7 +162,7 @@ class Scheduler:
         self.cache.cluster_state.shared.counts_requests = configuration.compatibility.charges_requests
         self.cache.cluster_state.shared.ignores_plugins = configuration.compatibility.ignores_device_plugins
         self.cache.cluster_state.shared.configure(next((p.sharing for _, p in plugins if p.sharing is not None), None))
-        self.cache.cluster_state.gpu_types.configure(type_rules(configuration))
+        self.cache.cluster_state.gpu_types.configure(type_rules(configuration, self.cache.cluster_state.limits))
         self.cache.cluster_state.held.settle()
         self.cache.shapes.set_queue_keys(
             tuple(plugin.queue_key for _, plugin in plugins if type(plugin).queue_key is not Plugin.queue_key)
@@ -203,7 +203,7 @@ class Scheduler:
         last_tier = len(self.configuration.tiers)
         if self._protected_share.is_needed(self.cache.cluster_state):
             plugins.append((Opening(ProtectedShare.name, last_tier, _always), self._protected_share))
-        if self.cache.cluster_state.limits.pod_limits():
+        if self.cache.cluster_state.limits.go_beyond_shares():
             plugins.append((Opening(PodLimit.name, last_tier, _always), self._pod_limit))
         if self.cache.autoscaler.detect() or self._autoscaling.was_on:
             plugins.append((Opening(Autoscaling.name, last_tier, _always), self._autoscaling))

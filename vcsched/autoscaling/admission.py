@@ -21,11 +21,11 @@ def could_get_nodes(ssn: Session, job: Job) -> bool:
         return False
     if job.refusal is not None and job.refusal.stage not in OF_RESOURCES:
         return False
-    if not ssn.limits.over(job.queue_name):
+    if not ssn.limits.over(job):
         return True
     wanted = by_column(ssn.space, needs_of(job).limited())
-    for capability, column in ssn.limits.exceeded(job.queue_name, wanted):
+    for capability, column in ssn.limits.exceeded(job, wanted):
         unused = partial(capability.unused, column)
-        ssn.retry_on_hint(job, RetryHint(unused, wanted[column], ("capability", capability.queue, column)))
+        ssn.retry_on_hint(job, RetryHint(unused, wanted[column], (capability, column)))
         return False
     return True

@@ -28,10 +28,11 @@ if TYPE_CHECKING:
     from vcsched.model.scale_up import ScaleUp
     from vcsched.model.task import Task
     from vcsched.model.waiting.notes import Why
+    from vcsched.queues.limits import Capability
 
 
 class _Kind(NamedTuple):
-    queue: str
+    limits: tuple[str, ...]  # by their titles
     priority: int
     amounts: tuple[tuple[int, float], ...]  # by column
 
@@ -48,12 +49,13 @@ class CapabilityLine:
         self._changes = -1
         self._is_open = False
         self._called: set[Job] = set()  # the jobs whose turn has come in this session
-        self._held: dict[tuple[str, int], dict[int, float]] = {}  # by limiting queue and column, and then by priority
+        self._held: dict[tuple[Capability, int], dict[int, float]] = {}  # by limit and column, and then by priority
         self._holders: dict[Job, ScaleUp] = {}
         self._placed = 0  # how many of the session's placed jobs have been taken out of `_holders`
 
     def join(self, job: Job, state: ScaleUp) -> None:
-        if self._kinds.get(job) != (kind := _Kind(job.queue_name, job.priority, state.amounts)):
+        limits = tuple([each.title(job.queue_name) for each in self._ssn.limits.over(job)])
+        if self._kinds.get(job) != (kind := _Kind(limits, job.priority, state.amounts)):
             self.leave(job)
         self._kinds[job], self._lines.setdefault(kind, {})[job] = kind, state
 
@@ -73,7 +75,7 @@ class CapabilityLine:
         for job, state in awaiting.items():
             self._hold(job, state)
         if self._held or ssn.cluster_state.replacing:
-            ssn.allocatable.add(plugin, self._fits, why=self._why_not, hint=self._hint, alike=self._min_priority)
+            ssn.allocatable.add(plugin, self._fits, why=self._why_not, hint=self._hint, alike=self._alike)
 
     def close(self) -> None:
         """End the holds. Retry hints outlive the session, and the next one may have no autoscaler."""
@@ -83,15 +85,15 @@ class CapabilityLine:
         """Return whether the holds leave a job too little."""
         if (state := job.scale_up) is None or state.task is None:
             return False
-        priority = self._min_priority(state.task)
-        return any(amount > self._left(job.queue_name, priority, column) for column, amount in state.amounts)
+        priority, over = self._min_priority(state.task), self._ssn.limits.over(job)
+        return any(amount > self._left(over, priority, column) for column, amount in state.amounts)
 
     def _call_next(self) -> None:
         """Let the jobs in line ask for nodes, in job order, as far as the unused capabilities cover their pods."""
         ssn, waiting = self._ssn, orders.job_queue(self._ssn)
-        unasked = {queue: ssn.node_requests.unasked(ssn, queue) for queue in {kind.queue for kind in self._lines}}
         for kind, line in self._lines.items():
-            most = min([unasked[kind.queue][column] / amount for column, amount in kind.amounts], default=0.0)
+            unasked = ssn.node_requests.unasked(ssn, next(iter(line)))
+            most = min([unasked[column] / amount for column, amount in kind.amounts], default=0.0)
             for job in islice(line, int(max(0.0, min(most, len(line))))):
                 if job.pending and job.queue is not None:
                     waiting.push(job)
@@ -105,17 +107,20 @@ class CapabilityLine:
                     self._hold(job, state)
 
     def _hold(self, job: Job, state: ScaleUp) -> None:
-        if self._ssn.limits.over(job.queue_name) and (state.is_confirmed or self._could_grow_for(job)):
+        if self._ssn.limits.over(job) and (state.is_confirmed or self._could_grow_for(job)):
             self._holders[job] = state
             self._count(job, state, 1.0)
 
     def _count(self, job: Job, state: ScaleUp, sign: float) -> None:
         priority = job.priority - state.has_started  # further pods go only before jobs of a lower priority
-        for capability in self._ssn.limits.over(job.queue_name):
+        for capability in self._ssn.limits.over(job):
             for column, amount in state.amounts:
                 if capability.most[column] < inf:
-                    held = self._held.setdefault((capability.queue, column), {})
+                    held = self._held.setdefault((capability, column), {})
                     held[priority] = held.get(priority, 0.0) + sign * amount
+
+    def _alike(self, task: Task) -> tuple[object, ...]:
+        return self._min_priority(task), *self._ssn.limits.over(task.job or "")
 
     def _min_priority(self, task: Task) -> float:
         """Return the lowest priority of the holds that count against a pod, or infinity if it ignores all holds."""
@@ -126,8 +131,8 @@ class CapabilityLine:
         has_turn = state is not None and not state.has_started and (job in self._holders or job in self._called)
         return inf if has_turn else float(job.priority)
 
-    def _left(self, queue: str, priority: float, column: int) -> float:
-        """Return the least that a queue's capabilities have left after holds of at least `priority`; inf if none."""
+    def _left(self, capabilities: list[Capability], priority: float, column: int) -> float:
+        """Return the least that some capabilities have left after holds of at least `priority`; inf if none."""
         if priority == inf or not self._is_open:
             return inf
         placed, left = self._ssn.placed, inf
@@ -135,20 +140,20 @@ class CapabilityLine:
             if job in self._holders and job.is_pipelined():  # it is charged now
                 self._count(job, self._holders.pop(job), -1.0)
         self._placed = len(placed)
-        for capability in self._ssn.limits.over(queue):
-            lost = lost_in(self._ssn, capability.members).get(column, 0.0)
-            by_priority = self._held.get((capability.queue, column), {})
+        for capability in capabilities:
+            lost = lost_in(self._ssn, capability).get(column, 0.0)
+            by_priority = self._held.get((capability, column), {})
             if held := lost + sum([amount for of, amount in by_priority.items() if of >= priority]):
                 left = min(left, capability.unused(column) - held)
         return left
 
     def _hint(self, queue: Queue, task: Task) -> RetryHint | None:
         """Return a retry hint for the resource that a pod lacks, or None if the holds leave the pod enough."""
-        priority = self._min_priority(task)
+        priority, over = self._min_priority(task), self._ssn.limits.over(task.job or queue.name)
         for column, amount in task.request.items:
-            if amount > max(0.0, self._left(queue.name, priority, column)):
-                left = partial(self._left, queue.name, priority, column)
-                return RetryHint(left, amount, ("line", queue.name, priority, column))
+            if amount > max(0.0, self._left(over, priority, column)):
+                left = partial(self._left, over, priority, column)
+                return RetryHint(left, amount, ("line", *over, priority, column))
         return None
 
     def _fits(self, queue: Queue, task: Task) -> bool:

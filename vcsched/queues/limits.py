@@ -2,7 +2,7 @@
 
 A capability applies to the jobs of its queue and, in a hierarchy, of the queues below it. It has no effect unless
 `proportion` or `capacity` is configured. Those plugins enforce it together with the guarantees of other queues, and
-`pod-limit` enforces its entry `pods`.
+`pod-limit` enforces the columns that they leave out. A new kind of limit is a `Capability` that `Limits.over` returns.
 """
 
 from __future__ import annotations
@@ -15,15 +15,19 @@ import numpy as np
 from vcsched.columns.space import PODS
 from vcsched.kube import keys
 from vcsched.model.queue import ROOT, lineage
+from vcsched.model.status import SUCCEEDED
+from vcsched.queues.reasons import title
 from vcsched.queues.tree import flat, grow
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Container, Iterable, Mapping
 
     from vcsched.columns.space import Space
     from vcsched.columns.table import Cells, FloatArray
     from vcsched.conf.configuration import Configuration
+    from vcsched.model.job import Job
     from vcsched.model.queue import Queue
+    from vcsched.model.task import Task
     from vcsched.queues.table import QueueTable
     from vcsched.queues.tree import Tree
 
@@ -42,19 +46,36 @@ class QueueState(Protocol):
 
 class Capability:
     """One limit of the queue named `queue`. `most` has its amounts by resource column, and `members` the table rows of
-    the queues that count against it, by name."""
+    the queues in which it applies, by name."""
 
     def __init__(self, table: QueueTable, queue: str, most: list[float]) -> None:
         self._table, self.queue, self.most = table, queue, most
         self.members: dict[str, int] = {}
 
+    def __contains__(self, queue: object) -> bool:
+        return queue in self.members
+
+    def covers(self, job: Job | None) -> bool:
+        """Return whether the pods of a job count against this limit."""
+        return job is not None and job.queue_name in self.members
+
+    def title(self, queue: str) -> str:
+        """Return how a message to a job of `queue` names this limit."""
+        return title(self.queue, queue)
+
+    def wanted(self, task: Task, held_pods: float) -> dict[int, float]:
+        """Return what a pod needs of this limit, in the columns that no share enforces. All pods that its gang lacks
+        beside `held_pods` count, because pods without requests are placed last."""
+        lacking = 0.0 if task.job is None else task.job.min_available - task.job.counts[SUCCEEDED] - held_pods
+        return {PODS: max(dict(task.request.items).get(PODS, 1.0), lacking)} if self.most[PODS] < inf else {}
+
     def used(self, column: int) -> float:
-        """Return what the members are charged of a resource."""
+        """Return what the jobs that this limit covers are charged of a resource."""
         charged = self._table.cells.charged[column]
         return sum([charged[row] for row in self.members.values()], 0.0)
 
     def unused(self, column: int) -> float:
-        """Return what the members leave of a resource. It is negative if they exceed the limit."""
+        """Return what is left of a resource. It is negative if the limit is exceeded."""
         return self.most[column] - self.used(column)
 
     def left(self, charged: Cells, column: int) -> float:
@@ -64,7 +85,8 @@ class Capability:
 
 class Limits:
     """The capabilities that apply to each queue. They are cached until a queue, the set of resources or the
-    configuration changes. Queues are given by name, and amounts by resource column."""
+    configuration changes. A `subject` is a job, or the name of a queue if the question is about all its jobs. Amounts
+    are by resource column."""
 
     def __init__(self, state: QueueState) -> None:
         self._state, self._table = state, state.queue_table
@@ -72,7 +94,7 @@ class Limits:
         self._version, self._tree_version = _STALE, _STALE
         self._by_queue: dict[str, list[Capability]] = {}
         self._lowest: FloatArray | None = None
-        self._pod_limits: dict[int, float] | None = None
+        self._pod_limits: dict[int, float] = {}
         self._tree = flat({})
 
     def configure(self, configuration: Configuration) -> None:
@@ -93,35 +115,41 @@ class Limits:
         """Return the queues whose limits and shares apply to a queue, beginning with itself."""
         return lineage(queue, self._state.queues) if self.is_hierarchical else [queue]
 
-    def over(self, queue: str) -> list[Capability]:
-        """Return the capabilities that apply to a queue, nearest first."""
-        return self.by_queue().get(queue) or []
+    def over(self, subject: Job | str) -> list[Capability]:
+        """Return the capabilities that apply to a job or queue, nearest first."""
+        return self.by_queue().get(subject if isinstance(subject, str) else subject.queue_name) or []
+
+    def go_beyond_shares(self) -> bool:
+        """Return whether some capability limits a resource that no share enforces."""
+        return bool(self.pod_limits())
 
     def by_queue(self) -> dict[str, list[Capability]]:
         """Return `over` for all queues that have a capability. The result is the same object while none changes."""
         if self._version != (version := self._current_version()):
-            self._version, self._lowest, self._pod_limits = version, None, None
+            self._version, self._lowest = version, None
             found = self._read() if self.are_enforced else {}
             if _contents(found) != _contents(self._by_queue):
                 self._by_queue = found
+            pods = {path[0].members[name]: min([each.most[PODS] for each in path]) for name, path in found.items()}
+            self._pod_limits = {row: most for row, most in sorted(pods.items()) if most < inf}
         return self._by_queue
 
-    def left(self, queue: str, column: int) -> float:
-        """Return how much more of a resource a queue may use."""
-        return min([each.unused(column) for each in self.over(queue)], default=inf)
+    def left(self, subject: Job | str, column: int) -> float:
+        """Return how much more of a resource a job or queue may use."""
+        return least_unused(self.over(subject), column)
 
-    def exceeded(self, queue: str, amounts: Mapping[int, float]) -> list[tuple[Capability, int]]:
+    def exceeded(self, subject: Job | str, amounts: Mapping[int, float]) -> list[tuple[Capability, int]]:
         """Return each capability and column that further amounts would exceed, beside what is in use."""
         return [
             (each, column)
-            for each in self.over(queue)
+            for each in self.over(subject)
             for column, amount in amounts.items()
             if amount > 0 and each.most[column] < inf and amount > each.unused(column)
         ]
 
-    def could_ever_hold(self, queue: str, amounts: Mapping[int, float]) -> bool:
+    def could_ever_hold(self, subject: Job | str, amounts: Mapping[int, float]) -> bool:
         """Return whether some amounts would be within the limits if nothing else ran."""
-        return all(amount <= each.most[column] for each in self.over(queue) for column, amount in amounts.items())
+        return all(amount <= each.most[column] for each in self.over(subject) for column, amount in amounts.items())
 
     def lowest(self) -> FloatArray:
         """Return the lowest capability over each queue, by resource and row."""
@@ -134,9 +162,7 @@ class Limits:
 
     def pod_limits(self) -> dict[int, float]:
         """Return the lowest limit on pods over each queue that has one, by its row."""
-        lowest = self.lowest()
-        if self._pod_limits is None:
-            self._pod_limits = {row: most for row, most in enumerate(lowest[PODS].tolist()) if most < inf}
+        self.by_queue()
         return self._pod_limits
 
     @property
@@ -182,6 +208,16 @@ class Limits:
         if not self._limits_pods or queue.name == ROOT:  # Volcano writes the size of the cluster into the root
             most[PODS] = inf
         return most
+
+
+def least_unused(capabilities: Iterable[Capability], column: int) -> float:
+    """Return the least that some capabilities have left of a resource."""
+    return min([each.unused(column) for each in capabilities], default=inf)
+
+
+def counts_against(limit: Container[str], job: Job | None) -> bool:
+    """Return whether a job counts against a capability, or against the share of the queues with these names."""
+    return limit.covers(job) if isinstance(limit, Capability) else job is not None and job.queue_name in limit
 
 
 def _contents(by_queue: dict[str, list[Capability]]) -> dict[str, list[object]]:

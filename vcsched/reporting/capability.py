@@ -9,7 +9,7 @@ import numpy as np
 from vcsched.model.amounts.algebra import add_into
 from vcsched.model.amounts.limits import Excess
 from vcsched.queues.demand import by_column
-from vcsched.queues.reasons import over_limit, title
+from vcsched.queues.reasons import over_limit
 from vcsched.topology.topology import asks_for_topology
 
 if TYPE_CHECKING:
@@ -25,24 +25,20 @@ if TYPE_CHECKING:
 def over_capabilities(cache: SchedulerCache, job: Job, needs: Needs) -> list[Why]:
     """Return a reason for each capability that a job exceeds beside the bound pods, without the holds of others."""
     state = cache.cluster_state
-    if not state.limits.over(job.queue_name):
+    if not state.limits.over(job):
         return []
     wanted = by_column(state.space, needs.limited())
     found: dict[Capability, list[Excess]] = {}
-    for capability, column in state.limits.exceeded(job.queue_name, wanted):
+    for capability, column in state.limits.exceeded(job, wanted):
         name, most = state.space.names[column], capability.most[column]
         if (bound := capability.used(column) - _withheld(cache, job, capability, name)) + wanted[column] > most:
             found.setdefault(capability, []).append(Excess(name, bound, most, wanted[column]))
-    return [
-        over_limit(title(capability.queue, job.queue_name), excesses, needs) for capability, excesses in found.items()
-    ]
+    return [over_limit(capability.title(job.queue_name), excesses, needs) for capability, excesses in found.items()]
 
 
 def _withheld(cache: SchedulerCache, job: Job, capability: Capability, name: str) -> float:
     others = [task for task in cache.withheld.unbound if task.node is not None and task.job is not job]
-    return sum(
-        [task.request.get(name) for task in others if task.job and task.job.queue_name in capability.members], 0.0
-    )
+    return sum([task.request.get(name) for task in others if capability.covers(task.job)], 0.0)
 
 
 def would_get_a_raise(cache: SchedulerCache, demand: JobDemand, capability: Capability) -> bool:

@@ -20,47 +20,42 @@ from vcsched.queues.demand import total_of
 from vcsched.queues.limits import Capability
 
 if TYPE_CHECKING:
-    from collections.abc import Container
-
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.task import Request, Task
 
 
 class Cap:
-    """The node requests under one capability. `rows` are the table rows of the queues that it covers. `granted` has
-    what the `Unschedulable` pods of each job request, and `asked` is the sum. `denied` are the jobs with pods beyond
-    it."""
+    """The node requests under one capability. `granted` has what the `Unschedulable` pods of each job request, and
+    `asked` is the sum. `denied` are the jobs with pods beyond it."""
 
     def __init__(self, capability: Capability) -> None:
-        self.name = capability.queue
-        self.most: FloatArray = np.array(capability.most)
-        self.members = capability.members
-        self.rows = list(capability.members.values())
+        self.limit, self.most = capability, capability.most
         self.granted: dict[str, FloatArray] = {}
         self.asked: FloatArray = np.zeros(len(self.most))
         self.denied: dict[str, None] = {}
 
-    def left(self, ssn: Session) -> FloatArray:
+    def left(self) -> FloatArray:
         """Return, by resource, the capability that is neither in use nor asked for."""
-        left: FloatArray = self.most - ssn.queue_table.charged[:, self.rows].sum(axis=1) - self.asked
+        unused = [self.limit.unused(column) if most < np.inf else most for column, most in enumerate(self.most)]
+        left: FloatArray = np.array(unused) - self.asked
         return left
 
     def promised(self, ssn: Session, task: Task) -> FloatArray:
         """Return, by resource, the capability kept from `task` for reserved and partly bound gangs yet to ask."""
         amounts = np.zeros(len(self.most))
-        for column, amount in () if ssn.reserved_in is None else ssn.reserved_in(self.members, task)[0].items():
+        for column, amount in () if ssn.reserved_in is None else ssn.reserved_in(self.limit, task)[0].items():
             amounts[column] += amount
-        for column, amount in lost_in(ssn, self.members).items():
+        for column, amount in lost_in(ssn, self.limit).items():
             amounts[column] += amount
         return amounts
 
 
-def lost_in(ssn: Session, queues: Container[str]) -> dict[int, float]:
-    """Return, by column, the requests of pods that gangs of these queues just lost and will ask new nodes for."""
+def lost_in(ssn: Session, capability: Capability) -> dict[int, float]:
+    """Return, by column, the requests of pods that gangs under a capability just lost and will ask new nodes for."""
     lost: list[Request] = []
     for job in ssn.cluster_state.replacing:
-        if job.partially_bound and job.queue_name in queues and (job.scale_up is None or job.scale_up.has_started):
+        if job.partially_bound and capability.covers(job) and (job.scale_up is None or job.scale_up.has_started):
             rank = next(reversed(job.tasks.values()), None)
             if rank is not None and ssn.cache.autoscaler.adds_nodes_for(rank):
                 lost += [rank.request] * job.missing_pods()
@@ -80,7 +75,7 @@ class NodeRequests:
 
     def __init__(self) -> None:
         self._capabilities: dict[str, list[Capability]] | None = None
-        self._caps: dict[str, list[Cap]] = {}  # by queue name: its own and those of its ancestors
+        self._caps: dict[Capability, Cap] = {}
         self._of_job: dict[str, list[Cap]] = {}  # by job key: where it is granted or denied
 
     def begin(self, ssn: Session) -> None:
@@ -93,18 +88,17 @@ class NodeRequests:
             for key in (*state.departed, *ssn.touched):
                 self._release(key)
         for job in ssn.touched.values() if ssn.scale_ups is not None else ():
-            if job.scale_up is not None and job.scale_up.granted and job.queue_name in self._caps:
+            if job.scale_up is not None and job.scale_up.granted and ssn.limits.over(job):
                 self.ask(ssn, job, [task for task in job.scale_up.granted if task.uid in job.pending])
 
     def ask(self, ssn: Session, job: Job, only: list[Task] | None = None) -> Denied | None:
         """Let a job's pending pods ask for nodes as far as capabilities allow, and return those that may not. The pods
         that a gang lacks for its minimum ask together or not at all. With `only`, no other pods ask."""
-        caps = self._caps.get(job.queue_name)
-        if not caps:
+        if not (caps := self._over(ssn, job)):
             return None
         self._release(job.key)
         tasks = [task for task in (job.pending.values() if only is None else only) if not task.gated]
-        lefts = [cap.left(ssn) for cap in caps]
+        lefts = [cap.left() for cap in caps]
         if tasks and ssn.scale_ups is not None and not job.partially_bound:
             lefts = [each - cap.promised(ssn, tasks[0]) for cap, each in zip(caps, lefts, strict=True)]
         left: list[float] = np.min(lefts, axis=0).tolist()
@@ -128,22 +122,22 @@ class NodeRequests:
         full = caps[int(np.argmin([each[short] for each in lefts]))]
         full.denied[job.key] = None
         name = ssn.space.names[short]
-        why = messages.NO_NEW_NODES(queue=full.name, resource=name, limit=human(name, float(full.most[short])))
+        why = messages.NO_NEW_NODES(queue=full.limit.queue, resource=name, limit=human(name, full.most[short]))
         if ssn.scale_ups is not None and ssn.reserved_in is not None and not job.partially_bound:
-            reserved, gang = ssn.reserved_in(full.members, tasks[0])
+            reserved, gang = ssn.reserved_in(full.limit, tasks[0])
             why.holder = gang if reserved.get(short) else ""
         return Denied({task.uid for task in tasks[count:]}, why)
 
     def left(self, ssn: Session, job: Job, column: int) -> float:
         """Return how much of a resource a job may ask for beside the other jobs."""
-        caps = [cap for cap in self._caps.get(job.queue_name, []) if cap.most[column] < np.inf]
-        return min([float((cap.left(ssn) + cap.granted.get(job.key, 0.0))[column]) for cap in caps], default=np.inf)
+        caps = [cap for cap in self._over(ssn, job) if cap.most[column] < np.inf]
+        return min([float((cap.left() + cap.granted.get(job.key, 0.0))[column]) for cap in caps], default=np.inf)
 
-    def unasked(self, ssn: Session, queue: str) -> list[float]:
-        """Return, by column, the capability that a queue has neither used nor asked nodes for. It is all zeros if the
-        queue has none, or if the capabilities have changed since `begin`."""
-        caps = self._caps.get(queue) if ssn.limits.by_queue() is self._capabilities else None
-        left: list[float] = np.min([cap.left(ssn) for cap in caps], axis=0).tolist() if caps else []
+    def unasked(self, ssn: Session, job: Job) -> list[float]:
+        """Return, by column, the capability over a job that is neither used nor asked for. It is all zeros if the job
+        has none, or if the capabilities have changed since `begin`."""
+        caps = self._over(ssn, job) if ssn.limits.by_queue() is self._capabilities else []
+        left: list[float] = np.min([cap.left() for cap in caps], axis=0).tolist() if caps else []
         return left or [0.0] * ssn.space.width
 
     def withdraw(self, job: Job) -> None:
@@ -152,10 +146,13 @@ class NodeRequests:
 
     def caps_that_changed(self, ssn: Session) -> list[Cap]:
         """Return the capabilities with requests whose queues have changed in this session."""
-        if not self._of_job:
-            return []
-        names = ssn.cluster_state.touched_queues
-        return list({cap: None for name in names for cap in self._caps.get(name, []) if cap.granted or cap.denied})
+        names = ssn.cluster_state.touched_queues if self._of_job else ()
+        caps = [cap for cap in self._caps.values() if cap.granted or cap.denied] if names else []
+        caps.sort(key=lambda cap: len(cap.limit.members))  # a queue's own comes before its parent's
+        return list({cap: None for name in names for cap in caps if name in cap.limit})
+
+    def _over(self, ssn: Session, job: Job) -> list[Cap]:
+        return [self._caps.get(each) or self._caps.setdefault(each, Cap(each)) for each in ssn.limits.over(job)]
 
     def _release(self, key: str) -> None:
         for cap in self._of_job.pop(key, []):
@@ -168,9 +165,7 @@ class NodeRequests:
         for job in [] if self._capabilities is None else list(ssn.cluster_state.pending_jobs().values()):
             if job.queue is not None and (job.key in self._of_job or job.queue_name in capabilities):
                 ssn.touched.setdefault(job.key, job)
-        own = {id(each): Cap(each) for name, path in capabilities.items() for each in path if each.queue == name}
-        self._caps = {name: [own[id(each)] for each in path] for name, path in capabilities.items()}
-        self._capabilities, self._of_job = capabilities, {}
+        self._capabilities, self._caps, self._of_job = capabilities, {}, {}
 
 
 def _short_of(task: Task, asked: list[float], left: list[float]) -> int:

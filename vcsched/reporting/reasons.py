@@ -175,7 +175,7 @@ class Diagnoser:
         refusal = None if job.refusal is None else held_in_sums(self._cache, job, job.refusal)
         if held is None or refusal is None:
             return [why for why in (held, refusal) if why is not None]
-        if refusal.message is messages.QUEUE_HELD and self._state.limits.over(job.queue_name):
+        if refusal.message is messages.QUEUE_HELD and self._state.limits.over(job):
             return [refusal]  # a new node would not help
         is_separate = refusal.stage == codes.SHARE and refusal.message is not messages.SHARE_USED
         return [held, refusal] if is_separate else [held]
@@ -184,7 +184,7 @@ class Diagnoser:
         """Return the limits of a job that fits the nodes, with the advice to raise a capability if that starts it."""
         if len(limits) > 1 or limits[0].message is not messages.OVER_CAPABILITY:
             return limits
-        widest = self._state.limits.over(demand.job.queue_name)[-1]
+        widest = self._state.limits.over(demand.job)[-1]
         if not would_get_a_raise(self._cache, demand, widest):
             return limits
         advice = messages.RAISE_CAPABILITY(**limits[0].facts)

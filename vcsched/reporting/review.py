@@ -79,7 +79,7 @@ class Review:
         self._after_node.pop(key, None)
         job = ssn.jobs.get(key)
         if job is not None and job.verdict is not None and job.is_waiting():
-            has_capability = bool(ssn.limits.over(job.queue_name))
+            has_capability = bool(ssn.limits.over(job))
             self._jobs.add(key, signature_of(job, job.verdict.code, has_capability=has_capability), self._version)
 
     def _schedule_reviews(self, ssn: Session) -> None:

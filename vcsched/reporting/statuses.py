@@ -60,9 +60,9 @@ def write_statuses(ssn: Session) -> None:
 
 def _rebalance(ssn: Session, cap: Cap) -> None:
     """Redo which pods may ask for nodes under a capability whose use has changed, even those of unchanged jobs."""
-    for key in list(cap.granted)[::-1] if (cap.left(ssn) < 0).any() else []:
+    for key in list(cap.granted)[::-1] if (cap.left() < 0).any() else []:
         _mark_again(ssn, key)
-        if not (cap.left(ssn) < 0).any():
+        if not (cap.left() < 0).any():
             break
     for key in list(islice(cap.denied, _MOST_RETRIED)):
         _mark_again(ssn, key)

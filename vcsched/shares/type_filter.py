@@ -10,7 +10,6 @@ from vcsched.cache.gpu_types.scopes import TypeRules
 from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.framework.plugin import UNSCHEDULABLE
 from vcsched.queues.demand import by_column, needs_of, request_of, stand_in
-from vcsched.queues.limits import ENFORCING_PLUGINS
 from vcsched.shares.reach import filters_of
 
 if TYPE_CHECKING:
@@ -23,18 +22,17 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
     from vcsched.model.task import Task
+    from vcsched.queues.limits import Limits
 
 OVER_TYPE_LIMIT: Final = (
     "node(s) with {name}, of which the queue may take no more (its capability or a guarantee of others)"
 )
 
 
-def type_rules(configuration: Configuration) -> TypeRules:
+def type_rules(configuration: Configuration, limits: Limits) -> TypeRules:
     """Return what decides under a configuration which types a pod can use."""
-    filters = filters_of(configuration)
-    has_limits = any(entry.name in ENFORCING_PLUGINS for entry in configuration.entries())
-    is_on, is_hierarchical = not configuration.compatibility.shares_count_all, configuration.is_hierarchical("capacity")
-    return TypeRules(is_on, filters.taints, filters.affinity, has_limits, is_hierarchical)
+    filters, is_on = filters_of(configuration), not configuration.compatibility.shares_count_all
+    return TypeRules(is_on, filters.taints, filters.affinity, limits.are_enforced, limits.is_hierarchical)
 
 
 def unlimited_types(ssn: Session) -> list[int]:
@@ -98,7 +96,7 @@ class TypeFilter:
         ssn = self._ssn
         if not self._limited or not job.min_types:
             return True
-        if ssn.limits.could_ever_hold(job.queue_name, by_column(ssn.space, job.min_types)):
+        if ssn.limits.could_ever_hold(job, by_column(ssn.space, job.min_types)):
             return True
         ssn.refusals.record(job, ssn.diagnoser.over_capabilities(job, needs_of(job))[0])
         ssn.retry_on_hint(job, ssn.blocked_jobs.later_if_changed())  # a new node may give it another type

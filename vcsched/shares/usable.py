@@ -253,12 +253,12 @@ class Usable:
         queue, state = job.queue, self._cluster_state
         if queue is None or job.denial or job.is_over_protected_share or not queue.is_open(self._stateless_is_closed):
             return True
-        if not self._limits.over(queue.name):
+        if not self._limits.over(job):
             return False
         wanted = by_column(state.space, minimum_of(job)) if job.pending_phase else {}
         if not self._configuration.compatibility.shares_are_limits:
             wanted[PODS] = float(job.min_available - job.counts[SUCCEEDED])
-        return not self._limits.could_ever_hold(queue.name, wanted)
+        return not self._limits.could_ever_hold(job, wanted)
 
     def _replace(self, key: str, demands: dict[Demand, int]) -> None:
         old = self._of_job.pop(key, {})

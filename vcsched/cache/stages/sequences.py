@@ -63,8 +63,9 @@ def _asked_by(pod: Pod) -> Amounts:
 
 
 def limits_of(state: ClusterState, job: Job | None) -> Amounts:
-    """Return the lowest capabilities over a job's queue."""
-    lowest = [] if job is None or job.queue is None else state.limits.lowest()[:, job.queue.row].tolist()
+    """Return the lowest capabilities over a job."""
+    over = [] if job is None or job.queue is None else state.limits.over(job)
+    lowest = [min(column) for column in zip(*[each.most for each in over], strict=True)]
     return {name: limit for name, limit in zip(state.space.names, lowest, strict=False) if limit < inf}
 
 

@@ -50,7 +50,7 @@ def _outranked(scheduler: Scheduler, demand: JobDemand, *, is_at_limit: bool) ->
     if job.queue is None or not (names := dearest_first(demand.needs.amounts)):
         return
     jobs: list[Job] = []
-    if actions & {"preempt", "gangpreempt"}:
+    if scheduler.configuration.preempts:
         jobs += [other for other in job.queue.jobs.values() if other.priority < job.priority]
     if actions & {"reclaim", "gangreclaim"} and borrowers is not None and not is_at_limit:
         wanted = {demand.needs.share_name(name): demand.needs.amounts[name] for name in names}

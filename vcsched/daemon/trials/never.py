@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 from vcsched.daemon.questions.autoscaling import MOST_VALUES
 from vcsched.kube.keys import TOPOLOGY_REQUIRED
 from vcsched.model.amounts.resources import human
-from vcsched.queues.reasons import closed, title
+from vcsched.queues.reasons import closed
 
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
@@ -39,8 +39,8 @@ def never(scheduler: Scheduler, job: Job) -> str:
     if any((each.request, each.pod.spec.node_selector) != kind for each in job.pending.values()):
         return ""
     state, pods = scheduler.cache.cluster_state, max(job.min_available, 1)
-    for capability in state.limits.over(job.queue_name):
-        owner = title(capability.queue, job.queue_name)
+    for capability in state.limits.over(job):
+        owner = capability.title(job.queue_name)
         for name, amount in task.request.with_type_names().items():
             limit = capability.most[state.space.index[name]]
             if limit < (needed := amount * pods):

@@ -1,5 +1,5 @@
-"""Enforces `pods` in the capability of a queue. Pods are no part of a share, so one rule serves both `proportion` and
-`capacity`."""
+"""Enforces the limits that are no part of a share, such as `pods` in the capability of a queue. One rule serves both
+`proportion` and `capacity`."""
 
 from __future__ import annotations
 
@@ -9,11 +9,10 @@ from typing import TYPE_CHECKING
 from vcsched.columns.space import PODS
 from vcsched.framework.plugin import Plugin
 from vcsched.framework.rule_points import Limit
-from vcsched.kube import keys
 from vcsched.model.amounts.limits import Excess
-from vcsched.model.status import SUCCEEDED
 from vcsched.model.waiting.blocked import RetryHint
 from vcsched.queues.demand import needs_of
+from vcsched.queues.limits import least_unused
 from vcsched.queues.reasons import over_limit
 
 if TYPE_CHECKING:
@@ -25,14 +24,14 @@ if TYPE_CHECKING:
 
 
 class PodLimit(Plugin):
-    """Enforces limits on the number of pods. It runs after the configured plugins while some queue has one."""
+    """Enforces `Capability.wanted`. It runs after the configured plugins while `Limits.go_beyond_shares`."""
 
     name = "pod-limit"
     _ssn: Session
 
     def open(self, ssn: Session) -> None:
         self._ssn, ssn.within_pod_limit = ssn, self.fits
-        ssn.allocatable.add(self, self.fits, why=self.why_not, hint=self.hint, alike=_no_difference, under=self.under)
+        ssn.allocatable.add(self, self.fits, why=self.why_not, hint=self.hint, alike=self.alike, under=self.under)
 
     def fits(self, queue: Queue, task: Task) -> bool:
         """Return whether the queue may have this pod, and the others that its gang lacks."""
@@ -41,31 +40,30 @@ class PodLimit(Plugin):
     def why_not(self, queue: Queue, task: Task) -> Why | str:
         if task.job is None or not (exceeded := self._exceeded(queue, task)):
             return ""
-        excess = Excess(keys.PODS, exceeded[0].used(PODS), exceeded[0].most[PODS], self._wanted(task))
-        return over_limit(exceeded[0].queue, [excess], needs_of(task.job))
+        capability, column, wanted = exceeded[0]
+        excess = Excess(self._ssn.space.names[column], capability.used(column), capability.most[column], wanted)
+        return over_limit(capability.queue, [excess], needs_of(task.job))
 
     def hint(self, queue: Queue, task: Task) -> RetryHint | None:
-        left = partial(self._ssn.limits.left, queue.name, PODS)
-        return RetryHint(left, 1.0, ("pods", queue.name)) if self._exceeded(queue, task) else None
+        if not (exceeded := self._exceeded(queue, task)):
+            return None
+        over, column = self._ssn.limits.over(task.job or queue.name), exceeded[0][1]
+        amount = 1.0 if column == PODS else exceeded[0][2]
+        return RetryHint(partial(least_unused, over, column), amount, (*over, column))
+
+    def alike(self, task: Task) -> tuple[Capability, ...]:
+        return tuple(self._ssn.limits.over(task.job or ""))
 
     def under(self, queue: Queue, task: Task) -> list[Limit]:
         """Return the limits that refuse a pod, each with the queues whose pods count against it."""
-        queues = self._ssn.queues
-        return [Limit([queues[name] for name in each.members], {PODS}) for each in self._exceeded(queue, task)]
+        queues, exceeded = self._ssn.queues, self._exceeded(queue, task)
+        return [Limit([queues[name] for name in each.members], {column}) for each, column, _ in exceeded]
 
-    def _exceeded(self, queue: Queue, task: Task) -> list[Capability]:
-        limits = self._ssn.limits
-        if queue.row not in limits.pod_limits():
-            return []
-        return [each for each, _ in limits.exceeded(queue.name, {PODS: self._wanted(task)})]
-
-    def _wanted(self, task: Task) -> float:
-        """Return how many pods to count: all that the gang lacks, because pods without requests are placed last."""
-        job, pods = task.job, dict(task.request.items).get(PODS, 1.0)
-        if job is None:
-            return pods
-        return max(pods, job.min_available - job.counts[SUCCEEDED] - self._ssn.job_table.cells.charged[PODS][job.row])
-
-
-def _no_difference(task: Task) -> None:
-    """Return None for every pod, because the limit treats all pods of a job alike."""
+    def _exceeded(self, queue: Queue, task: Task) -> list[tuple[Capability, int, float]]:
+        held = 0.0 if task.job is None else self._ssn.job_table.cells.charged[PODS][task.job.row]
+        return [
+            (each, column, amount)
+            for each in self._ssn.limits.over(task.job or queue.name)
+            for column, amount in each.wanted(task, held).items()
+            if amount > 0 and amount > each.unused(column)
+        ]

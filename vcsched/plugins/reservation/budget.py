@@ -97,9 +97,8 @@ def closed_to(ssn: Session, table: ReservationTable, job: Job, rank: Rank) -> se
 
 def _fit_capabilities(ssn: Session, table: ReservationTable, job: Job, rank: Rank) -> bool:
     """Return whether the capabilities of a job's queue let it run at the same time as the jobs ahead of it."""
-    for capability in ssn.limits.over(job.queue_name):
-        members = capability.members
-        under = [other for other in table.all.values() if other.rank.queue in members]
+    for capability in ssn.limits.over(job):
+        under = [other for other in table.all.values() if capability.covers(other.job)]
         others = [other.wanted for other in _ahead_of(job, rank, under)]
         for column, amount in amounts_to_start(ssn.space, job).items() if others else ():
             if amount + sum([each.get(column, 0.0) for each in others]) > capability.most[column]:

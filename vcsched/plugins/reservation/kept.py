@@ -21,6 +21,7 @@ from vcsched.plugins.reservation.placements import conflict_kinds
 from vcsched.plugins.reservation.queue_time import is_charged
 from vcsched.plugins.reservation.rank import Rank
 from vcsched.queues.demand import request_of, total_of, total_with_pods
+from vcsched.queues.limits import counts_against
 
 if TYPE_CHECKING:
     from collections.abc import Container, Sequence
@@ -141,13 +142,13 @@ def precedence(kept: ActiveReservation) -> tuple[int, int]:
 
 
 def missing_in(ssn: Session, queues: Container[str], reservations: Sequence[ActiveReservation]) -> dict[int, float]:
-    """Return by column how much of a limit these queues must leave unused for each reservation to start in time."""
+    """Return by column how much of a limit must stay unused for each reservation to start in time."""
     missing: dict[int, float] = {}
     balance: dict[int, float] = {}
     counted: set[Task] = set()
     for kept in sorted(reservations, key=lambda each: each.plan.at):
         for task in kept.leaving:
-            if task not in counted and task.job is not None and task.job.queue_name in queues and is_charged(ssn, task):
+            if task not in counted and counts_against(queues, task.job) and is_charged(ssn, task):
                 counted.add(task)
                 for column, amount in task.request.items:
                     balance[column] = balance.get(column, 0.0) - amount

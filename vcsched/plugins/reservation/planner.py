@@ -217,7 +217,7 @@ class Planner:
 
     def _with_those_ahead(self, job: Job, total: dict[int, float]) -> dict[int, float]:
         """Return a gang's amounts, increased by the reservations that go first under its capability."""
-        if not self._ssn.limits.over(job.queue_name):
+        if not self._ssn.limits.over(job):
             return total
         own, rank = self._table.all.get(job.key), self.rank_of(job)
         place = -job.priority, inf if own is None else own.number

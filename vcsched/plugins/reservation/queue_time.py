@@ -32,7 +32,7 @@ def queue_would_allow(ssn: Session, queue: Queue, tasks: Sequence[Task]) -> bool
     ended. Pods that never end stay charged."""
     total = total_with_pods(tasks)
     probe, request = tasks[0], request_of(total)
-    if not ssn.limits.could_ever_hold(queue.name, total):
+    if not ssn.limits.could_ever_hold(probe.job or queue.name, total):
         return _allows(ssn, queue, probe, request)  # draining cannot help, but a switch may turn the limit off
     trial = Trial(ssn)
     try:
@@ -62,7 +62,7 @@ def with_queue_time(
     under those limits by then. Returns None if they never do. `probe` is one of the gang's pending tasks."""
     request = request_of(wanted)
     # Once as much again is left for other jobs, the reservation hardly limits them, and no further pod is read.
-    is_capped = bool(ssn.limits.over(queue.name))
+    is_capped = bool(ssn.limits.over(probe.job or queue.name))
     ample = request_of({column: 2 * amount for column, amount in wanted.items()}) if is_capped else request
     on_nodes = [task for task in plan.awaited() if is_charged(ssn, task)]
     with closing(Trial(ssn)) as trial:
@@ -97,11 +97,11 @@ def capability_ends(ssn: Session, job: Job, wanted: dict[int, float], outlook: O
     """Return the pods that must end for the capabilities over a job to allow `wanted`, with their times; None if they
     never do. Shares do not count, because they grow with the nodes that the job will get."""
     awaited: dict[Task, float] = {}
-    for capability in ssn.limits.over(job.queue_name):
+    for capability in ssn.limits.over(job):
         short = {column: n - capability.unused(column) for column, n in wanted.items()}
         queues = [ssn.queues[name] for name in capability.members] if max(short.values()) > 0 else []
         for end, task in _ends_in(ssn, queues, outlook):
-            for column, amount in task.request.items:
+            for column, amount in task.request.items if capability.covers(task.job) else ():
                 if amount > 0 and short.get(column, 0.0) > 0:
                     awaited[task], short[column] = end, short[column] - amount
         if max(short.values()) > 0:

@@ -275,7 +275,7 @@ class Rules:
             return True
         if self._upkeep.restored:
             self._upkeep.end_started()
-        if not self._table.in_queue(queue) and not self._capabilities_to_check(queue):
+        if not self._table.in_queue(queue) and not self._capabilities_to_check(queue, task):
             return True
         standing = self.standing(task)
         return standing.has_order or self._share_covers(queue, task, self.asker(standing, task.form))
@@ -289,14 +289,14 @@ class Rules:
         before = [kept for kept in before if kept.job.scale_up is None or not kept.job.scale_up.asks]
         return missing_in(self._ssn, queues, before), before[0].job.key if before else ""
 
-    def _capabilities_to_check(self, queue: Queue) -> list[Capability]:
-        capabilities = self._ssn.limits.over(queue.name)
-        in_share = (queue.name, ROOT) if self._ssn.scale_ups is None else (ROOT,)  # see `beside_under`
-        return [each for each in capabilities if each.queue not in in_share]
+    def _capabilities_to_check(self, queue: Queue, task: Task) -> list[Capability]:
+        names = (queue.name, ROOT) if self._ssn.scale_ups is None else (ROOT,)  # see `beside_under`
+        in_share = [each for each in self._ssn.limits.over(queue.name) if each.queue in names]
+        return [each for each in self._ssn.limits.over(task.job or queue.name) if each not in in_share]
 
     def _share_covers(self, queue: Queue, task: Task, asker: ReservationQuery) -> bool:
         """Return whether the queue and its parents could hold the task together with the reservations before it."""
-        for capability in self._capabilities_to_check(queue):
+        for capability in self._capabilities_to_check(queue, task):
             beside = self._table.beside_under(self._ssn, asker, capability, task.request)
             if beside is not None and _exceeds(capability, beside.request, task.request):
                 self._share_for[queue.name] = beside.gang

@@ -305,7 +305,7 @@ def _may_enter(ssn: Session, job: Job, queue: Queue) -> bool:
     minimum = minimum_of(job)
     if not queue.is_open(ssn.compat.stateless_queue_closed) or any(name not in ssn.space.index for name in minimum):
         return False
-    return ssn.limits.could_ever_hold(queue.name, by_column(ssn.space, minimum))
+    return ssn.limits.could_ever_hold(job, by_column(ssn.space, minimum))
 
 
 def _is_stuck(job: Job) -> bool:

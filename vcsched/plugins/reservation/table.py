@@ -19,6 +19,7 @@ from vcsched.model.waiting.words import as_holder
 from vcsched.plugins.reservation.kept import increased, missing_in
 from vcsched.plugins.reservation.placements import ANY_POD, may_conflict
 from vcsched.plugins.reservation.rank import OWNED, Rank, against_pods, weighs_entitlements
+from vcsched.queues.limits import counts_against
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
@@ -89,7 +90,7 @@ class ReservationTable:
         self._seen = -1  # the position in `room_log` at the last refresh
         self._seen_nodes = -1  # the same in `node_log`
         # By the queue that sets a limit and the reservations under it, until the table changes or a session opens.
-        self._missing: dict[tuple[str, tuple[ActiveReservation, ...]], dict[int, float]] = {}
+        self._missing: dict[tuple[object, tuple[ActiveReservation, ...]], dict[int, float]] = {}
         # With the `Openings.rows` that were counted. It is cleared when the table or a reserved node changes.
         self._withheld: dict[Openings, tuple[object, dict[ActiveReservation, int]]] = {}
         self._withheld_at = -1  # the position in `room_log`
@@ -218,26 +219,24 @@ class ReservationTable:
         return [kept for kept in in_queue if respects(asker, kept) and not kept.job.is_pipelined()]
 
     def before_in(self, asker: ReservationQuery, names: Container[str]) -> list[ActiveReservation]:
-        """Return the same for several queues."""
+        """Return the reservations under a capability, or in some queues, that a task must respect."""
         queues = [queue for queue in self._in_queue if queue is not None and queue.name in names]
-        return [kept for queue in queues for kept in self.before(asker, queue)]
+        return [kept for queue in queues for kept in self.before(asker, queue) if counts_against(names, kept.job)]
 
     def beside(self, ssn: Session, asker: ReservationQuery, queue: Queue, request: Request) -> Beside | None:
         """Return what the queue's share must cover for such a task to start; None if it respects no reservation."""
         before = tuple([kept for kept in self.before(asker, queue) if kept.rows])
-        return self._with(ssn, queue.name, {queue.name}, before, request) if before else None
+        return self._with(ssn, (queue.name,), before, request) if before else None
 
     def beside_under(self, ssn: Session, asker: ReservationQuery, cap: Capability, request: Request) -> Beside | None:
         """Return the same for a capability, against which reservations without nodes count too."""
-        before = tuple(self.before_in(asker, cap.members))
-        return self._with(ssn, cap.queue, cap.members, before, request) if before else None
+        before = tuple(self.before_in(asker, cap))
+        return self._with(ssn, cap, before, request) if before else None
 
-    def _with(
-        self, ssn: Session, limit: str, queues: Container[str], before: tuple[ActiveReservation, ...], request: Request
-    ) -> Beside:
+    def _with(self, ssn: Session, limit: Container[str], before: tuple[ActiveReservation, ...], own: Request) -> Beside:
         if (limit, before) not in self._missing:
-            self._missing[limit, before] = missing_in(ssn, queues, before)
-        return Beside(before[0].job, increased(request, self._missing[limit, before]))
+            self._missing[limit, before] = missing_in(ssn, limit, before)
+        return Beside(before[0].job, increased(own, self._missing[limit, before]))
 
     # ------------------------------------------------------------------ nodes
 

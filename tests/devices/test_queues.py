@@ -3,7 +3,9 @@
 import pytest
 
 from tests.devices.world import DeviceWorld
+from vcsched.daemon.trials.never import never
 from vcsched.kube.link import PodStatus, QueueStatus
+from vcsched.model.waiting import codes
 from vcsched.simulator.devices import DRIVER
 from vcsched.simulator.storage.registry import stamp_of
 
@@ -93,8 +95,12 @@ def test_devices_are_not_limited_without_a_quota_for_their_class(plugin, capabil
     world.claim_template("three", count=3)
     world.gang("g", queue="q", cpu=1, devices={"gpu": "three"})
     world.run()
+    world.gang("later", pods=2, queue="q", cpu=1, devices={"gpu": "three"})
+    world.run(2)
 
     assert world.bound("g") == 1
+    assert never(world.scheduler, world.job("later")) == ""
+    assert [cause.stage for cause in world.scheduler.diagnoser.diagnose(world.job("later")).causes] == [codes.NO_ROOM]
 
 
 @pytest.mark.parametrize("options", [{}, SHAREABLE])

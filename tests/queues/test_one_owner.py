@@ -14,10 +14,11 @@ PACKAGE = Path(vcsched.__file__).parent
     ("pattern", "owners"),
     [
         (r"(table|cells)\.capability\b", {"queues/limits.py", "cache/handlers/queues.py"}),
+        (r"spec\.capability\.items", set()),
         (r"queues\.get\(\w+\.obj\.spec\.parent", {"model/queue.py"}),
         (r"own, \w+\.request = ", {"queues/demand.py"}),
     ],
-    ids=["capabilities", "ancestors", "hypothetical requests"],
+    ids=["capabilities", "entries of capabilities", "ancestors", "hypothetical requests"],
 )
 def test_no_other_module_answers_on_its_own(pattern, owners):
     found = {str(path.relative_to(PACKAGE)) for path in PACKAGE.rglob("*.py") if re.search(pattern, path.read_text())}

@@ -16,6 +16,7 @@ from vcsched.columns.space import PODS
 from vcsched.kube import keys
 from vcsched.model.queue import ROOT, lineage
 from vcsched.model.status import SUCCEEDED
+from vcsched.queues.device_quotas import DeviceQuotaRules
 from vcsched.queues.reasons import title
 from vcsched.queues.tree import flat, grow
 
@@ -96,10 +97,13 @@ class Limits:
         self._lowest: FloatArray | None = None
         self._pod_limits: dict[int, float] = {}
         self._tree = flat({})
+        self._device_rules: DeviceQuotaRules | None = None
 
     def configure(self, configuration: Configuration) -> None:
-        """Read from a configuration whether capabilities are enforced, form a hierarchy, and limit pods."""
-        self.are_enforced = any(entry.name in ENFORCING_PLUGINS for entry in configuration.entries())
+        """Read from a configuration if capabilities are enforced, form a hierarchy, and limit pods and devices."""
+        enforcing = {each.name: each.arguments for each in configuration.entries() if each.name in ENFORCING_PLUGINS}
+        self.are_enforced = bool(enforcing)
+        self._device_rules = DeviceQuotaRules(enforcing["capacity"]) if "capacity" in enforcing else None
         self.is_hierarchical = configuration.is_hierarchical("capacity")
         self._limits_pods = not configuration.compatibility.ignores_pod_limits
         self._version = self._tree_version = _STALE
@@ -207,7 +211,8 @@ class Limits:
         most: list[float] = self.stated[:, queue.row].tolist()
         if not self._limits_pods or queue.name == ROOT:  # Volcano writes the size of the cluster into the root
             most[PODS] = inf
-        return most
+        rules, names = self._device_rules, self._state.space.names
+        return [inf if rules and rules.ignores(names[column], each) else each for column, each in enumerate(most)]
 
 
 def least_unused(capabilities: Iterable[Capability], column: int) -> float:

@@ -43,7 +43,6 @@ class Tree:
         self.jobless: set[Queue] = set()  # faulty queues and parents, which may have no jobs
         self.jobless_rows = 0
         self.has_ranks = False  # whether queues differ in priority
-        self.name_of: dict[int, str] = {queue.row: queue.name for queue in queues.values()}
         self.at: dict[int, Queue] = {queue.row: queue for queue in queues.values()}
         self.levels: list[tuple[IntArray, IntArray]] = []  # top first: (rows, their parents' rows)
 
@@ -67,7 +66,7 @@ class Tree:
 
     def sums(self, own: FloatArray) -> TreeSums:
         """Return each queue's `own` amounts summed with those of its descendants. A faulty queue stands alone."""
-        return TreeSums({row: self.paths.get(name, (row,)) for row, name in self.name_of.items()}, own)
+        return TreeSums({row: self.paths.get(each.name, (row,)) for row, each in self.at.items()}, own)
 
     def queues_at(self, rows: int) -> list[Queue]:
         """Return the queues whose rows are set in a bit mask."""
@@ -80,7 +79,7 @@ class Tree:
 
     def siblings(self, row: int) -> dict[str, int]:
         """Return the rows of the other queues with the same parent, by name."""
-        above = self.paths[self.name_of[row]][:-1]
+        above = self.paths[self.at[row].name][:-1]
         return {name: path[-1] for name, path in self.paths.items() if path[:-1] == above and path[-1] != row}
 
 

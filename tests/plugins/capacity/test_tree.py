@@ -20,7 +20,7 @@ def tree_of(**parents: str) -> tuple[Tree, dict[str, Queue]]:
 
 
 def names(tree: Tree, queue: str) -> list[str]:
-    return [tree.name_of[row] for row in tree.paths[queue]]
+    return [tree.at[row].name for row in tree.paths[queue]]
 
 
 def test_a_queue_without_a_parent_stands_under_the_root() -> None:
@@ -36,7 +36,7 @@ def test_only_queues_without_children_may_have_jobs() -> None:
 
     assert set(tree.ways) == {"leaf", "other"}
     assert tree.ways["leaf"] == tuple(queues[name].row for name in ("leaf", "top", "root"))
-    assert {tree.name_of[row]: below for row, below in tree.below.items()} == {
+    assert {tree.at[row].name: below for row, below in tree.below.items()} == {
         "root": ([queues["top"]], {queues["other"]}),
         "top": ([], {queues["leaf"]}),
     }

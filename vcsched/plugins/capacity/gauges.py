@@ -32,6 +32,6 @@ def numbers_of(ssn: Session, tree: Tree, limits: QueueBounds, tolerance: FloatAr
             "real_capacity": limits.most,
         }
         share = shares(held, limits, tolerance)
-        return QueueNumbers(families, share, {name: bool(share[row] > 1) for row, name in tree.name_of.items()})
+        return QueueNumbers(families, share, {each.name: bool(share[row] > 1) for row, each in tree.at.items()})
 
     return numbers

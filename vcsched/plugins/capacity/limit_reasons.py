@@ -48,7 +48,7 @@ class LimitReasons:
 
     def of_excess(self, queue: Queue, row: int, found: list[Excess], needs: Needs) -> Why | None:
         """Return the reason for an exceeded limit: the queue's capability, or else its siblings' guarantees."""
-        owner = title(self._amounts.tree.name_of[row], queue.name)
+        owner = title(self._amounts.tree.at[row].name, queue.name)
         if capped := [e for e in found if e.limit == self._capability[self._column[e.name], row]]:
             return over_limit(owner, capped, needs)
         excess = dearest(found)

@@ -210,7 +210,7 @@ class Capacity(Plugin):
         for sentence in self._tree.faults.values():
             return sentence
         for row in self._tree.below:
-            queue = ssn.queues[self._tree.name_of[row]]
+            queue = self._tree.at[row]
             if queue.jobs:
                 return self._tree.fault_of(queue)
         return ""

@@ -34,7 +34,7 @@ class TreeUsage(Ledger):
 
     def __init__(self, ssn: Session, tree: Tree) -> None:
         table, width = ssn.queue_table, ssn.space.width
-        self._paths = [tree.paths.get(tree.name_of.get(row, ""), ()) for row in range(table.n)]
+        self._paths = [tree.paths.get(tree.at[row].name, ()) if row in tree.at else () for row in range(table.n)]
         self._sums = tree.sums(np.concatenate((table.charged, table.inqueue, table.elastic))[:, : table.n])
         block = np.zeros((2 * width + 1, table.n), order="F")  # the cells of a queue lie together
         self.shares: memoryview[float] = cells(block[0])  # cached by `QueueAmounts`; UNKNOWN if outdated

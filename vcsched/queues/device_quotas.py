@@ -1,0 +1,29 @@
+"""Which entries of a capability limit devices under `capacity` (spec 05 §10). `proportion` applies all of them."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from vcsched.model.amounts.gpu_types import is_typed
+from vcsched.model.rules.devices.amounts import class_of, resource_of
+
+if TYPE_CHECKING:
+    from vcsched.conf.arguments import Arguments
+
+
+class DeviceQuotaRules:
+    """The arguments of `capacity` that turn quotas by device class off."""
+
+    def __init__(self, args: Arguments) -> None:
+        self.is_on = args.bool(
+            "capacity.DynamicResourceAllocationEnable", True, about="Whether `deviceclass/<class>` limits a queue."
+        )
+        self.has_capacities = args.bool(
+            "capacity.DRAConsumableCapacityEnable", True, about="Whether `<capacity>.deviceclass/<class>` does too."
+        )
+
+    def ignores(self, name: str, most: float) -> bool:
+        """Return whether an entry of a capability limits nothing, as a count of 0 devices does."""
+        if not class_of(name) or is_typed(name):
+            return False
+        return not self.is_on or (most == 0 if name == resource_of(class_of(name)) else not self.has_capacities)

@@ -41,7 +41,7 @@ from vcsched.model.scale_up import BACK_OFF, ScaleUp
 from vcsched.model.status import ALLOCATED, PIPELINED
 from vcsched.model.waiting import codes, messages
 from vcsched.model.waiting.words import wait_text
-from vcsched.queues.demand import dearest_resource, needs_of, total_of
+from vcsched.queues.demand import dearest_resource, total_of
 from vcsched.reporting.scale_ups import NODES_MAY_HELP, last_reported
 
 if TYPE_CHECKING:
@@ -117,7 +117,7 @@ class ScaleUps:
             return not any(other.queue is job.queue for other in self.awaiting)
         if state is not None and state.is_capped and self.line.holds_back(job):
             return True
-        return bool(self._ssn.diagnoser.over_capabilities(job, needs_of(job)))
+        return bool(self._ssn.diagnoser.over_capabilities(job))
 
     def give_way(self, gang: Job) -> list[Job]:
         """Return the jobs that may use a gang's nodes in the session in which its last node becomes ready. If there are
@@ -280,7 +280,7 @@ class ScaleUps:
     def _advance(self, job: Job, state: ScaleUp) -> list[NodeRequest]:
         ssn = self._ssn
         found = ssn.diagnoser.on_present_nodes(job, is_brief=True)
-        is_over = bool(ssn.diagnoser.over_capabilities(job, needs_of(job)))
+        is_over = bool(ssn.diagnoser.over_capabilities(job))
         if (job.pending_phase and not is_over) or not job.pending or found.code not in _OF_PLACEMENT:
             state.denial, state.is_capped = None, False
             state.rest()

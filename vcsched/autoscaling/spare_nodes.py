@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from vcsched.autoscaling.competing_requests import compete
 from vcsched.autoscaling.pauses import leaves_spare_nodes
 from vcsched.queues.demand import needed_tasks, total_of
-from vcsched.shares.borrowing import borrows, reclaims
+from vcsched.shares.borrowing import borrows
 
 if TYPE_CHECKING:
     from collections.abc import Collection
@@ -81,7 +81,7 @@ def _outranking(ssn: Session, gang: Job, jobs: list[Job], states: dict[Job, Scal
 def _is_reclaimable(ssn: Session, gang: Job, states: dict[Job, ScaleUp]) -> bool:
     """Return whether a gang risks reclaim: its queue would exceed its share once all jobs whose nodes came start."""
     queue = gang.queue
-    if queue is None or not ssn.queue_shares.allow_borrowing or not (queue.reclaimable and reclaims(ssn)):
+    if queue is None or not ssn.queue_shares.allow_borrowing or not (queue.reclaimable and ssn.configuration.reclaims):
         return False
     starting = [
         job for job, state in states.items() if job.queue is queue and state.awaits and state.fitting >= state.pods

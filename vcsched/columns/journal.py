@@ -78,3 +78,13 @@ class Ledger:
 
     def reset(self) -> None:
         """Clear the state at the end of a session; not called for lasting ledgers."""
+
+
+class SumLedger(Ledger):
+    """A ledger of sums, to which `count` adds a placed task and from which it takes a victim."""
+
+    def apply(self, op: Op, again: Any = None) -> None:
+        self.count(op.task, -1.0 if op.kind == EVICT else 1.0)
+
+    def undo(self, op: Op, token: Any) -> None:
+        self.count(op.task, 1.0 if op.kind == EVICT else -1.0)

@@ -59,6 +59,11 @@ class Configuration:
         """Whether some action evicts by priority within a queue."""
         return "preempt" in self.actions or "gangpreempt" in self.actions
 
+    @property
+    def reclaims(self) -> bool:
+        """Whether some action takes back what queues have borrowed."""
+        return "reclaim" in self.actions or "gangreclaim" in self.actions
+
     def entries(self) -> Iterator[PluginEntry]:
         """All plugin entries in tier order."""
         return (entry for tier in self.tiers for entry in tier.plugins)

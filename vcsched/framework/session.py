@@ -6,7 +6,6 @@ taken in during a session, so no snapshot is needed (docs/design.md#one-owner).
 
 from __future__ import annotations
 
-import logging
 import random
 import time
 from collections.abc import Callable, Container, Iterable, Mapping
@@ -59,8 +58,6 @@ if TYPE_CHECKING:
     from vcsched.shares.admitted import AdmittedJobs
     from vcsched.shares.usable import Usable
     from vcsched.topology.topology import Topology
-
-log = logging.getLogger(__name__)
 
 
 @mypyc_attr(native_class=False)

@@ -10,6 +10,7 @@ from aiohttp import web
 from vcsched.kube.http.client import Client
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.reviews import TOKENS
+from vcsched.kube.serving import bearer_token
 
 AUDIENCE = "vcsched-history"
 """A token for this audience is of no use at the API server."""
@@ -32,7 +33,7 @@ class Reader:
 
     async def admits(self, request: web.Request) -> bool:
         """Return whether a request has such a token."""
-        token, now = request.headers.get("Authorization", "").removeprefix("Bearer "), time.monotonic()
+        token, now = bearer_token(request), time.monotonic()
         self._accepted = {each: until for each, until in self._accepted.items() if now < until}
         if token and token.isascii() and token not in self._accepted and await self._user_of(token) == self._user:
             self._accepted[token] = now + _CACHED_S

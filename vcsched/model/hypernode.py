@@ -3,10 +3,3 @@
 from __future__ import annotations
 
 ROOT = "<cluster-top-hypernode>"
-
-
-def common_ancestor(a: str, b: str) -> str:
-    """Return the lowest domain above two others in a flat cluster. `DomainTree.common_ancestor` knows the tree."""
-    if not a or not b:
-        return a or b
-    return a if a == b else ROOT

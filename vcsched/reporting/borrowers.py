@@ -10,7 +10,6 @@ from vcsched.model.amounts.resources import human
 from vcsched.model.waiting import messages
 from vcsched.model.waiting.words import counted, units
 from vcsched.reporting.protected import ProtectedBorrowers
-from vcsched.shares.borrowing import reclaims
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -29,7 +28,7 @@ class Borrowers:
     changes. The borrowers of each resource are cached."""
 
     def __init__(self, ssn: Session) -> None:
-        self._state, self._shares, self._reclaims = ssn.cluster_state, ssn.queue_shares, reclaims(ssn)
+        self._state, self._shares, self._reclaims = ssn.cluster_state, ssn.queue_shares, ssn.configuration.reclaims
         self._version = ssn.cluster_state.global_version, ssn.space.width
         self._protected = ProtectedBorrowers(ssn)
         self._by_column: dict[int, dict[Queue, float]] = {}

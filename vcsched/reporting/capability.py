@@ -8,7 +8,7 @@ import numpy as np
 
 from vcsched.model.amounts.algebra import add_into
 from vcsched.model.amounts.limits import Excess
-from vcsched.queues.demand import by_column
+from vcsched.queues.demand import by_column, needs_of
 from vcsched.queues.reasons import over_limit
 from vcsched.topology.topology import asks_for_topology
 
@@ -22,11 +22,12 @@ if TYPE_CHECKING:
     from vcsched.reporting.supply import JobDemand
 
 
-def over_capabilities(cache: SchedulerCache, job: Job, needs: Needs) -> list[Why]:
+def over_capabilities(cache: SchedulerCache, job: Job, needs: Needs | None) -> list[Why]:
     """Return a reason for each capability that a job exceeds beside the bound pods, without the holds of others."""
     state = cache.cluster_state
     if not state.limits.over(job):
         return []
+    needs = needs or needs_of(job)
     wanted = by_column(state.space, needs.limited())
     found: dict[Capability, list[Excess]] = {}
     for capability, column in state.limits.exceeded(job, wanted):

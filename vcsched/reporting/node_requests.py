@@ -133,10 +133,10 @@ class NodeRequests:
         caps = [cap for cap in self._over(ssn, job) if cap.most[column] < np.inf]
         return min([float((cap.left() + cap.granted.get(job.key, 0.0))[column]) for cap in caps], default=np.inf)
 
-    def unasked(self, ssn: Session, job: Job) -> list[float]:
-        """Return, by column, the capability over a job that is neither used nor asked for. It is all zeros if the job
-        has none, or if the capabilities have changed since `begin`."""
-        caps = self._over(ssn, job) if ssn.limits.by_queue() is self._capabilities else []
+    def unasked(self, ssn: Session, queue: Job | str) -> list[float]:
+        """Return, by column, the capability over a job or queue that is neither used nor asked for. It is all zeros if
+        there is none, or if the capabilities have changed since `begin`."""
+        caps = self._over(ssn, queue) if ssn.limits.by_queue() is self._capabilities else []
         left: list[float] = np.min([cap.left() for cap in caps], axis=0).tolist() if caps else []
         return left or [0.0] * ssn.space.width
 
@@ -151,7 +151,7 @@ class NodeRequests:
         caps.sort(key=lambda cap: len(cap.limit.members))  # a queue's own comes before its parent's
         return list({cap: None for name in names for cap in caps if name in cap.limit})
 
-    def _over(self, ssn: Session, job: Job) -> list[Cap]:
+    def _over(self, ssn: Session, job: Job | str) -> list[Cap]:
         return [self._caps.get(each) or self._caps.setdefault(each, Cap(each)) for each in ssn.limits.over(job)]
 
     def _release(self, key: str) -> None:

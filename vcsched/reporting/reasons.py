@@ -79,8 +79,8 @@ class Diagnoser:
             found.notes += self._pauses(job)
         return found
 
-    def over_capabilities(self, job: Job, needs: Needs) -> list[Why]:
-        """Return a reason for each capability that a job with these needs would exceed."""
+    def over_capabilities(self, job: Job, needs: Needs | None = None) -> list[Why]:
+        """Return a reason for each capability that a job would exceed, with its present needs or with these."""
         return over_capabilities(self._cache, job, needs)
 
     def _apart_from_resources(self, job: Job) -> Why | None:

@@ -1,4 +1,4 @@
-"""Whether a job would borrow, that is, take its queue beyond its share, and whether reclaim is configured."""
+"""Whether a job would borrow, that is, take its queue beyond its share."""
 
 from __future__ import annotations
 
@@ -31,11 +31,6 @@ def is_own(ssn: Session, queue: Queue, wanted: dict[int, float], *, are_held: bo
         return False
     held = ssn.queue_table.cells.charged[main][queue.row] + (0.0 if are_held else wanted[main])
     return bool(held - own[main] < tolerance(ssn.space.names[main]))
-
-
-def reclaims(ssn: Session) -> bool:
-    """Return whether an action is configured that takes back what queues have borrowed."""
-    return "reclaim" in ssn.configuration.actions or "gangreclaim" in ssn.configuration.actions
 
 
 def heeds_groups(ssn: Session) -> bool:

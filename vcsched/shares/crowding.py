@@ -17,7 +17,6 @@ from vcsched.model.rules.node_affinity import rule_of
 from vcsched.model.rules.selectors import IN
 from vcsched.model.status import HOLDING, PIPELINED
 from vcsched.queues.demand import still_needed, total_of
-from vcsched.shares.borrowing import reclaims
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Hashable, Sequence
@@ -98,7 +97,7 @@ class Crowding:
         state, compat = ssn.cluster_state, ssn.compat
         self._ssn, self._weights, self._short, self._concerned = ssn, weights, {}, {}
         follows_volcano = compat.shares_are_limits or compat.shares_count_all or not ssn.eviction_policy.protects
-        self.is_on = reclaims(ssn) and not follows_volcano
+        self.is_on = ssn.configuration.reclaims and not follows_volcano
         version = state.epoch, state.global_version, state.node_log.position, state.queue_table.n
         if version != self._version or self._until <= ssn.steady:
             self._pools, self._version, self._until = {}, version, ssn.steady + _MAX_AGE_S

@@ -1,8 +1,10 @@
-"""The amount to divide among the queues: the usable part of the cluster, less the pods of other schedulers."""
+"""The amount to divide among the queues, and how much of its part each queue holds."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING
+
+import numpy as np
 
 if TYPE_CHECKING:
     from vcsched.columns.table import FloatArray
@@ -26,3 +28,11 @@ def left_by_others(ssn: Session, held: list[float] | None = None) -> list[float]
         held = ssn.queue_table.alloc.sum(axis=1).tolist()
     future: list[float] = (ssn.cluster_state.total("future") - ssn.usable.unusable).tolist()  # may be below 0
     return [min(max(free + ours, 0.0), most) for free, ours, most in zip(future, held, total, strict=True)]
+
+
+def held_parts(held: FloatArray, deserved: FloatArray, tolerance: FloatArray) -> FloatArray:
+    """Return, as float64[Q], each queue's highest ratio of held to deserved over its resources."""
+    parts = np.zeros_like(held)
+    np.divide(held, deserved, out=parts, where=deserved >= tolerance[:, None])
+    most: FloatArray = parts.max(axis=0)
+    return most

@@ -9,7 +9,7 @@ import numpy as np
 from vcsched.cache.gpu_types.scopes import TypeRules
 from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.framework.plugin import UNSCHEDULABLE
-from vcsched.queues.demand import by_column, needs_of, request_of, stand_in
+from vcsched.queues.demand import by_column, request_of, stand_in
 from vcsched.shares.reach import filters_of
 
 if TYPE_CHECKING:
@@ -98,7 +98,7 @@ class TypeFilter:
             return True
         if ssn.limits.could_ever_hold(job, by_column(ssn.space, job.min_types)):
             return True
-        ssn.refusals.record(job, ssn.diagnoser.over_capabilities(job, needs_of(job))[0])
+        ssn.refusals.record(job, ssn.diagnoser.over_capabilities(job)[0])
         ssn.retry_on_hint(job, ssn.blocked_jobs.later_if_changed())  # a new node may give it another type
         return False
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from vcsched.model.amounts.limits import Excess, excesses, listed, spell
+from vcsched.model.amounts.limits import Excess, excesses, listed
 
 NONE: dict[str, float] = {}
 
@@ -27,12 +27,10 @@ def test_the_comparison_is_exact() -> None:
     assert too_much({"cpu": 1.0}, {"cpu": 2.05}, {"cpu": 3}) == [Excess("cpu", 2.05, 3, 1)]
 
 
-def test_people_are_told_numbers_they_can_check() -> None:
+def test_an_excess_says_how_much_is_missing() -> None:
     found = [Excess("cpu", 96_000, 100_000, 8_000), Excess("memory", 2.0**30, 2.0**31, 3 * 2.0**30)]
 
-    assert spell(found, "used") == "cpu 96 of 100 used, 8 asked · memory 1Gi of 2Gi used, 3Gi asked"
-    assert spell(found[:1], "used", " deserved") == "cpu 96 of 100 deserved used, 8 asked"
-    assert found[0].missing == 4_000
+    assert [each.missing for each in found] == [4_000, 2.0**31]
 
 
 def test_the_text_that_tools_match_on_names_the_resources() -> None:

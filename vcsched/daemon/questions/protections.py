@@ -46,13 +46,13 @@ def protections(scheduler: Scheduler, job: Job, code: str) -> list[Why]:
 
 def _outranked(scheduler: Scheduler, demand: JobDemand, *, is_at_limit: bool) -> Iterator[tuple[Job, Task]]:
     """Yield the pods with the job's main resource that a configured action would take by priority or by share."""
-    job, actions, borrowers = demand.job, set(scheduler.configuration.actions), scheduler.diagnoser.borrowers
+    job, borrowers = demand.job, scheduler.diagnoser.borrowers
     if job.queue is None or not (names := dearest_first(demand.needs.amounts)):
         return
     jobs: list[Job] = []
     if scheduler.configuration.preempts:
         jobs += [other for other in job.queue.jobs.values() if other.priority < job.priority]
-    if actions & {"reclaim", "gangreclaim"} and borrowers is not None and not is_at_limit:
+    if scheduler.configuration.reclaims and borrowers is not None and not is_at_limit:
         wanted = {demand.needs.share_name(name): demand.needs.amounts[name] for name in names}
         owing = [queue for name, amount in wanted.items() for queue in borrowers.owing(job.queue, name, amount)]
         jobs += [other for queue in dict.fromkeys(owing) for other in queue.jobs.values()]

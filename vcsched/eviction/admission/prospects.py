@@ -18,7 +18,6 @@ from vcsched.eviction.admission.obtainable import Obtainable, expects_resources,
 from vcsched.framework.search_budget import steps_taken
 from vcsched.model.waiting import codes
 from vcsched.search.summary import EPSILON
-from vcsched.shares.borrowing import reclaims
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -38,7 +37,7 @@ class EvictionProspects:
     def __init__(self, ssn: Session, obtainable: Obtainable, entitlements: Entitlements) -> None:
         self._ssn, self._amounts, self._entitlements = ssn, obtainable, entitlements
         self._preempts = ssn.configuration.preempts and not ssn.compat.admission_ignores_evictions
-        self._reclaims = reclaims(ssn) and not ssn.compat.admission_ignores_evictions
+        self._reclaims = ssn.configuration.reclaims and not ssn.compat.admission_ignores_evictions
         self._obtainable: dict[tuple[Queue, int], list[float] | None] = {}
         self.hints: list[RetryHint] = []
         self._over_share: dict[Request, list[Queue]] = {}

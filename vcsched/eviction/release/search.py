@@ -126,7 +126,7 @@ class ReleaseSearch:
         ssn = self._ssn
         if job.denial or job.queue is None or not job.queue.is_open(ssn.compat.stateless_queue_closed):
             return False
-        return not ssn.diagnoser.over_capabilities(job, needs_of(job)) and ssn.job_enqueueable.despite_shortage(job)
+        return not ssn.diagnoser.over_capabilities(job) and ssn.job_enqueueable.despite_shortage(job)
 
     def _fits_by_sums(self, job: Job) -> bool:
         index, nodes = self._ssn.space.index, self._ssn.cluster_state.nodes

@@ -7,11 +7,9 @@ cpu. The comparison is exact, and `pods` is not limited. Spec 05 §1.1 (`FIT`), 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
-from functools import lru_cache
 from typing import NamedTuple
 
 from vcsched.kube.keys import PODS
-from vcsched.model.amounts.resources import human
 
 
 class Excess(NamedTuple):
@@ -40,18 +38,6 @@ def excesses(asked: Mapping[str, float], taken: Callable[[str], float], limit: C
     return found
 
 
-def spell(found: Iterable[Excess], taken: str, of: str = "") -> str:
-    """`cpu 96 of 100 used, 8 asked · memory …`; `taken` is the verb, `of` describes the limit."""
-    return " · ".join(_spell_one(excess, taken, of) for excess in found)
-
-
 def listed(text: str, word: str, found: Iterable[Excess]) -> str:
     """Volcano's text: `queue resource quota insufficient: insufficient cpu, insufficient memory`."""
     return f"{text}: " + ", ".join(f"{word} {excess.name}" for excess in found)
-
-
-# one session may refuse thousands of equal jobs for the same reason
-@lru_cache(maxsize=1024)
-def _spell_one(excess: Excess, taken: str, of: str) -> str:
-    held, most, asked = (human(excess.name, amount) for amount in excess[1:])
-    return f"{excess.name} {held} of {most}{of} {taken}, {asked} asked"

@@ -10,7 +10,6 @@ from typing import TYPE_CHECKING
 
 from vcsched.model.protection import is_waived
 from vcsched.model.status import EVICTABLE
-from vcsched.shares.borrowing import reclaims
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator
@@ -46,7 +45,7 @@ def _victims(ssn: Session, tasks: list[Task], together: Task) -> Iterator[list[T
     if ssn.configuration.preempts and job.priority > min(ssn.cluster_state.priorities.counts):
         for pods in _evictable(job, [other for other in job.queue.jobs.values() if other.priority < job.priority]):
             yield ssn.preemptable(tasks[0], pods)
-    if reclaims(ssn) and ssn.preemptive(job.queue, tasks):
+    if ssn.configuration.reclaims and ssn.preemptive(job.queue, tasks):
         for limit in ssn.reclaimable.limits(job.queue, together):
             others = [queue for queue in limit.queues if queue is not job.queue and queue.reclaimable]
             for pods in _evictable(job, [other for queue in others for other in queue.jobs.values()]):

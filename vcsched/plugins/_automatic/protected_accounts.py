@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
 
+from vcsched.columns.journal import SumLedger
 from vcsched.columns.space import CPU, MEMORY, PODS
-from vcsched.framework.plugin import EVICT, Ledger, Op
 from vcsched.model.amounts.algebra import tolerance
 from vcsched.model.queue import ROOT, Queue
 from vcsched.model.status import PENDING
@@ -90,7 +90,7 @@ class Account:
         return max(over, key=lambda key: key if isinstance(key, int) else -1) if over else None
 
 
-class Accounts(Ledger):
+class Accounts(SumLedger):
     """The accounts by queue. Their sums follow the operations of a session."""
 
     def __init__(self) -> None:
@@ -110,12 +110,6 @@ class Accounts(Ledger):
         """Return the account in which a pod counts, if there is one."""
         account = None if task.job is None or task.job.queue is None else self.of.get(task.job.queue)
         return account if account is not None and task in account.tasks else None
-
-    def apply(self, op: Op, again: Any = None) -> None:
-        self.count(op.task, -1.0 if op.kind == EVICT else 1.0)
-
-    def undo(self, op: Op, token: Any) -> None:
-        self.count(op.task, 1.0 if op.kind == EVICT else -1.0)
 
     def count(self, task: Any, sign: float) -> None:
         if (account := self.charged_for(task)) is not None:

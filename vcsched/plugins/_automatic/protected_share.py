@@ -46,7 +46,7 @@ from vcsched.plugins._automatic.protected_accounts import (
     placed_among,
 )
 from vcsched.search.nodes import OneNode
-from vcsched.shares.borrowing import heeds_groups, reclaims
+from vcsched.shares.borrowing import heeds_groups
 from vcsched.shares.crowding import has_devices
 from vcsched.shares.type_filter import choices, has_types, refuse_types
 
@@ -108,7 +108,7 @@ class ProtectedShare(Plugin):
             ssn.allocatable.add(self, self.fits, why=self.why_not, hint=self.hint, alike=self.alike, under=self.under)
             ssn.limited.add(self, self.limited)
             ssn.ledgers.add(self, self._accounts)
-            if reclaims(ssn):
+            if ssn.configuration.reclaims:
                 ssn.node_order.add(self, vector=self.score, reads="job", version=self._protected_rows)
             if ssn.type_columns.typed:
                 refuse_types(self, ssn, OVER_TYPE_SHARE, self._full_types, has_types)
@@ -209,7 +209,7 @@ class ProtectedShare(Plugin):
         if tasks != before and job.attached:
             ssn.reconsider(job)
             ssn.committed()
-        if tasks and not before and reclaims(ssn):
+        if tasks and not before and ssn.configuration.reclaims:
             protection = self._protection(tasks[0]) or "a PodDisruptionBudget"
             cause = f"the protected pods of queue {job.queue_name} exceed its own share"
             effect = f"other queues may reclaim pods of this job despite {protection}"

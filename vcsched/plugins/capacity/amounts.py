@@ -16,6 +16,7 @@ from vcsched.columns.table import cells
 from vcsched.plugins.capacity.sums import UNKNOWN, TreeUsage
 from vcsched.queues.demand import main_resource
 from vcsched.queues.tree import Path, Tree
+from vcsched.shares.totals import held_parts
 
 if TYPE_CHECKING:
     from vcsched.columns.table import Cells, FloatArray
@@ -63,7 +64,6 @@ class QueueAmounts:
         self.tree = tree
         self.ways = tree.ways
         self.limits = limits
-        self.tolerance = tolerance
         self.ledger = held
         if held is None:
             self.held: Cells = table.cells.charged
@@ -176,7 +176,4 @@ class QueueAmounts:
 
 def shares(held: FloatArray, limits: QueueBounds, tolerance: FloatArray) -> FloatArray:
     """Return the `QueueAmounts.share` of every queue, as float64[rows]."""
-    parts = np.zeros_like(held)
-    np.divide(held, limits.deserved, out=parts, where=limits.deserved >= tolerance[:, None])
-    most: FloatArray = np.where(limits.nothing, 1.0, parts.max(axis=0))
-    return most
+    return np.where(limits.nothing, 1.0, held_parts(held, limits.deserved, tolerance))

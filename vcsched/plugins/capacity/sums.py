@@ -7,13 +7,13 @@ session opens, the sums of changed queues are recomputed; then each operation up
 from __future__ import annotations
 
 from math import isnan
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import numpy as np
 
 from vcsched.columns.change_log import Cursor
+from vcsched.columns.journal import SumLedger
 from vcsched.columns.table import cells
-from vcsched.framework.plugin import EVICT, Ledger, Op
 from vcsched.reporting.queue_statuses import rows_of_queues
 
 if TYPE_CHECKING:
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 UNKNOWN = -1.0
 
 
-class TreeUsage(Ledger):
+class TreeUsage(SumLedger):
     """What each queue and its descendants are charged (`cells`) and claim (`claims`), indexed [column][row]. The object
     is replaced when the tree changes."""
 
@@ -64,15 +64,6 @@ class TreeUsage(Ledger):
     def forget_shares(self) -> None:
         """Invalidate the cached shares, because the deserved amounts have changed."""
         np.asarray(self.shares).fill(UNKNOWN)
-
-    def apply(self, op: Op, again: Any = None) -> float:
-        """Charge a placed task to its queue, or take a victim off."""
-        sign = -1.0 if op.kind == EVICT else 1.0
-        self.count(op.task, sign)
-        return sign
-
-    def undo(self, op: Op, token: Any) -> None:
-        self.count(op.task, -token)
 
     def count(self, task: Task, sign: float) -> None:
         job = task.job

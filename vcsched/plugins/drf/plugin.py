@@ -60,7 +60,7 @@ class Drf(Plugin):
             self._order_queues(ssn)
             if ssn.compat.later_queues_lose:
                 ssn.reclaimable.add(self, self.of_later_queues, TRAITS._replace(weighs_queues=True))
-            elif not {"reclaim", "gangreclaim"}.isdisjoint(ssn.configuration.actions):
+            elif ssn.configuration.reclaims:
                 self._parts.begin(ssn, self._tree.hierarchy)
                 claims = Claims(ssn, self._parts)
                 ssn.ledgers.add(self, claims)

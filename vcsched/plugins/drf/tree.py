@@ -11,11 +11,11 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from operator import attrgetter
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import numpy as np
 
-from vcsched.framework.plugin import EVICT, Ledger, Op
+from vcsched.columns.journal import SumLedger
 from vcsched.model.amounts.algebra import tolerance
 from vcsched.model.amounts.gpu_types import is_typed
 from vcsched.plugins.drf.hierarchy import Hierarchy
@@ -35,7 +35,7 @@ Trial = Sequence[tuple["Task", float]]
 _row = attrgetter("row")
 
 
-class ShareTree(Ledger):
+class ShareTree(SumLedger):
     """The tree of one configuration. It is kept over sessions, so that only changes are computed."""
 
     lasting = True
@@ -94,14 +94,6 @@ class ShareTree(Ledger):
         self._changed = dict(ssn.jobs)
 
     # ------------------------------------------------------------------ statements
-
-    def apply(self, op: Op, again: Any = None) -> float:
-        sign = -1.0 if op.kind == EVICT else 1.0
-        self.count(op.task, sign)
-        return sign
-
-    def undo(self, op: Op, token: Any) -> None:
-        self.count(op.task, -token)
 
     def count(self, task: Task, sign: float) -> None:
         job = task.job

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from vcsched.columns.change_log import Cursor
-from vcsched.framework.plugin import EVICT, Ledger, Op
+from vcsched.columns.journal import SumLedger
 from vcsched.model.job_names import user_of
 
 if TYPE_CHECKING:
@@ -40,7 +40,7 @@ class _Counted(NamedTuple):
     need: float
 
 
-class Tenants(Ledger):
+class Tenants(SumLedger):
     """`of[queue][tenant]`. `contested` are the covered queues with jobs of several namespaces or users."""
 
     def __init__(self, settings: Settings, ledger: UsageLedger) -> None:
@@ -96,12 +96,6 @@ class Tenants(Ledger):
             self.contested.discard(queue)
         if not tenants:
             del self.of[queue]
-
-    def apply(self, op: Op, again: Any = None) -> None:
-        self.count(op.task, -1.0 if op.kind == EVICT else 1.0)
-
-    def undo(self, op: Op, token: Any) -> None:
-        self.count(op.task, 1.0 if op.kind == EVICT else -1.0)
 
     def reset(self) -> None:
         for (tenant, resource), amount in self._moved.items():

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Collection
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from vcsched.columns.change_log import Cursor
-from vcsched.framework.plugin import EVICT, Ledger, Op
+from vcsched.columns.journal import SumLedger
 from vcsched.kube.keys import NODE_GROUP
 from vcsched.model.status import HOLDING
 
@@ -20,7 +20,7 @@ Sums = defaultdict[tuple[str, str, str], float]
 """(queue, group, resource) -> amount."""
 
 
-class GroupUsage(Ledger):
+class GroupUsage(SumLedger):
     """Sums as of the start of the session, recounted for the jobs that changed, plus the session's own operations."""
 
     def __init__(self, queues: Collection[str]) -> None:
@@ -52,12 +52,6 @@ class GroupUsage(Ledger):
         """Return what a queue's pods request of a resource on the nodes of a group."""
         key = queue, group, resource
         return self._at_open.get(key, 0.0) + self._in_session.get(key, 0.0)
-
-    def apply(self, op: Op, again: Any = None) -> None:
-        self._add(self._in_session, op.task, -1.0 if op.kind == EVICT else 1.0)
-
-    def undo(self, op: Op, token: Any) -> None:
-        self._add(self._in_session, op.task, 1.0 if op.kind == EVICT else -1.0)
 
     def count(self, task: Task, sign: float) -> None:
         self._add(self._in_session, task, sign)

@@ -98,14 +98,6 @@ def _parts(weight: FloatArray) -> FloatArray | None:
     return (weight / weights)[:, None] if weights else None
 
 
-def shares(held: FloatArray, deserved: FloatArray, tolerance: FloatArray) -> FloatArray:
-    """Return, as float64[Q], each queue's highest ratio of held to deserved over its resources."""
-    parts = np.zeros_like(held)
-    np.divide(held, deserved, out=parts, where=deserved >= tolerance[:, None])
-    most: FloatArray = parts.max(axis=0)
-    return most
-
-
 def admission_limits(
     total: FloatArray, alive: BoolArray, takes_part: BoolArray, capability: FloatArray, guarantee: FloatArray
 ) -> FloatArray:

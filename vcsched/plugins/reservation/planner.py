@@ -22,8 +22,7 @@ from vcsched.plugins.reservation.outlook import Outlook
 from vcsched.plugins.reservation.plan import Plan, make_plan
 from vcsched.plugins.reservation.queue_time import capability_ends, ceiling_ends, queue_would_allow, with_queue_time
 from vcsched.plugins.reservation.rank import HORIZON_S, Rank, Ranking, must_be_displaced, outranks
-from vcsched.queues.demand import amounts_to_start, needs_of, tasks_to_start, total_with_pods
-from vcsched.shares.borrowing import reclaims
+from vcsched.queues.demand import amounts_to_start, tasks_to_start, total_with_pods
 from vcsched.shares.type_filter import choices, unlimited_types
 
 if TYPE_CHECKING:
@@ -145,7 +144,7 @@ class Planner:
         state = job.scale_up
         if (own is not None and not own.rows) or (state is not None and (state.is_capped or state.is_denied)):
             return True
-        return bool(ssn.diagnoser.over_capabilities(job, needs_of(job)))
+        return bool(ssn.diagnoser.over_capabilities(job))
 
     def _without_nodes(self, job: Job, tasks: list[Task]) -> Plan | None:
         """Return a plan that waits for the capabilities. A job that no present node suits may never get one, so it
@@ -170,7 +169,7 @@ class Planner:
         ceilings = [] if ssn.scale_ups is None else ssn.scale_ups.ceilings(job)
         if (obstacle := obstacle_of(ceilings)) is not None:
             return {} if self._ranking.is_starving(job) and not obstacle.is_certain else None
-        if self._ranking.is_starving(job) or (reclaims(ssn) and self.rank_of(job).is_owed):
+        if self._ranking.is_starving(job) or (ssn.configuration.reclaims and self.rank_of(job).is_owed):
             return {}
         return ceiling_ends(ssn, ceilings, self._outlook(job))
 

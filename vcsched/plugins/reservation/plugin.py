@@ -34,7 +34,6 @@ from vcsched.plugins.reservation.selection import Selection
 from vcsched.plugins.reservation.stalls import Stalls
 from vcsched.plugins.reservation.table import ReservationTable
 from vcsched.plugins.reservation.upkeep import Upkeep
-from vcsched.shares.borrowing import reclaims
 
 if TYPE_CHECKING:
     from vcsched.conf.arguments import Arguments
@@ -109,7 +108,7 @@ class Reservation(Plugin):
         if self._selection.admits or self._unplanned:
             ssn.job_enqueueable.add(self, self._selection.vote, unblocks=True)
         reserves = bool(self._table.all or self._unplanned)
-        if self._guests.are_allowed or (reserves and reclaims(ssn)):
+        if self._guests.are_allowed or (reserves and ssn.configuration.reclaims):
             ssn.binding.add(self, self._annotations)
         if not reserves:
             return

@@ -17,7 +17,7 @@ from vcsched.model.queue import ROOT
 from vcsched.model.work import min_runtime_s
 from vcsched.plugins.reservation.borrower_windows import BorrowerWindows
 from vcsched.queues.demand import main_resource, tasks_to_start
-from vcsched.shares.borrowing import is_own, reclaims
+from vcsched.shares.borrowing import is_own
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -169,7 +169,7 @@ class Ranking:
     def _yields_to_owners(self, job: Job, queue: Queue) -> bool:
         """Return whether owners could evict a borrower, and it is not its turn."""
         if (
-            not reclaims(self._ssn)
+            not self._ssn.configuration.reclaims
             or not self._ssn.queue_shares.exist
             or not queue.reclaimable
             or self.turns.is_of(job)

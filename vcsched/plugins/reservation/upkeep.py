@@ -20,7 +20,6 @@ from vcsched.plugins.reservation.planner import Planner, lacking
 from vcsched.plugins.reservation.rank import OWNED, Rank, Ranking, must_be_displaced, outranks
 from vcsched.queues.demand import tasks_to_start
 from vcsched.search.summary import EPSILON
-from vcsched.shares.borrowing import reclaims
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -111,7 +110,7 @@ class Upkeep:
         self._end_over_budget([kept for kept in owed if not kept.rank.is_owed])
 
     def _update_rank(self, kept: ActiveReservation) -> None:
-        if kept.rank.entitlement < OWNED and reclaims(self._ssn) and self._ranking.is_starving(kept.job):
+        if kept.rank.entitlement < OWNED and self._ssn.configuration.reclaims and self._ranking.is_starving(kept.job):
             self._ranking.turns.offer(kept)
         rank = self._ranking.rank(kept.job, kept.wanted, self._table.in_queue(kept.queue))
         if rank != kept.rank:

@@ -43,13 +43,6 @@ def zones_of(labels: Mapping[str, str] | None) -> Zones:
     return tuple((key, values) for key, values in found if "" not in values)
 
 
-def is_in(zones: Zones, labels: Labels) -> bool:
-    """Whether a node with these labels is where the volume is. One without any such label may be anywhere."""
-    if not any(key in labels for key in PLACES):
-        return True
-    return all(labels.get(key, labels.get(NEWER.get(key, key))) in values for key, values in zones)
-
-
 def affinity_flaw(selector: NodeSelector | None) -> str:
     """Why the node affinity of a volume cannot be read, or ""."""
     for index, term in enumerate(selector.node_selector_terms if selector is not None else ()):

@@ -3,6 +3,8 @@
 import pytest
 
 from tests.devices.world import DeviceWorld
+from vcsched.daemon.questions.queue import queue as explain_queue
+from vcsched.daemon.questions.queues import queues
 from vcsched.daemon.trials.never import never
 from vcsched.kube.link import PodStatus, QueueStatus
 from vcsched.model.waiting import codes
@@ -101,6 +103,10 @@ def test_devices_are_not_limited_without_a_quota_for_their_class(plugin, capabil
     assert world.bound("g") == 1
     assert never(world.scheduler, world.job("later")) == ""
     assert [cause.stage for cause in world.scheduler.diagnoser.diagnose(world.job("later")).causes] == [codes.NO_ROOM]
+    usage = explain_queue(world.cache, world.scheduler, {"key": "q"}).queue_usage
+    shown = [row for row in usage.resources if row.resource == GPUS]
+    shown += queues(world.cache, world.scheduler, {"resource": GPUS}).queues
+    assert all(float(row.used) <= float(row.limit or "inf") for row in shown)
 
 
 @pytest.mark.parametrize("options", [{}, SHAREABLE])

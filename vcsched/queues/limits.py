@@ -65,8 +65,8 @@ class Capability:
         return title(self.queue, queue)
 
     def wanted(self, task: Task, held_pods: float) -> dict[int, float]:
-        """Return what a pod needs of this limit, in the columns that no share enforces. All pods that its gang lacks
-        beside `held_pods` count, because pods without requests are placed last."""
+        """Return by column what must be unused for `pod-limit` to allow a pod. All pods that its gang lacks beside
+        `held_pods` count, because pods without requests are placed last."""
         lacking = 0.0 if task.job is None else task.job.min_available - task.job.counts[SUCCEEDED] - held_pods
         return {PODS: max(dict(task.request.items).get(PODS, 1.0), lacking)} if self.most[PODS] < inf else {}
 
@@ -124,7 +124,7 @@ class Limits:
         return self.by_queue().get(subject if isinstance(subject, str) else subject.queue_name) or []
 
     def go_beyond_shares(self) -> bool:
-        """Return whether some capability limits a resource that no share enforces."""
+        """Return whether `pod-limit` must run, because some capability has a limit in `Capability.wanted`."""
         return bool(self.pod_limits())
 
     def by_queue(self) -> dict[str, list[Capability]]:
@@ -176,6 +176,10 @@ class Limits:
         stated: FloatArray = self._table.capability[:, : self._table.n]
         return stated
 
+    def ignores(self, name: str, most: float) -> bool:
+        """Return whether an entry of a capability is a device quota that limits nothing."""
+        return self._device_rules is not None and self._device_rules.ignores(name, most)
+
     def _current_version(self) -> tuple[int, int]:
         return self._state.global_version, self._state.space.version
 
@@ -211,8 +215,8 @@ class Limits:
         most: list[float] = self.stated[:, queue.row].tolist()
         if not self._limits_pods or queue.name == ROOT:  # Volcano writes the size of the cluster into the root
             most[PODS] = inf
-        rules, names = self._device_rules, self._state.space.names
-        return [inf if rules and rules.ignores(names[column], each) else each for column, each in enumerate(most)]
+        names = self._state.space.names
+        return [inf if self.ignores(names[column], each) else each for column, each in enumerate(most)]
 
 
 def least_unused(capabilities: Iterable[Capability], column: int) -> float:

@@ -74,7 +74,8 @@ def usage(
     space = cache.cluster_state.space.names
     held = {name: amount for name, amount in zip(space, scheduler.queue_statuses.held(queue), strict=False) if amount}
     add_into(held, charged_devices(cache.cluster_state, queue))
-    limit, due = resources.readable_amounts(queue.obj.spec.capability)[0], deserved(scheduler, queue)
+    stated, due = resources.readable_amounts(queue.obj.spec.capability)[0], deserved(scheduler, queue)
+    limit = {name: most for name, most in stated.items() if not cache.cluster_state.limits.ignores(name, most)}
     names = resources.in_order({"cpu", "memory", *held, *due} - {"pods"} | {*limit})
     rows = [
         Usage(
@@ -122,7 +123,8 @@ def bounds(state: ClusterState, column: int) -> tuple[list[float], list[float]]:
     capabilities limit the total only if every type has one."""
     table, types, total = state.queue_table, offered_types(state, column), state.total("alloc")
     guarantee = np.maximum(table.guarantee[column], table.guarantee[types].sum(axis=0))
-    capability = state.limits.stated[column]
+    name = state.space.names[column]
+    capability = np.array([math.inf if state.limits.ignores(name, n) else n for n in state.limits.stated[column]])
     if types and total[types].sum() >= total[column]:
         capability = np.minimum(capability, state.limits.stated[types].sum(axis=0))
     return guarantee.tolist(), capability.tolist()

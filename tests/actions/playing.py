@@ -214,14 +214,14 @@ class LiveWorld(SessionWorld):
         self._leaving.setdefault(obj["metadata"]["uid"], 0)
         self.show(obj)
 
-    def vanish(self, pod: str) -> None:
+    def vanish(self, pod: str, namespace: str | None = None) -> None:
         """The pod is gone at once; nobody makes it again."""
-        self.take("Pod", pod)
+        self.take("Pod", pod, namespace)
 
-    def take(self, kind: str, name: str) -> None:
+    def take(self, kind: str, name: str, namespace: str | None = None) -> None:
         """An object is gone."""
         self.sync()  # who was made since the last session is not to be forgotten
-        gone = self.remove(kind, name)
+        gone = self.remove(kind, name, namespace)
         self._leaving.pop(gone["metadata"]["uid"], None)
         self.delete(gone)
         self._sent = len(self)
@@ -246,7 +246,7 @@ class LiveWorld(SessionWorld):
         """The kubelet reports the victim as Failed, and only then removes it."""
         pod["status"]["phase"] = "Failed"
         self.show(pod)
-        self.vanish(pod["metadata"]["name"])
+        self.vanish(pod["metadata"]["name"], pod["metadata"]["namespace"])
         if not self.come_back:
             return
         fresh = copy.deepcopy(pod)

@@ -89,7 +89,7 @@ class ReservationTable:
         self._made_for: tuple[int, ...] = ()
         self._seen = -1  # the position in `room_log` at the last refresh
         self._seen_nodes = -1  # the same in `node_log`
-        # By the queue that sets a limit and the reservations under it, until the table changes or a session opens.
+        # By a limit and the reservations under it, until the table changes or a session opens.
         self._missing: dict[tuple[object, tuple[ActiveReservation, ...]], dict[int, float]] = {}
         # With the `Openings.rows` that were counted. It is cleared when the table or a reserved node changes.
         self._withheld: dict[Openings, tuple[object, dict[ActiveReservation, int]]] = {}

@@ -15,8 +15,8 @@ if TYPE_CHECKING:
 
 
 def could_get_nodes(ssn: Session, job: Job) -> bool:
-    """Return whether a job that admission has refused might ask an autoscaler: its queue is open, and no capability is
-    in the way. A job that a capability stops is retried when enough of that capability is unused."""
+    """Return whether a job that admission refused should be admitted so that it can trigger a scale-up. Its queue must
+    be open, and no capability may block it. A blocked job is retried when enough of the capability is unused."""
     if not ssn.cache.autoscaler.is_on or job.queue is None or not job.queue.is_open(ssn.compat.stateless_queue_closed):
         return False
     if job.refusal is not None and job.refusal.stage not in OF_RESOURCES:

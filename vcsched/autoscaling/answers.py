@@ -1,4 +1,4 @@
-"""What an autoscaler's events about single pods mean for their job."""
+"""Interprets an autoscaler's events about single pods (node ordered, or refused) for the pods' job."""
 
 from __future__ import annotations
 
@@ -28,9 +28,9 @@ SETTLE_S: Final = 3.0
 
 
 class Answers:
-    """The autoscaler's new events about a job's pods. `refusal` is the text of an event that leaves the job too few
-    nodes, or "". `refused_at` is the unix time of the first refusal, and `ordered_at` that of the last purchase.
-    `is_for_main` is set if only pods with the request of `Shortfall.task` were refused."""
+    """Summary of the autoscaler's new events about a job's pods. `refusal` is the text of a refusal that leaves the job
+    too few nodes, or "". `refused_at` is the unix time of the first refusal, and `ordered_at` that of the last node
+    order. `is_for_main` is set unless a refused pod has another request than `Shortfall.task`."""
 
     def __init__(self, ssn: Session, job: Job, state: ScaleUp, shortfall: Shortfall) -> None:
         autoscaler, main = ssn.cache.autoscaler, dearest_resource(shortfall.task)
@@ -60,8 +60,8 @@ class Answers:
 
 
 def has_silent_order(ssn: Session, state: ScaleUp) -> bool:
-    """Return whether a job is asking again because its pool has room, and a pool that suits it has begun to boot a node
-    since. That counts as an order, because Karpenter reports no second purchase for a pod within two minutes."""
+    """Return whether a suitable pool began to boot a node since a job asked again with `has_new_chance`. Such a node
+    counts as ordered for the job, because Karpenter reports no second purchase for a pod within two minutes."""
     if not state.has_new_chance or state.task is None:
         return False
     booting = ssn.cache.autoscaler.pools_booting_since(state.asked_at)
@@ -69,8 +69,8 @@ def has_silent_order(ssn: Session, state: ScaleUp) -> bool:
 
 
 def _relevant(text: str, task: Task, state: ScaleUp, pools: tuple[NodePool, ...]) -> str:
-    """Return a refusal without the NodePools that a pod could not use; Karpenter names each one that is full. If a pool
-    is known to suit the pod, the mismatches in the refusal concern other pools and are dropped too."""
+    """Return the refusal `text` without the parts about NodePools that the pod cannot use; Karpenter names every full
+    pool. If some pool is known to suit the pod, also drop the mismatch messages, which concern other pools."""
     others = {pool.name for pool in pools if not could_use(task, pool.labels)}
     causes = [cause for cause in text.split("; ") if others.isdisjoint(_POOL.findall(cause))]
     for mismatch in KARPENTER_MISMATCHES if state.has_pool else ():

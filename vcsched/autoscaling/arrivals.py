@@ -1,5 +1,5 @@
-"""Holds the free slots that a gang counts on while its other nodes boot, or while one of its own is about to go. An
-autoscaler buys only what is missing beyond those slots, and knows nothing of gangs."""
+"""Holds free slots (space for one pod on a node) for a gang while its other nodes boot, or while one of its nodes is
+marked for removal. An autoscaler knows nothing of gangs, and buys only what is missing beyond those slots."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ LOSES_NODE: Final = "which is about to lose a node"
 
 
 class Demand(NamedTuple):
-    """Pods for which free slots are held `until` a steady time. `domains` maps each to its `label` value, or ""."""
+    """Pods to hold slots for `until` a steady time. `domains` maps each pod to its nodes' `label` value, or ""."""
 
     domains: dict[Task, str]
     label: str
@@ -43,7 +43,7 @@ class Demand(NamedTuple):
 
 
 class Arrivals:
-    """The holds of the current session. A gang ignores those of the gangs after it, so they cannot block each other."""
+    """Holds free slots for gangs in one session. To avoid deadlock, a gang respects only the holds of earlier gangs."""
 
     _ssn: Session
 
@@ -53,7 +53,7 @@ class Arrivals:
         self._ceded: dict[Job | None, tuple[Job, ...]] = {}  # the gangs that give way to a job
 
     def open(self, plugin: Plugin, ssn: Session, scale_ups: ScaleUps, leaving: dict[Job, Demand]) -> None:
-        """Divide the free slots among the ranks on leaving nodes and the gangs, and register the filter for them."""
+        """Hold free slots for the `leaving` pods, then for gangs that await nodes, and add a filter for the holds."""
         self._ssn, self._holds, self._before, self._ceded = ssn, {}, {}, {}
         if scale_ups.gangs or leaving:
             self._divide(ssn, scale_ups, leaving)
@@ -87,7 +87,8 @@ class Arrivals:
                     self._before.pop(job, None)  # its own hold keeps it from starting
 
     def _take(self, job: Job, demand: Demand, purpose: str, free: FloatArray, main: Request | None = None) -> int:
-        """Hold slots out of `free`, the newest nodes first. Return how many pods with the `main` request got a slot."""
+        """Hold slots for the pods of `demand`, from the last (usually newest) node backwards, and subtract the slots
+        from `free`. Return how many of the pods whose request is `main` got a slot."""
         ssn, fitting = self._ssn, 0
         held: dict[int, FloatArray] = {}
         alike: dict[Hashable, list[Task]] = {}
@@ -114,7 +115,7 @@ class Arrivals:
         return fitting
 
     def _respected(self, ask: Ask) -> int:
-        """Return how many holds, from the first, a pod must respect; 0 if it is nominated or its gang partly bound."""
+        """Return n such that the first n holds apply to a pod; 0 for a nominated pod or a partially bound gang."""
         if ask.job is not None and (ask.job.partially_bound or nominated_node_name(ask.task)):
             return 0
         return self._before.get(ask.job, len(self._holds))

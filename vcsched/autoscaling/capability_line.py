@@ -1,7 +1,5 @@
-"""Holds a queue's capability for the jobs that would be running by now if their nodes existed.
-
-Otherwise the capability that a pod frees would always go to a job that fits the pod's node, whatever the order of jobs.
-"""
+"""Holds a queue's capability for the jobs that would be running by now if their nodes existed. Otherwise the capability
+that a finished pod frees would always go to a job that fits the pod's node, whatever the job order."""
 
 from __future__ import annotations
 
@@ -38,7 +36,7 @@ class _Kind(NamedTuple):
 
 
 class CapabilityLine:
-    """The jobs that only a capability keeps from asking for nodes, and what is held in the current session."""
+    """Lines up the jobs that only a capability keeps from asking for nodes, and holds capability for those that ask."""
 
     _ssn: Session
 
@@ -66,7 +64,7 @@ class CapabilityLine:
                 del self._lines[kind]
 
     def open(self, plugin: Plugin, ssn: Session, awaiting: dict[Job, ScaleUp]) -> None:
-        """Let the next jobs ask for nodes, and keep other pods from the capability that they and `awaiting` need."""
+        """Let the next jobs in line ask for nodes, and hold the capability that they and the `awaiting` jobs need."""
         self._ssn, self._held, self._called = ssn, {}, set()
         self._holders, self._placed, self._is_open = {}, 0, True
         if self._lines and self._changes != ssn.cluster_state.changes:
@@ -78,11 +76,12 @@ class CapabilityLine:
             ssn.allocatable.add(plugin, self._fits, why=self._why_not, hint=self._hint, alike=self._alike)
 
     def close(self) -> None:
-        """End the holds. Retry hints outlive the session, and the next one may have no autoscaler."""
+        """Release the held capability at the end of a session. Retry hints outlive the session, so stale holds would
+        otherwise keep jobs blocked if the next session has no autoscaler."""
         self._is_open = False
 
     def holds_back(self, job: Job) -> bool:
-        """Return whether the holds leave a job too little."""
+        """Return whether the capability that is held for other jobs leaves too little for a job's needed pods."""
         if (state := job.scale_up) is None or state.task is None:
             return False
         priority, over = self._min_priority(state.task), self._ssn.limits.over(job)
@@ -132,7 +131,7 @@ class CapabilityLine:
         return inf if has_turn else float(job.priority)
 
     def _left(self, capabilities: list[Capability], priority: float, column: int) -> float:
-        """Return the least that some capabilities have left after holds of at least `priority`; inf if none."""
+        """Return the least that any of `capabilities` has left after holds of at least `priority`; inf if no holds."""
         if priority == inf or not self._is_open:
             return inf
         placed, left = self._ssn.placed, inf

@@ -1,4 +1,4 @@
-"""Which jobs want the same new nodes, and which of them gets those first."""
+"""Decides which jobs compete for the same new nodes, and in which order the jobs get them."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ _ABSENT: Final[tuple[str | None]] = (None,)
 
 
 def keeps_arrivals(job: Job) -> bool:
-    """Return whether the nodes that arrive for a job are held for it: it is a gang below its minimum."""
+    """Return whether a job is a gang below its minimum. Only such jobs have their new nodes held for them."""
     return job.min_available > 1 and job.missing_pods() > 0
 
 
@@ -36,15 +36,15 @@ def rivals_of(state: ScaleUp, states: dict[Job, ScaleUp]) -> Iterator[tuple[Job,
 
 
 def is_behind_arrivals(state: ScaleUp, gangs: list[tuple[Job, ScaleUp]]) -> bool:
-    """Return whether no node is ordered for a job yet, while one of `gangs` holds nodes that the job might use."""
+    """Return whether a job has no node on order yet, while one of `gangs` holds nodes that the job might use."""
     return not state.is_confirmed and any(
         theirs.fitting > 0 and theirs.awaits and compete(state.task, theirs.task) for _, theirs in gangs
     )
 
 
 def new_turns(states: dict[Job, ScaleUp], at_maximum: list[Task], steady: float) -> list[Job]:
-    """Return the jobs that a capability kept from asking and that might get nodes, then those that keep asking after
-    the autoscaler refused them; [] unless there are both. `at_maximum` are pods whose pools were found full."""
+    """Return the jobs to judge again, in order: those that a capability blocked and that might get nodes, then those
+    that the autoscaler refused but still ask; [] if either group is empty. `at_maximum` has pods with full pools."""
     resting = [(job, state, state.task) for job, state in states.items() if state.task and not state.is_open]
     refused = {job: task.form for job, state, task in resting if state.keeps_asking}
     denied = {job: task for job, state, task in resting if state.is_denied and not state.pause.lasts(steady)}

@@ -1,4 +1,4 @@
-"""The specs of request pods. A request pod copies only those fields of a user's pod that constrain its node."""
+"""Builds request pods, which ask an autoscaler for nodes on behalf of a user's pod and copy only its constraints."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def can_be_requested(task: Task) -> bool:
 
 
 def terms_of(ssn: Session, task: Task) -> list[list[Requirement]]:
-    """Return the alternative conditions on the labels of a pod's node, with those of its bound volumes."""
+    """Return the node selector terms (ORed) from a pod's selector, node affinity and bound volumes."""
     rule = rule_of(task.form)
     always = list(rule.selector)
     for claim in task.volume_claims:
@@ -45,7 +45,7 @@ def terms_of(ssn: Session, task: Task) -> list[list[Requirement]]:
 
 
 def request_for(ssn: Session, job: Job, task: Task, further: list[Requirement]) -> NodeRequest:
-    """Return the request for a node that takes a pod and meets further conditions."""
+    """Return a request pod for a node that can run `task` and meets the `further` label requirements."""
     amounts = quantities({name: n for name, n in task.form.as_asked().request.by_name.items() if n and name != PODS})
     affinity: dict[str, Any] = {}
     if all(terms := [term + further for term in terms_of(ssn, task)]):

@@ -1,4 +1,4 @@
-"""What an autoscaler's pools can provide for a pod, known before the pod asks. Only Karpenter describes its pools."""
+"""Estimates what an autoscaler's pools can provide before a pod asks. Only Karpenter describes its pools."""
 
 from __future__ import annotations
 
@@ -32,15 +32,15 @@ NODES: Final = "nodes"  # a resource in the limits of a NodePool
 
 
 class Obstacle(NamedTuple):
-    """Why a job cannot get its nodes. It is not certain if unknown instance types might suffice."""
+    """The reason why a job cannot get its nodes. `is_certain` is False if unknown instance types might suffice."""
 
     sentence: str
     is_certain: bool
 
 
 def pools_for(cache: SchedulerCache, task: Task, *, guesses: bool = True) -> list[NodePool]:
-    """Return the pools that might add a node for a pod. Their instance types are unknown. With `guesses`, if some pools
-    show that they have the pod's GPUs, the others are assumed to have none."""
+    """Return the pools whose labels and taints allow a pod; their instance types are unknown. With `guesses`, a GPU pod
+    gets only the pools that show signs of having its GPU resource, if any pool does."""
     pools = [pool for pool in cache.autoscaler.found.pools or (NodePool(),) if could_use(task, pool.labels)]
     if guesses and is_gpu(resource := dearest_resource(task)):
         pools = [pool for pool in pools if _shows_gpus(cache.cluster_state, pool, resource)] or pools
@@ -71,12 +71,12 @@ def limits_of(pool: NodePool) -> dict[str, float]:
 
 
 def times_within(limits: Mapping[str, float], size: Mapping[str, float]) -> float:
-    """Return how often a size fits into limits, or infinity if none of its resources is limited."""
+    """Return how many times `size` fits into `limits`, or infinity if no resource of `size` is limited."""
     return max(0.0, min([limit // size[name] for name, limit in limits.items() if size.get(name)], default=inf))
 
 
 def size_of(node: Node) -> dict[str, float]:
-    """Return what a node takes of its pool's limits."""
+    """Return the amounts that a node counts against its pool's limits: its capacity, and one node."""
     return amounts(node.obj.status.capacity) | {NODES: 1.0}
 
 
@@ -110,8 +110,8 @@ class Ceiling:
         return most
 
     def _known_size(self, pool: NodePool, rows: IntArray) -> dict[str, float]:
-        """Return the size of a pool's largest or last removed node, unless the pool now lists other instance types. A
-        ceiling is an upper bound, whereas a trial copies the smallest node that suits, as an autoscaler would."""
+        """Return the size of a pool's largest node, or else of its last removed one; {} if the pool no longer lists
+        that instance type. A ceiling is an upper bound, unlike a trial, which adds the smallest suitable node."""
         state = self._cache.cluster_state
         offered = state.nodes.alloc[state.space.index[self.resource], rows]
         node = self._cache.autoscaler.last_removed.get(pool.name)
@@ -121,7 +121,7 @@ class Ceiling:
         return {} if node is None or (own and own not in pool.labels.get(INSTANCE_TYPE, [own])) else size_of(node)
 
     def obstacle(self) -> Obstacle:
-        """Return why the pools cannot hold all of the job's pods, given that `likely` is below `pods`."""
+        """Return why the pools cannot hold all pods that the job needs. Call it only if `likely` is below `pods`."""
         others = [pool for pool in pools_for(self._cache, self.task, guesses=False) if pool not in self._pools]
         if self._with(self._pools, keeps_sizes=False) >= self.pods:
             doubt = ", with nodes of the size seen so far"
@@ -148,7 +148,7 @@ def _named(pools: list[NodePool], conjunction: str) -> str:
 
 
 def ceilings_of(cache: SchedulerCache, usable: Usable, job: Job) -> list[Ceiling]:
-    """Return a ceiling for each kind of pod that a job needs, except for pods that run in a pool of fixed size."""
+    """Return a `Ceiling` for each form among a job's needed pods, except for pods that run in a fixed-size pool."""
     needed = needed_tasks(job)
     counts, kinds = Counter([task.form for task in needed]), {task.form: task for task in needed}
     scaling = [task for task in kinds.values() if cache.autoscaler.adds_nodes_for(task)]

@@ -1,4 +1,4 @@
-"""What happens to a job between two attempts to get nodes."""
+"""Adjusts the pause (back-off) between a job's failed attempt to get nodes and its next attempt."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 
 def follow_pause(ssn: Session, job: Job, state: ScaleUp, room: Room) -> None:
-    """Lengthen a pause if nodes have come for nothing, and shorten it if a new attempt could start the job."""
+    """Lengthen a job's pause if the nodes that it ordered stay unused; shorten the pause if a retry could succeed."""
     state.has_pool = state.has_pool or room.has_pool
     has_arrived = room.newest >= state.asked_at
     would_fit = max(room.capacity.values(), default=0.0) >= state.pods
@@ -44,8 +44,8 @@ def follow_pause(ssn: Session, job: Job, state: ScaleUp, room: Room) -> None:
 
 
 def forget_outdated_failure(ssn: Session, job: Job, state: ScaleUp) -> None:
-    """Treat a job as new if only a capability keeps it from another attempt that may succeed. A failed job does not
-    compete for the capability, so a busy queue would never let it ask again."""
+    """Clear a job's failed attempt if a retry may succeed and only a capability blocks the retry. No capability is held
+    for a job with a failed attempt, so a busy queue would otherwise never let the job ask again."""
     is_outdated = state.has_new_chance or (state.has_pool and ssn.now > state.asked_at + DAY_S)
     if is_outdated and (state.is_capped or state.is_denied):
         state.cause, state.peaks, state.headroom = "", None, None
@@ -67,8 +67,8 @@ def _freed_domain(peaks: dict[str, tuple[float, float]], room: Room, pods: int) 
 
 
 def note_size(state: ScaleUp, room: Room, answers: Answers) -> None:
-    """Record what the answers show of a pool's size. The observed peak can be lower, because ordered nodes may never
-    come, or the first may be removed before the last are ready."""
+    """Record in `state.sizes` how many pods the pool can hold according to the autoscaler's answers. The observed peak
+    can be lower, because ordered nodes may never come, or the first may be removed before the last are ready."""
     is_answered = answers.is_for_main and (answers.has_purchase or answers.refused > 0)
     if is_answered and state.pods > 1 and (state.domain or not state.label):
         size = room.used(state.domain) + state.pods - (0 if answers.is_temporary else answers.refused)
@@ -76,8 +76,9 @@ def note_size(state: ScaleUp, room: Room, answers: Answers) -> None:
 
 
 def _domain_with_room(state: ScaleUp, room: Room, steady: float) -> str | None:
-    """Return a domain that should be able to buy the missing nodes, once the short pause is over. Pods that leave a
-    full pool end the first such pause, because no failure has put its size in doubt yet."""
+    """Return a domain that could grow enough for the job according to `state.sizes`, or None. Return None until
+    `state.short_pause_until`. Pods that leave the full pool end the first such pause early, because no failure has put
+    the pool's size in doubt yet."""
     for domain, size in state.sizes.items():
         _, most_used = (state.peaks or {}).get(domain, (0.0, 0.0))
         is_due = steady >= state.short_pause_until or (room.used(domain) < most_used and not state.short_pauses)
@@ -92,9 +93,9 @@ def _could_buy(room: Room, domain: str, size: float, pods: int) -> bool:
 
 
 def keeps_reserved_nodes(ssn: Session, job: Job, state: ScaleUp, room: Room) -> bool:
-    """Return whether a job's reservation justifies keeping empty nodes that no other job wants. That is so if the job
-    starts soon. A reservation that would end without those nodes keeps them for `node_wait_s`, and indefinitely once
-    the job has waited for a day."""
+    """Return whether a job with a reservation may keep asking, and so keep empty nodes that no other job wants. It may
+    if its known start is within `node_wait_s`. If the reservation would end without the empty nodes, the job may ask
+    for `node_wait_s` after its last attempt began, and indefinitely once it is a day old."""
     if room.used("") < state.pods and (_is_recent(ssn, state) or ssn.now > job.created + DAY_S):
         return True
     soon = ssn.now + ssn.cache.options.node_wait_s
@@ -102,7 +103,7 @@ def keeps_reserved_nodes(ssn: Session, job: Job, state: ScaleUp, room: Room) -> 
 
 
 def leaves_spare_nodes(ssn: Session, state: ScaleUp) -> bool:
-    """Return whether a gang has been refused a part of its nodes, while the others may still be on their way."""
+    """Return whether the autoscaler refused some of a gang's nodes, while the rest may still arrive for other jobs."""
     if state.has_given_way or not (state.is_confirmed and state.pods > 1):
         return False
     if state.is_open:

@@ -1,4 +1,4 @@
-"""Asks for nodes for the ranks whose nodes are marked for removal, before their replacements exist."""
+"""Requests new nodes for a gang's pods on nodes that are marked for removal, before replacement pods exist."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ class _Rank(NamedTuple):
 
 
 class Replacements:
-    """Node requests for ranks on leaving nodes. Each lasts until a replacement pod can ask, or `node_wait_s`."""
+    """Requests nodes for gang pods on nodes marked for removal, until replacement pods exist or `node_wait_s` ends."""
 
     def __init__(self) -> None:
         self._ranks: dict[Job, dict[str, _Rank]] = {}  # by uid
@@ -73,6 +73,6 @@ class Replacements:
 
 
 def _needs_request(task: Task, node: Node) -> bool:
-    """Return whether a pod on a leaving node needs a request. Karpenter buys for unprotected pods by itself."""
+    """Return whether a pod on a leaving node needs a request pod. Karpenter itself buys nodes for unprotected pods."""
     is_moved = KARPENTER_POOL in node.labels and task.pod.metadata.annotations.get(DO_NOT_DISRUPT) != "true"
     return (task.status in HOLDING or task.status == RELEASING) and not (task.is_placeholder or is_moved)

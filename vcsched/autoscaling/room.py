@@ -1,4 +1,4 @@
-"""How many pods of one form the nodes take, by domain."""
+"""Counts how many pods of one form fit the present nodes, by topology domain."""
 
 from __future__ import annotations
 
@@ -36,12 +36,12 @@ class Room(NamedTuple):
         return self.capacity.get(domain, 0.0) - self.free.get(domain, 0.0)
 
     def empty_nodes(self) -> list[str]:
-        """Return the names of the empty nodes that the autoscaler keeps for as long as such a pod asks."""
+        """Return the names of the `bought` nodes that run only daemon pods. Asking for nodes delays their removal."""
         return [node.name for node in self.bought if all(is_daemon(each.pod) for each in node.tasks.values())]
 
 
 def slots_of(ssn: Session, job: Job, task: Task, amounts: FloatArray) -> FloatArray:
-    """Return by row how many pods like `task` fit `amounts` (float64[C, n]) on the nodes that they can use."""
+    """Return, by node row, how many pods like `task` fit into `amounts` (float64[C, n]); 0 on unusable nodes."""
     state = ssn.cluster_state
     slots = ssn.usable.pools().slots(task.form, ssn.usable.groups_of(job), amounts, state.health.runs_into(task))
     slots[state.attribute(is_leaving).select(slice(state.nodes.n)).where(bool)] = 0.0
@@ -49,13 +49,13 @@ def slots_of(ssn: Session, job: Job, task: Task, amounts: FloatArray) -> FloatAr
 
 
 def leaving_slots(ssn: Session, task: Task) -> float:
-    """Return how many pods like `task` fit the leaving nodes, which may count against a maximum until they are gone."""
+    """Return how many pods like `task` fit the nodes marked for removal, which may still count in a pool's size."""
     nodes = [node for node in ssn.cache.autoscaler.leaving.values() if rule_of(task.form).matches(node.labels, "")]
     return float(slots_in(ssn.node_table.alloc[:, [node.row for node in nodes]], task.form.request.items).sum())
 
 
 def _count(ssn: Session, job: Job, task: Task, label: str) -> Room:
-    """Return the room for a pod by the values of a label. Without a label, all nodes are in the domain ""."""
+    """Return the `Room` for a pod, with a domain for each value of `label`. Without a label, all nodes form one."""
     state, n = ssn.cluster_state, ssn.node_table.n
     free = slots_of(ssn, job, task, np.maximum(state.nodes.idle[:, :n], 0.0))
     nodes = [node for row in np.flatnonzero(free).tolist() if (node := state.node_at[row]) is not None]
@@ -73,7 +73,7 @@ def _count(ssn: Session, job: Job, task: Task, label: str) -> Room:
 
 
 class Rooms:
-    """Cache of rooms by form, node groups, maintenance and label, until a node or its resources change."""
+    """Cache of `Room` by form, node groups, maintenance and label. Any change of a node or its resources clears it."""
 
     def __init__(self) -> None:
         self._rooms: dict[Hashable, Room] = {}

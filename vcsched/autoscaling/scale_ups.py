@@ -1,9 +1,8 @@
-"""When a pending job asks an autoscaler for nodes, and when it gives up.
+"""Decides when a pending job asks an autoscaler for nodes, and when it gives up.
 
 An attempt fails when the autoscaler refuses, or at its deadline. The job then stops asking, so that nodes which it
-cannot use are removed, and may evict. It asks again after a pause, or as soon as the pool may have room for it.
-Jobs are judged when a session closes, so a new one evicts nothing in its first session.
-"""
+cannot use are removed, and may evict. It asks again after a pause, or as soon as the pool may have room for it. Jobs
+are judged when a session closes, so a new job evicts nothing in its first session."""
 
 from __future__ import annotations
 
@@ -65,7 +64,7 @@ _OF_PLACEMENT: Final = (*NODES_MAY_HELP, codes.SHARE, codes.LIMIT, codes.PLUGIN,
 
 
 class ScaleUps:
-    """Maintains `Job.scale_up` of pending jobs, across sessions and reloads. `awaiting` has those that await nodes."""
+    """Maintains `Job.scale_up` of pending jobs across sessions and reloads. `awaiting` has those awaiting nodes."""
 
     _ssn: Session
 
@@ -83,7 +82,7 @@ class ScaleUps:
         self._pools: tuple[NodePool, ...] = ()  # as last seen
 
     def begin(self, ssn: Session) -> None:
-        """Start a session, and mark the jobs that are due, so that `judge` is called for them."""
+        """Start a session, and mark the jobs whose attempt or pause needs a check, so that `judge` runs for them."""
         self._ssn = ssn
         if self._check_at == -inf:
             for job in list(ssn.cluster_state.pending_jobs().values()):
@@ -109,7 +108,7 @@ class ScaleUps:
             self._drop(job)
 
     def may_evict(self, job: Job) -> bool:
-        """Return whether a job may evict pods, which it may if it has no new nodes to wait for."""
+        """Return whether a job may evict pods. A job that can expect new nodes waits for those instead."""
         state = job.scale_up
         if state is not None and (state.may_evict or state.awaits):
             return state.may_evict
@@ -120,8 +119,8 @@ class ScaleUps:
         return bool(self._ssn.diagnoser.over_capabilities(job))
 
     def give_way(self, gang: Job) -> list[Job]:
-        """Return the jobs that may use a gang's nodes in the session in which its last node becomes ready. If there are
-        such jobs, the gang starts one session later, unless they have taken some of its nodes."""
+        """Delay a gang whose last node is ready by one session, if other jobs might evict it right after its start.
+        Return those jobs, which may take the gang's nodes in this session."""
         ssn, states = self._ssn, self._states
         if preemptors := preemptors_of(ssn, gang, states):
             self._giving_way.append(gang)
@@ -141,21 +140,21 @@ class ScaleUps:
         return not is_full and self._ssn.cache.autoscaler.may_buy_for(job)
 
     def ceilings(self, job: Job) -> list[Ceiling]:
-        """Return how many of a job's pods the pools could hold."""
+        """Return, for each form among a job's needed pods, how many such pods the node pools could hold at most."""
         return ceilings_of(self._ssn.cache, self._ssn.usable, job)
 
     def has_order(self, job: Job) -> bool:
-        """Return whether a job has asked in its turn, and nodes will probably come. Not every purchase has an event."""
+        """Return whether capabilities let a job ask, and nodes are ordered or likely. Not every order has an event."""
         state = job.scale_up
         return state is not None and state.has_turn and (state.is_confirmed or self.could_grow_for(job))
 
     def note_reservation(self, job: Job, awaited: Iterable[Task]) -> None:
-        """Give a refused job a new chance if its reservation waits only for pods of its own queue."""
+        """Set a job's `has_new_chance` if all pods whose end its reservation awaits are in the job's own queue."""
         if job.scale_up is not None and all(task.job and task.job.queue is job.queue for task in awaited):
             job.scale_up.has_new_chance = True
 
     def _restore(self, job: Job) -> None:
-        """Resume the previous leader's attempt from the status of a job's pods, so that its nodes are held at once."""
+        """Resume the previous leader's attempt from the status of a job's pods, so the job's nodes are held at once."""
         message, domain = last_reported(job)
         if message is None or job.queue is None:
             return
@@ -226,8 +225,8 @@ class ScaleUps:
             self._expect(state)
 
     def _pass_turns(self) -> None:
-        """Have jobs that a capability kept from asking judged before those that keep asking after the autoscaler
-        refused them. The requests of the refused jobs would otherwise fill the capability for ever."""
+        """Let jobs that a capability blocked ask for nodes before jobs that the autoscaler has refused. Otherwise the
+        refused requests would fill the capability for ever."""
         self._has_stopped, touched = False, self._ssn.cluster_state.touched
         for job in new_turns(self._states, self._at_maximum, self._ssn.steady):
             touched.pop(job.key, None)
@@ -250,7 +249,7 @@ class ScaleUps:
     # ------------------------------------------------------------------ one job
 
     def judge(self, job: Job) -> None:
-        """Decide whether and how a job asks for nodes. Call it when the session closes, before its reason is read."""
+        """Decide whether and how a job asks for nodes. Call at session close, before reading why the job waits."""
         if job in self._giving_way and job.pending:
             return
         ssn, requests = self._ssn, []
@@ -315,7 +314,7 @@ class ScaleUps:
         return shortfall.requests(allowed, state.domain, state.refused_domains)
 
     def _update_attempt(self, job: Job, state: ScaleUp, shortfall: Shortfall, room: Room, *, is_held: bool) -> None:
-        """Begin, follow or end the attempt of a job that nodes would help, and set whether it asks."""
+        """Begin, continue or end a job's attempt to get nodes, and set `state.asks`. Call only if nodes would help."""
         ssn = self._ssn
         state.has_pool = state.has_pool or room.has_pool
         answers = Answers(ssn, job, state, shortfall)
@@ -410,8 +409,8 @@ class ScaleUps:
             self._limit_silence(job, state, shortfall.task, room)
 
     def _may_be_revised(self, job: Job, state: ScaleUp, answers: Answers) -> bool:
-        """Return whether a refusal does not count yet. An autoscaler divides its last nodes among pods in its own
-        order, so a refusal says little while nodes are coming and jobs ask that would get them after this gang."""
+        """Return whether to ignore a refusal for now: it is under `SETTLE_S` old, or nodes are still coming and jobs
+        ranked behind this gang may have caused it. An autoscaler gives its last nodes to pods in its own order."""
         if self._ssn.now < answers.refused_at + SETTLE_S:
             return True
         has_tried_all_domains = bool(state.refused_domains) and not state.domain
@@ -424,8 +423,9 @@ class ScaleUps:
         return answers.latest_at <= state.contested_at and self._ssn.cache.autoscaler.is_growing()
 
     def _limit_silence(self, job: Job, state: ScaleUp, task: Task, room: Room) -> None:
-        """End the wait of a job that may get no answer: its pool is fixed, or its pods seem to fit held nodes. If the
-        nodes are held for a gang whose other nodes boot, the answer comes when that gang starts."""
+        """Time out a job's wait for nodes if the autoscaler may never answer, because the pool is fixed or the pods
+        seem to fit held nodes. Keep waiting if the nodes are held for a gang whose other nodes boot: the answer comes
+        when that gang starts."""
         steady, autoscaler = self._ssn.steady, self._ssn.cache.autoscaler
         lacks_nodes = room.free.get(state.domain, 0.0) < state.pods or is_behind_arrivals(state, self.gangs)
         if lacks_nodes and (state.is_confirmed or autoscaler.adds_nodes_for(task)):
@@ -446,7 +446,7 @@ def _describe(state: ScaleUp, shortfall: Shortfall) -> None:
 
 
 def _leave_domain(state: ScaleUp, shortfall: Shortfall) -> bool:
-    """Give up the domain that was chosen, and return whether another one may be left to try."""
+    """Mark the topology domain that a job asked for as refused. Return whether the job may try another domain."""
     if not (shortfall.has_choice and state.domain):
         state.refused_domains.clear()
         return False

@@ -1,4 +1,4 @@
-"""Which pods of a job lack nodes, and what those nodes must be like beyond what the pods tell an autoscaler."""
+"""Finds the pods of a job that lack nodes, and the queue and topology constraints that an autoscaler cannot see."""
 
 from __future__ import annotations
 
@@ -32,8 +32,8 @@ _CHOSEN_LABELS: Final = frozenset({
 
 
 def domains_of(ssn: Session, job: Job) -> tuple[str, dict[Task, str]]:
-    """Return the label of the domain that an autoscaler can choose for a job's pods, or "". Also return, for each pod
-    that this label confines, the domain in which the pods of its gang part run, or "" if none runs."""
+    """Return the label of a job's hard topology constraint, or "" if an autoscaler cannot choose nodes by it. Also
+    return, for each pod under that constraint, the label's value where its part of the gang runs, or "" if nowhere."""
     layout = ssn.topology.layout(job)
     parts = [] if layout is None else list(layout.gang.walk())
     known = _CHOSEN_LABELS.union(ssn.cache.autoscaler.found.labels) if parts else _CHOSEN_LABELS
@@ -68,8 +68,8 @@ def requests_in_place(
 
 
 def requests_to_keep(ssn: Session, job: Job) -> list[NodeRequest]:
-    """Return the requests that keep the nodes which look empty, but are held for a job's later stage or until its
-    victims have terminated. An autoscaler packs requests in its own way, so each held placeholder gets one."""
+    """Return request pods that prevent the scale-down of nodes which look empty, but are held for a job's later stage
+    or its pipelined pods. An autoscaler packs requests in its own way, so each held placeholder gets a request pod."""
     if not (job.awaits_stage or job.counts[PIPELINED]):
         return []
     unbound = [task for task in job.tasks.values() if task.node is not None and _is_unbound(task)]
@@ -87,9 +87,9 @@ def _looks_empty(node: Node | None) -> bool:
 
 
 class Shortfall:
-    """The pods for which a job needs nodes. `needed` are its `needed_tasks`, and `tasks` adds some further pods. `task`
-    is the largest needed pod with the dearest resource, and `pods` counts those with its request. `by_type` is what
-    `tasks` may come to take of limited GPU types."""
+    """The pods for which a job needs nodes. `needed` are the job's `needed_tasks`; `tasks` adds further pending pods.
+    `task` is the needed pod that requests most of the dearest resource (GPUs first); `pods` counts the needed pods with
+    an equal request. `by_type` has the most that `tasks` may take of each GPU type that a capability limits."""
 
     def __init__(self, ssn: Session, job: Job) -> None:
         self._ssn, self._job = ssn, job
@@ -113,7 +113,7 @@ class Shortfall:
         self.has_choice = any(self._homes.get(task) == "" for task in self.needed)
 
     def next_domain(self, room: Room, refused: set[str]) -> str:
-        """Return the domain to ask for: the job's own, or the one that lacks the fewest nodes; "" if none is known."""
+        """Return the domain to ask for: where the job runs, or else the one with most free slots; "" if unknown."""
         ssn, label = self._ssn, self.label
         if not self.has_choice:
             return self._homes.get(self.task, "")
@@ -128,8 +128,8 @@ class Shortfall:
         return max(sorted(known), key=merit, default="")
 
     def requests(self, tasks: list[Task], domain: str, refused: set[str]) -> list[NodeRequest]:
-        """Return the request pods for the pods that cannot ask themselves. While no domain is known, a single request
-        pod asks for any node, whose label then reveals a domain."""
+        """Return request pods for those `tasks` that are placeholders, or have constraints that an autoscaler cannot
+        see. While no domain is known, return one request pod for any node, whose label then reveals a domain."""
         ssn, job = self._ssn, self._job
         if self.has_choice and not domain:
             elsewhere = [requirement(self.label, NOT_IN, refused)] if refused else []
@@ -141,7 +141,7 @@ class Shortfall:
         ]
 
     def conditions(self, task: Task, domain: str, number: int = 0) -> list[Requirement]:
-        """Return what the job's queue and topology require of the node for the pod at a position in `tasks`."""
+        """Return the node labels that the queue and topology require for `task`, which is at `number` in `tasks`."""
         value = (self._homes[task] or domain) if task in self._homes else ""
         return self._of_queue(number) + ([Requirement(self.label, IN, (value,))] if value else [])
 
@@ -149,8 +149,8 @@ class Shortfall:
         return any(all(part.accepts(value) for part in term if part.key == label) for term in terms_of(self._ssn, task))
 
     def _node_groups(self) -> list[Requirement]:
-        """Return the queue's node groups. An autoscaler may not know their label while it has no such node, so a
-        refused job then asks for any."""
+        """Return the requirement that a node is in the queue's node groups. Omit it after a failed attempt if no node
+        suits the pod and no pool lists the group label, which an autoscaler may know only from existing nodes."""
         ssn, groups, state = self._ssn, self._ssn.usable.groups_of(self._job), self._job.scale_up
         if not groups or None in groups:
             return []

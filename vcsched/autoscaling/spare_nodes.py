@@ -1,4 +1,4 @@
-"""Lets a job at a pool's maximum take the nodes ordered for another job, which unlike an eviction loses no work."""
+"""Lets a job whose pool is at its maximum take nodes ordered for another job. Unlike eviction, this loses no work."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ class SpareNodes:
         self._ordered = {(task.form, job.queue, job.priority): task for job, task in ordered}
 
     def offer(self, job: Job, state: ScaleUp) -> None:
-        """Have a refused job wait for spare nodes. `first_deadline` keeps a series of orders from starving it."""
+        """Set whether a refused job waits for nodes ordered for others. `first_deadline` prevents an endless wait."""
         is_patient = self._ssn.steady < state.first_deadline
         state.may_inherit = is_patient and any(
             gang is not state and compete(state.task, gang.task) for gang in self._refused
@@ -48,8 +48,8 @@ class SpareNodes:
 
 
 def preemptors_of(ssn: Session, gang: Job, states: dict[Job, ScaleUp]) -> list[Job]:
-    """Return the jobs that might evict a gang as soon as it starts. Call it when all its nodes are ready, so that the
-    shares include them. An autoscaler that cannot serve them all may have refused the pods of any."""
+    """Return the jobs that might evict a gang as soon as it starts. Call when all the gang's nodes are ready, so queue
+    shares include them. Jobs that still await nodes can count too: a full pool may refuse the pods of any job."""
     if gang.partially_bound or not ssn.configuration.may_evict:
         return []
     own, refused = states[gang], [job for job, state in states.items() if _is_refused(state)]
@@ -65,7 +65,7 @@ def _is_refused(state: ScaleUp) -> bool:
 
 
 def _outranking(ssn: Session, gang: Job, jobs: list[Job], states: dict[Job, ScaleUp]) -> list[Job]:
-    """Return the `jobs` that might use a gang's nodes, and could preempt or reclaim it."""
+    """Return those of `jobs` that might use a gang's nodes, and could evict the gang by preemption or reclaim."""
     tasks = {job: task for job in jobs if (task := states[job].task) is not None and not task.never_preempts}
     kinds = {task.form: task for task in tasks.values()}
     competing = {form for form, task in kinds.items() if compete(task, states[gang].task)}
@@ -79,7 +79,7 @@ def _outranking(ssn: Session, gang: Job, jobs: list[Job], states: dict[Job, Scal
 
 
 def _is_reclaimable(ssn: Session, gang: Job, states: dict[Job, ScaleUp]) -> bool:
-    """Return whether a gang risks reclaim: its queue would exceed its share once all jobs whose nodes came start."""
+    """Return whether a gang risks reclaim: its queue would exceed its share once all jobs with ready nodes start."""
     queue = gang.queue
     if queue is None or not ssn.queue_shares.allow_borrowing or not (queue.reclaimable and ssn.configuration.reclaims):
         return False

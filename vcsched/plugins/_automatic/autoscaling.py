@@ -1,4 +1,4 @@
-"""The rules of a session on a cluster with a node autoscaler."""
+"""The plugin that connects `vcsched.autoscaling` to a session on a cluster with a node autoscaler."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ _RAY_SERVICE: Final = "ray.io/serve"
 
 
 class Autoscaling(Plugin):
-    """Runs after the configured plugins while an autoscaler is on, and in one more session to drop its state."""
+    """Applies autoscaling after the configured plugins while an autoscaler is on, and once more to drop its state."""
 
     name = "autoscaling"
 
@@ -52,12 +52,13 @@ class Autoscaling(Plugin):
 
     @shared_by(no_part)
     def refuse(self, ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
-        """Refuse the nodes that are about to go, also for a pod that tolerates their taint."""
+        """Filter out the nodes that are marked for removal, even for a pod that tolerates their taint."""
         verdict.fail(nodes.attribute(is_leaving).where(bool), LEAVING, UNRESOLVABLE)
 
 
 def protection_of(task: Task) -> dict[str, str] | None:
-    """Return the annotations that keep autoscalers from evicting a job's pod. A service would pin its node for ever."""
+    """Return the annotations that keep autoscalers from evicting a job's pod. Return None for the pod of a service,
+    which would block the scale-down of its node for ever."""
     meta = task.pod.metadata
     is_job = is_batch(task) or controller_ref(meta) is None or (task.job is not None and task.job.min_available > 1)
     if not is_job or never_ends(task) or _RAY_SERVICE in meta.labels:

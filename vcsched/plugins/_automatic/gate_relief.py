@@ -1,8 +1,7 @@
-"""Whether evictions could bring a queue within its limits for some pending pods.
+"""Checks whether evictions could bring a queue within its limits for some gated pods.
 
 `preempt` and `reclaim` act only for pods without gates. So the queue gate must be removed from a pod that they could
-serve, or priority and shares would not count for that pod. The actions decide later which pods are evicted.
-"""
+serve, or priority and shares would not count for that pod. The actions decide later which pods are evicted."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The filter and score that keep pods off bad nodes, and off those that go down before the pods end."""
+"""The filter and score that keep pods off bad nodes, and off nodes whose maintenance starts before the pods end."""
 
 from __future__ import annotations
 
@@ -40,7 +40,8 @@ class HealthRules(Plugin):
         ssn.node_order.add(self, vector=self.score, reads="node")
 
     def close(self, ssn: Session) -> None:
-        """Retry jobs when a maintenance ends or comes too near for a job, or a run-time estimate counts again."""
+        """Schedule a session for when a maintenance or node pause ends, a maintenance comes too near for a job, or a
+        namespace's run-time estimates are trusted again."""
         health = ssn.cluster_state.health
         if not health.starts:
             return
@@ -58,8 +59,8 @@ class HealthRules(Plugin):
             verdict.fail(is_faulty & nodes.attribute(name_of).where(barred.__contains__), BARRED, UNRESOLVABLE)
 
     def refuse_second_job(self, ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
-        """Refuse a node that has rejected pods while another job awaits its kubelet's answer, so that a node which is
-        still broken fails one job. Terminating pods count too, because an eviction must not seem to help."""
+        """Filter out a node that recently rejected pods while its kubelet has yet to admit another job's pod, so that a
+        broken node fails only one job. Terminating pods count too, so that an eviction does not seem to help."""
         is_busy = np.zeros(nodes.table.n, dtype=np.bool_)
         for node in self._on_trial:
             others = [task for task in node.tasks.values() if task.job is not None and task.job is not ask.job]

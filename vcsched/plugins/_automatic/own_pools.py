@@ -1,8 +1,7 @@
-"""What a queue owns of the CPUs and memory of some nodes, for `protected_share`.
+"""Computes a queue's own share of the CPUs and memory of a subset of the nodes, for `protected_share`.
 
-A share of the whole cluster could fill the only nodes that another queue can use. So the nodes with GPUs are divided
-like their GPUs, and the nodes that a job without devices can use are divided like the cluster.
-"""
+A share of the whole cluster could fill the only nodes that another queue can use. So GPU nodes are divided like their
+GPUs, and the nodes that a job without devices can use are divided like the whole cluster."""
 
 from __future__ import annotations
 
@@ -29,8 +28,9 @@ _CACHED: Final = 1_000
 
 
 class Pool(NamedTuple):
-    """The CPUs or the memory of some nodes in service; `nodes` has a byte for each row. The pods confined to exactly
-    these nodes count against the pool. If another queue awaits it, all pods there count."""
+    """The total CPUs or memory of a set of nodes in service; `nodes` is a mask with a byte for each row. Pods confined
+    to exactly these nodes count against the pool. All pods on the nodes count if another queue waits for the pool
+    (`is_awaited`), because its pending jobs do not fit there."""
 
     nodes: bytes
     column: int
@@ -65,7 +65,7 @@ class Pools:
                 self._waiting[job] = list({task.form: task for task in job.pending.values()}.values())
 
     def of(self, job: Job, task: Task) -> list[Pool]:
-        """Return the pools of the nodes that a pod can use, except those of GPU nodes, which `beside_gpus` divides."""
+        """Return the pools of the nodes that a pod can use, except pools of GPU nodes, which `beside_gpus` divides."""
         return [pool for pool in self._usable_by(job, task) if pool.nodes not in self._of_gpus]
 
     def _usable_by(self, job: Job, task: Task) -> list[Pool]:
@@ -103,8 +103,8 @@ def gpu_columns(ssn: Session) -> list[int]:
 
 def beside_gpus(alloc: FloatArray, parts: dict[int, float], own: list[float]) -> dict[tuple[int, int], float]:
     """Return the CPUs and memory that a queue owns on GPU nodes, by (GPU column, resource); inf if it owns all. `parts`
-    has its fraction of each kind of GPU: with a quarter of the A100s, it owns a quarter of the A100 nodes' CPUs. It
-    gets more there only if its `own` share exceeds what it owns on all nodes, those without GPUs included."""
+    has the queue's fraction of each GPU type: a quarter of the A100s gives a quarter of the A100 nodes' CPUs. The queue
+    gets more only if its `own` share exceeds the sum of these amounts and of all nodes without GPUs."""
     nodes = {gpu: alloc[gpu] > 0 for gpu in parts}
     of_node = np.full(alloc.shape[1], -1.0)
     for gpu, part in parts.items():

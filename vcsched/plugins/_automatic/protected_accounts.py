@@ -1,4 +1,4 @@
-"""What the protected pods of each queue hold, and the share that they must fit, for `protected_share`."""
+"""Tracks the resources that each queue's protected pods hold, and the share that limits them, for `protected_share`."""
 
 from __future__ import annotations
 
@@ -37,7 +37,8 @@ class Share(NamedTuple):
 
 
 class Units(NamedTuple):
-    """The `protected_units` of a job. `since` is the steady time from which one unit is known to have a node."""
+    """A job's protected pods, in the groups of `protected_units`: `stated` by an annotation or priority class, and
+    `budgeted` by a disruption budget. `since` is the steady time at which a group was first seen to have a node."""
 
     queue: Queue
     stated: list[list[Task]]
@@ -47,8 +48,8 @@ class Units(NamedTuple):
 
 
 class Account:
-    """The protected jobs of one queue. `tasks` are the pods under a stated protection, and `held` is what those with a
-    node request. The account is recomputed when one of the jobs, or `basis`, changes."""
+    """The protected jobs of one queue. `tasks` are the pods in their `Units.stated`, and `held` sums the requests of
+    the placed ones. The account is recomputed when one of the jobs, or `basis`, changes."""
 
     def __init__(self) -> None:
         self.jobs: dict[Job, Units] = {}
@@ -91,7 +92,7 @@ class Account:
 
 
 class Accounts(SumLedger):
-    """The accounts by queue. Their sums follow the operations of a session."""
+    """The `Account` of each queue. As a ledger, it updates their sums when a session places or evicts pods."""
 
     def __init__(self) -> None:
         self.of: dict[Queue, Account] = {}
@@ -131,8 +132,8 @@ class Accounts(SumLedger):
 
 
 def own_shares_of(ssn: Session, own: FloatArray, queues: list[Queue]) -> dict[Queue, Share]:
-    """Return the own shares of some queues. A resource that no queue owns is unlimited. A queue that owns only devices
-    has the CPUs and memory that come with their nodes, and of a pool the fraction that no queue owns."""
+    """Return the own `Share` of each of `queues`. A resource that no queue owns is unlimited. A queue that owns only
+    devices gets the CPUs and memory that come with their nodes, and the unowned fraction of any pool of nodes."""
     parents = {ROOT, *[queue.obj.spec.parent for queue in ssn.queues.values()]}
     is_owned = own[:, [queue.row for queue in ssn.queues.values() if queue.name != ROOT]].sum(axis=1).tolist()
     taken = own[:, [queue.row for queue in ssn.queues.values() if queue.name not in parents]].sum(axis=1).tolist()
@@ -159,7 +160,7 @@ def own_shares_of(ssn: Session, own: FloatArray, queues: list[Queue]) -> dict[Qu
 
 
 def _part(own: float, of_all: float, size: float) -> float:
-    """Return a queue's fraction of any pool, from its share, the sum of all shares, and the size of its node groups."""
+    """Return a queue's fraction of any pool, given its `own` share, the sum `of_all` shares and its nodes' `size`."""
     return own / (min(of_all, size) or own) if own else max(0.0, 1 - of_all / (size or 1.0))
 
 

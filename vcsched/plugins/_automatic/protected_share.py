@@ -1,12 +1,10 @@
-"""Confines the protected pods of a Queue with a protection limit to the queue's own share.
+"""Confines the pods that are protected from eviction to their queue's own share, if the queue has a protection limit.
 
 A pod that asks for a protection starts only if the queue's protected pods then fit that share. They can still come to
 exceed it: a protection may be added to a running pod, and a share may shrink. The pods beyond it are then *exposed*:
 they keep running, but other queues may reclaim them. A disruption budget delays no start, and covers its pods with what
-the other protections leave of the share. Nothing is stored, because all of this follows from the objects.
-
-The share also bounds the CPUs and memory beside GPUs and in pools of nodes; see `own_pools`.
-"""
+the other protections leave of the share. Nothing is stored, because all of this follows from the objects. The share
+also bounds the CPUs and memory on GPU nodes and in pools of nodes; see `own_pools`."""
 
 from __future__ import annotations
 
@@ -71,7 +69,7 @@ _TOGETHER: Final = 10_000.0  # points; `fragmentation` gives 1,000 for a device
 
 
 class ProtectedShare(Plugin):
-    """Enforces the share for protected pods. It runs after the configured plugins while it `is_needed`."""
+    """Limits protected pods to their queue's own share. Runs after the configured plugins while `is_needed` is true."""
 
     name = "protected-share"
     _ssn: Session
@@ -174,7 +172,7 @@ class ProtectedShare(Plugin):
                 self._settle(ssn, account)
 
     def _settle(self, ssn: Session, account: Account) -> None:
-        """Give the share to the jobs that have been protected longest, and expose the pods that it does not cover."""
+        """Assign a queue's own share to its jobs, longest protected first, and expose the remaining pods to reclaim."""
         units = account.jobs
         account.tasks = {task for each in units.values() for unit in each.stated for task in unit}
         in_pools = [job for job in units if not units[job].has_devices]
@@ -198,7 +196,7 @@ class ProtectedShare(Plugin):
             _hold_back(ssn, job, is_over=bool(job.pending) and self._obstacle(job, account, {}) is not None)
 
     def _expose(self, ssn: Session, job: Job, tasks: list[Task]) -> None:
-        """Make `tasks` the exposed pods of a job, and warn the job if it had none before."""
+        """Expose exactly `tasks` of a job to reclaim despite their protection. Warn if none were exposed before."""
         before = self._exposed.pop(job, [])
         for task in before:
             task.is_exposed = False
@@ -218,29 +216,29 @@ class ProtectedShare(Plugin):
     # ------------------------------------------------------------------ pending pods beyond the share
 
     def counts(self, task: Task) -> bool:
-        """Return whether a pod takes from the share for protected pods. Any pod may complete a gang's minimum."""
+        """Return whether a pod counts as protected. All pods of a protected gang do while it is below its minimum."""
         job = task.job
         if job is None or job not in self._units or not self._units[job].stated:
             return False
         return self._accounts.charged_for(task) is not None or (job.min_available > 1 and job.missing_pods() > 0)
 
     def alike(self, task: Task) -> Hashable:
-        """Return the pools that a pod counts against, as equal requests can differ in them; None if it is exempt."""
+        """Return a pod's cache key for `fits`: its pools, in which equal requests can differ; None if unprotected."""
         if task.job is None or not self.counts(task):
             return None
         return tuple(self._accounts.of[self._units[task.job].queue].pools.get(task, []))
 
     def _limiting(self, task: Task) -> Account | None:
-        """Return the account that a pod must fit to start. There is none for a running gang that replaces lost pods, or
-        for a pod for which an autoscaler adds nodes."""
+        """Return the account whose share a pod must fit to start. Return None for an unprotected pod, for a running
+        gang that replaces lost pods, and for a pod for which an autoscaler adds nodes."""
         job = task.job
         if job is None or not self.counts(task) or (job.partially_bound and not job.is_whole()):
             return None
         return None if self._ssn.cache.autoscaler.adds_nodes_for(task) else self._accounts.of[self._units[job].queue]
 
     def _refusing(self, task: Task) -> Amounts:
-        """Return the pod's request of each thing whose share keeps it from starting: one resource or pool, or else all
-        GPU types that it accepts. The result is empty if the share lets the pod start."""
+        """Return the amounts of a pod's request that do not fit the share for protected pods: one resource or pool, or
+        else all GPU types that the pod accepts. Return {} if the share lets the pod start."""
         if (account := self._limiting(task)) is None:
             return {}
         wanted, types = account.wanted([task]), choices(self._ssn, task)
@@ -250,12 +248,12 @@ class ProtectedShare(Plugin):
         return full if len(full) == len(types) else {}
 
     def _full_types(self, ask: Ask) -> tuple[str, ...]:
-        """Return the GPU types among a pod's choices on which it would be exposed."""
+        """Return the GPU types that a pod accepts, but of which it would exceed the share for protected pods."""
         types = choices(self._ssn, ask.task) if self.counts(ask.task) else {}
         return tuple([self._names[each] for each, amount in types.items() if self._exceeds(ask, each, each, amount)])
 
     def _crowded_types(self, ask: Ask) -> tuple[str, ...]:
-        """Return the GPU types on whose nodes a pod would be exposed for its CPUs or memory."""
+        """Return the GPU types on whose nodes a pod would exceed the share of CPUs or memory for protected pods."""
         if ask.task.node is not None or not self.counts(ask.task):
             return ()
         wanted = [(column, amount) for column, amount in ask.task.request.items[: MEMORY + 1] if amount]
@@ -264,7 +262,7 @@ class ProtectedShare(Plugin):
 
     def _exceeds(self, ask: Ask, key: int, column: int, amount: float) -> bool:
         """Return whether `amount` more of the resource `column` would exceed the share's limit for `key`. A dry run
-        assumes that pods have ended, so there at most what the pod's own job holds counts as used."""
+        assumes that other pods have ended, so it counts at most the usage of the pod's own job."""
         if (account := self._limiting(ask.task)) is None or ask.job is None:
             return False
         held = account.held.get(key, 0.0)
@@ -277,11 +275,11 @@ class ProtectedShare(Plugin):
         return not self._refusing(task)
 
     def under(self, queue: Queue, task: Task) -> list[Limit]:
-        """Return the limit that refuses a pod, which no other queue's pods count against."""
+        """Return the limit that blocks a pod, if any. Only pods of the pod's own queue count against that limit."""
         return [Limit({queue}, {column_of(key) for key in refusing})] if (refusing := self._refusing(task)) else []
 
     def hint(self, queue: Queue, task: Task) -> RetryHint | None:
-        """Return what must be left of the share before a refused pod is tried again."""
+        """Return a hint to retry a refused pod once enough of the share is free, or None if the pod fits."""
         if not (refusing := self._refusing(task)):
             return None
         columns = tuple(refusing)
@@ -342,13 +340,13 @@ class ProtectedShare(Plugin):
     # ------------------------------------------------------------------ packing
 
     def _protected_rows(self, ask: Ask) -> frozenset[int]:
-        """Return the rows of the nodes with protected pods, for a protected pod that requests GPUs."""
+        """Return the rows of the nodes with protected pods; none unless `ask` is for a protected GPU pod."""
         if not self.counts(ask.task) or not any(is_gpu(name) for name in ask.task.request.by_name):
             return frozenset()
         return frozenset([row for each in self._accounts.of.values() for row, pods in each.on_node.items() if pods > 0])
 
     def score(self, ask: Ask, nodes: Nodes) -> Any:
-        """Keep protected pods together, so that reclaim can empty the other nodes."""
+        """Prefer nodes with protected pods for a protected GPU pod, so that reclaim can empty the other nodes."""
         rows = self._protected_rows(ask)
         if isinstance(nodes, OneNode):
             return _TOGETHER if nodes.row in rows else 0.0
@@ -367,7 +365,7 @@ def _by_node(jobs: list[Job], units: dict[Job, Units]) -> list[Job]:
 
 
 def _hold_back(ssn: Session, job: Job, *, is_over: bool) -> None:
-    """Record whether the whole share is too small for a job, which then does not count as queue demand."""
+    """Record whether a job's protected pods alone exceed the own share. Such a job does not count as queue demand."""
     if job.is_over_protected_share != is_over:
         job.is_over_protected_share = is_over
         if is_over and ssn.drop_demand is not None:

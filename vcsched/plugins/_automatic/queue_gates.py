@@ -2,8 +2,7 @@
 
 Autoscalers ignore gated pods, so no node is bought for a pod that only its queue holds back. The gate is removed
 without a look at the nodes. From then on the pod's request is reserved in its queue until it is placed, so that the
-node which is bought for it is not left unused. A gang loses the gates of its minimum together or not at all.
-"""
+node which is bought for it is not left unused. The pods of a gang's minimum are ungated together or not at all."""
 
 from __future__ import annotations
 
@@ -97,7 +96,7 @@ class QueueGates(Plugin):
         ssn.reserved_nodes.add(self, self.admit_first)
 
     def close(self, ssn: Session) -> None:
-        """Admit gated jobs to what the actions have left of their queues' limits."""
+        """Remove the gates of the jobs that still fit their queues' limits after the session's actions have run."""
         if self._is_due():
             self._judged_at, self._retry_at = ssn.cluster.changes, math.inf
             self._admit(list(self._gated))
@@ -135,8 +134,8 @@ class QueueGates(Plugin):
         return task.uid in self._reservations.tasks
 
     def fits(self, queue: Queue, task: Task) -> bool:
-        """Return whether the queue's limit holds the task beside the reservations. Pods with a reservation do not count
-        against each other, or all of them would wait for ever after a limit was lowered."""
+        """Return whether a pod fits its queue's limit beside the requests reserved for ungated pods. A pod that has
+        such a reservation always fits, or all those pods would wait for ever after a limit was lowered."""
         reserved = self._reservations.amounts.get(queue)
         return not reserved or self.is_reserved(task) or self._is_within_limit(queue, [task])
 
@@ -176,7 +175,7 @@ class QueueGates(Plugin):
         return -1 if self._ssn.job_less(a, b) else 1
 
     def _admit_job(self, job: Job, queue: Queue, starting: dict[str, float]) -> None:
-        """Remove the gates of the pods that the gang lacks, and then of its other pods one by one."""
+        """Ungate the pods that a gang needs for its minimum together, and then the gang's other pods one by one."""
         ssn, removals = self._ssn, self._ssn.cache.gate_removals
         tasks = orders.placement_order(
             ssn, job, [task for task in self._gated[job] if task.uid not in removals.requested]
@@ -210,8 +209,8 @@ class QueueGates(Plugin):
             job.refusal = None
 
     def _can_hold(self, queue: Queue, tasks: list[Task], starting: dict[str, float]) -> bool:
-        """Return whether the queue's limits hold these tasks. The cluster's size is no such limit: an autoscaler adds
-        nodes only for pods without gates."""
+        """Return whether `tasks` fit the queue's limits. Ignore the cluster's size, which grows only for ungated
+        pods."""
         ssn, together = self._ssn, self._as_one(tasks, starting)
         skipped = {self.name, *(ENFORCING_PLUGINS if ssn.queue_shares.allow_borrowing else ())}
         others = [entry.function for entry in ssn.allocatable.registered if entry.plugin not in skipped]
@@ -228,7 +227,6 @@ class QueueGates(Plugin):
         return False
 
     def _refuse(self, job: Job, sentence: str) -> None:
-        """Record the reason, unless the job has it already or has pods without gates, which have reasons of their
-        own."""
+        """Record why a job stays gated, unless it has ungated pods, which report their own reasons."""
         if waits_at_gate(job) and (job.refusal is None or job.refusal.sentence != sentence):
             self._ssn.refusals.of_job(job, codes.GATED, sentence)

@@ -1,8 +1,7 @@
 """The filter and score of a scheduler with a NodeShard (spec 03 §17).
 
 Both read only the node, so they compose with any node set, such as a topology domain. In soft mode the score outweighs
-all others: among the nodes with idle resources, and then among those with releasing ones, the shard comes first.
-"""
+all others: the shard comes first among the nodes with idle resources, and then among those with releasing ones."""
 
 from __future__ import annotations
 

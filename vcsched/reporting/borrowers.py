@@ -1,4 +1,4 @@
-"""Tells a waiting job which queues have borrowed its queue's share, or that it would borrow itself."""
+"""Builds notes that tell a pending job which queues borrowed its queue's share, or that it would have to borrow."""
 
 from __future__ import annotations
 
@@ -24,8 +24,8 @@ NAMED: Final = 2
 
 
 class Borrowers:
-    """The queues that exceed the shares of one session. The object is valid until a queue or the set of resources
-    changes. The borrowers of each resource are cached."""
+    """Finds the queues that use more than they deserve in one session. Borrowers are cached by resource. An instance is
+    valid until a queue or the set of resources changes."""
 
     def __init__(self, ssn: Session) -> None:
         self._state, self._shares, self._reclaims = ssn.cluster_state, ssn.queue_shares, ssn.configuration.reclaims
@@ -34,12 +34,12 @@ class Borrowers:
         self._by_column: dict[int, dict[Queue, float]] = {}
 
     def owing(self, queue: Queue, name: str, amount: float) -> dict[Queue, float]:
-        """Return what other queues have borrowed of a resource, the most first; nothing if this queue would itself
-        borrow with that amount."""
+        """Return how much of resource `name` each other queue has borrowed, largest first. The result is empty if
+        `queue` would exceed its own share with `amount` more."""
         return self._owing(queue, name, amount) or {}
 
     def _owing(self, queue: Queue, name: str, amount: float) -> dict[Queue, float] | None:
-        """Return the borrowed amounts by queue, or None unless the share of `queue` covers the amount."""
+        """Return the borrowed amounts by queue, or None unless the share of `queue` has `amount` to spare."""
         state, shares = self._state, self._shares_of(name)
         if shares is None:
             return None
@@ -63,8 +63,8 @@ class Borrowers:
         return shares
 
     def beyond_share(self, queue: Queue, name: str, amount: float) -> list[Why]:
-        """Return a note if other queues hold a job's main resource, and its queue's share is too small to reclaim this
-        amount. A queue without a share of CPUs or memory is judged by its devices instead."""
+        """Return a note if `queue` cannot reclaim a resource from other queues, as `amount` more would exceed its
+        share. A zero share of CPU or memory gives no note, because such a queue is judged by its devices."""
         if not self._reclaims or (shares := self._shares_of(name)) is None:
             return []
         column, least = self._state.space.index[name], tolerance(name)

@@ -1,4 +1,4 @@
-"""Whether a job would exceed a capability, and whether raising the capability would start the job."""
+"""Checks whether a job would exceed a queue's capability, and whether raising the capability would start the job."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
 
 def over_capabilities(cache: SchedulerCache, job: Job, needs: Needs | None) -> list[Why]:
-    """Return a reason for each capability that a job exceeds beside the bound pods, without the holds of others."""
+    """Return a reason for each capability that a job would exceed. Resources held for other jobs count as unused."""
     state = cache.cluster_state
     if not state.limits.over(job):
         return []

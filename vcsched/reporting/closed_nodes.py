@@ -1,4 +1,4 @@
-"""What a job is told about the nodes that it cannot use because they are set aside or due for maintenance."""
+"""Builds notes on the nodes that a job cannot use because they are set aside or due for maintenance."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def closed_nodes(state: ClusterState, demand: JobDemand) -> list[Why]:
 
 
 def would_suffice(demand: JobDemand) -> bool:
-    """Return whether a job would have enough nodes if those set aside or due for maintenance were open to it."""
+    """Return whether a job would have enough nodes if it could also use nodes set aside or due for maintenance."""
     job = demand.job
     placed = [] if job.has_started() else [task.request for task in job.tasks.values() if task.node is not None]
     closed = [0 if kind.reach.closed is None else kind.reach.closed.slots for kind in demand.kinds]
@@ -52,7 +52,7 @@ def _maintenance(state: ClusterState, rows: IntArray, task: Task) -> Why:
 
 
 def _named(state: ClusterState, rows: IntArray) -> tuple[Node, str]:
-    """Return the first node, and the subject and verb of a sentence about all of them."""
+    """Return the first node in `rows`, and the start of a sentence, such as "node a and 2 more are"."""
     node = state.node_at[int(rows[0])]
     assert node is not None
     return node, f"node {node.name} is" if len(rows) == 1 else f"node {node.name} and {len(rows) - 1:,} more are"

@@ -27,11 +27,8 @@ _OTHER = {REASON_SCHEDULED: REASON_UNSCHEDULABLE, REASON_UNSCHEDULABLE: REASON_S
 
 
 def write_status(ssn: Session, job: Job, phase: str, found: Listed, why: Diagnosis, *, told: bool) -> bool:
-    """Write a PodGroup's status if it differs from the last one seen or sent, and return whether it did.
-
-    `found` are the conditions that plugins set in this session. The `Unschedulable` condition, with `why`, is included
-    only if `told` is set.
-    """
+    """Write a PodGroup's status if it differs from the last one seen or sent, and return whether it was written.
+    `found` has the conditions that plugins set in this session. `Unschedulable` is set from `why`, only if `told`."""
     assert job.obj is not None
     ours = job.conditions_sent
     for condition in found:
@@ -52,7 +49,7 @@ def write_status(ssn: Session, job: Job, phase: str, found: Listed, why: Diagnos
 
 
 def write_group_conditions(ssn: Session, job: Job, why: Diagnosis, *, told: bool) -> None:
-    """Write on a job's PodGroups of `scheduling.k8s.io` that its minimum is bound, or why it is not (spec 10 §5)."""
+    """Set conditions on a job's `scheduling.k8s.io` PodGroups: scheduled, unschedulable or preempted (spec 10 §5)."""
     assert job.derived is not None
     writer, counts = ssn.cache.status_writer, job.counts
     if job.obj is not None and counts[BOUND] + counts[RUNNING] + counts[SUCCEEDED] >= max(1, job.min_available):
@@ -77,8 +74,8 @@ def says_scheduled(job: Job) -> bool:
 
 
 def _unschedulable(ssn: Session, job: Job, found: Listed, why: Diagnosis) -> PodGroupCondition:
-    """Build the `Unschedulable` condition: Volcano's message, followed by the sentence of `why`. The gang plugin sets
-    none for a group without pods or queue, so the message may be built here."""
+    """Build the `Unschedulable` condition: Volcano's message, followed by the sentence of `why`. The message may be
+    built here, because the gang plugin sets no condition for a PodGroup without pods or queue."""
     ours = next((each for each in found if each.type == REASON_UNSCHEDULABLE), None)
     whole = ssn.compat.whole_texts
     text = ours.message if ours is not None and whole else texts.gang_message(job.counts[PENDING], job, whole=whole)
@@ -89,8 +86,8 @@ def _unschedulable(ssn: Session, job: Job, found: Listed, why: Diagnosis) -> Pod
 
 
 def _with_condition(ssn: Session, job: Job, ours: Listed, new: PodGroupCondition) -> Listed:
-    """Return `ours` plus a condition, unless the PodGroup has that condition already. A True `Scheduled` or
-    `Unschedulable` turns the other one False."""
+    """Return the conditions `ours` with `new` added, unless the PodGroup already has `new`. Setting `Scheduled` or
+    `Unschedulable` to True turns the opposite condition False."""
     old = _current(job, new.type)
     if old is not None and old.status == new.status and old.reason == new.reason and old.message == new.message:
         return ours

@@ -1,4 +1,4 @@
-"""Counts the slots of topology domains again, for a gang that found none at its last attempt."""
+"""Recounts how many pods fit each topology domain, for a gang that fitted no domain at its last attempt."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 
 def in_best_domain(state: ClusterState, need: DomainNeed | None, slots: Slots) -> tuple[str, Slots]:
-    """Return the label of the allowed domain with the most slots, and its slots. Without a `need`, all nodes count."""
+    """Return the label and slots of the allowed domain that fits the most pods; ("", `slots`) if `need` is None."""
     if need is None:
         return "", slots
     tree, inside = state.domains.tree(need.tree), np.zeros(len(slots.by_row))
@@ -30,15 +30,15 @@ def in_best_domain(state: ClusterState, need: DomainNeed | None, slots: Slots) -
 
 
 def is_confined(why: Why | None) -> bool:
-    """Return whether a refusal leaves a gang no choice of a domain, as when its other pods run in one."""
+    """Return whether `why` is a topology refusal of a gang tied to one domain, for example by its running pods."""
     if why is None or why.stage != codes.TOPOLOGY:
         return False
     return why.message not in (messages.NO_DOMAIN, messages.DOMAINS_REFUSE)
 
 
 def recounted(supply: Supply, demand: JobDemand, why: Why, *, lacks_nodes: bool) -> Why:
-    """Return a reason about domains with current numbers. Its code asks autoscalers for nodes only if the whole cluster
-    `lacks_nodes`, because they cannot choose the domain of a new node."""
+    """Return the topology reason `why` with current pod counts. Its code asks autoscalers for nodes only if the whole
+    cluster is short of nodes (`lacks_nodes`), because autoscalers cannot choose the domain of a new node."""
     if why.domain is not None and len(demand.kinds) == 1:
         kind = demand.kinds[0]
         label, slots = in_best_domain(supply.state, why.domain, supply.slots(kind))

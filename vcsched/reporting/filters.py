@@ -1,4 +1,4 @@
-"""The reasons that filters gave at a job's last attempt."""
+"""Summarizes why filters refused nodes at a job's last scheduling attempt."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 
 
 def refused_by_filters(job: Job, fit: FitRecord | None) -> Why:
-    """Return how many pods of a gang fit, and why the nodes refuse the others."""
+    """Return a reason that says how many pods of a gang fit, and why filters refused nodes for the remaining pods."""
     if fit is None or not fit.counts:
         return Why(codes.UNFIT, f"does not fit; {fit.base}" if fit is not None and fit.base else "does not fit")
     fitting = readiness.ready(job.counts) + sum([1 for task in job.pending.values() if task.attempt is not None])

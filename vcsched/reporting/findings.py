@@ -1,4 +1,4 @@
-"""What the nodes say about a job's demand. The equal jobs of a backlog share one finding."""
+"""Compares what a job needs with what the nodes have. Identical pending jobs share one cached shortage."""
 
 from __future__ import annotations
 
@@ -18,7 +18,8 @@ _CACHED: Final = 1_000
 
 
 class Finding:
-    """The first obstacle that a demand meets: a misfit, too few nodes, or a shortage. The other two are None."""
+    """The first check that a job fails: `misfit` (a pod fits no node), `too_few_nodes`, or `shortage` (too little is
+    free). At most one of these attributes has a reason, and the others are None."""
 
     def __init__(self, supply: Supply, demand: JobDemand) -> None:
         self.misfit = misfit(supply, demand)
@@ -27,8 +28,8 @@ class Finding:
 
 
 class Findings:
-    """Cache of shortages by the signature of a job, until an object, a hold or the resources of a node change. Other
-    findings are not shared, because what the job is told then depends on its own pods."""
+    """Cache of resource shortages by job signature, cleared when an object, a hold or a node's resources change. Other
+    findings are not cached, because their messages depend on the job's own pods."""
 
     def __init__(self, supply: Supply) -> None:
         self._supply = supply
@@ -36,7 +37,7 @@ class Findings:
         self._shortages: dict[Hashable, tuple[JobDemand, Finding]] = {}
 
     def of(self, job: Job) -> tuple[JobDemand, Finding]:
-        """Return a job's demand and its finding. With a shortage, the pods in the demand may be an equal job's."""
+        """Return a job's demand and `Finding`. For a cached shortage, the demand may list an identical job's pods."""
         supply, signature = self._supply, self._signature(job)
         if signature is not None:
             if self._version != (version := (supply.version(), supply.state.changes)):

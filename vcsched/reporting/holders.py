@@ -1,4 +1,4 @@
-"""Names the hold that keeps a job from resources which are idle."""
+"""Finds the hold that keeps a job from using idle resources, and names the holder in the job's reason."""
 
 from __future__ import annotations
 
@@ -21,8 +21,8 @@ if TYPE_CHECKING:
 
 
 def held_on_nodes(supply: Supply, demand: JobDemand, domain: DomainNeed | None) -> Why | None:
-    """Return a hold on a node that the job needs, or None. The job needs the node if its pods fit only without holds,
-    or if filters refuse the other nodes."""
+    """Return a reason that names a hold on a node that the job needs, or None. The job needs a held node if its pods
+    fit only without holds, or if filters refuse the other nodes."""
     table, state, now = supply.cache.withheld.table(), supply.state, supply.cache.clock()
     for kind in demand.kinds if len(table.rows) else ():
         scope = table.scope_of(demand.job, now + (state.lengths.said_s(kind.task) or inf))
@@ -48,7 +48,7 @@ def held_on_nodes(supply: Supply, demand: JobDemand, domain: DomainNeed | None) 
 
 
 def held_in_sums(cache: SchedulerCache, job: Job, refusal: Why) -> Why:
-    """Return a refusal that names the holder, if admission or a capability refused a job only because of a hold."""
+    """Return `refusal`, reworded to name the holder if a hold alone made admission or a capability refuse the job."""
     if refusal.holder and (known := _hold_of(cache, refusal.holder)) is not None:
         return messages.QUEUE_HELD(queue=job.queue_name, **_facts(known, job.namespace, cache.clock()))
     if refusal.message not in (messages.OVER_CAPABILITY, messages.CLUSTER_HELD):
@@ -61,7 +61,7 @@ def held_in_sums(cache: SchedulerCache, job: Job, refusal: Why) -> Why:
 
 
 def with_holder(cache: SchedulerCache, job: Job, denial: Why) -> Why:
-    """Return why a job may ask for no nodes, naming the gang whose reservation is the cause if that still exists."""
+    """Return `denial`, why a job may not request nodes, reworded to name the gang whose hold causes it, if any."""
     if not denial.holder or (hold := _hold_of(cache, denial.holder)) is None:
         return denial
     return messages.NO_NODES_BESIDE(queue=denial.facts["queue"], **_facts(hold, job.namespace, cache.clock()))

@@ -1,4 +1,4 @@
-"""Why a job would not fit the nodes even if they were empty."""
+"""Explains why a job would not fit the nodes even if they were empty."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ _USABLE: Final = " that it can use"
 
 
 def misfit(supply: Supply, demand: JobDemand) -> Why | None:
-    """Return why no node at all could take one of the needed pods, or None."""
+    """Return why one of a job's needed pods fits no node, even an empty one, or None."""
     if not supply.state.nodes_by_name:
         return messages.NO_NODE()
     usage = supply.cache.usage
@@ -47,7 +47,7 @@ def misfit(supply: Supply, demand: JobDemand) -> Why | None:
 
 
 def _beside_daemons(supply: Supply, kind: PodKind) -> Why | None:
-    """Return a reason if DaemonSet pods leave too little of a resource for a pod on every node it fits, or None."""
+    """Return a reason if a pod fits none of its usable nodes once DaemonSet pods are subtracted, or None."""
     state, request = supply.state, kind.task.request
     slots = kind.nodes.slots(supply.allocatable(), request)
     node = state.node_at[int(slots.argmax())]
@@ -62,7 +62,7 @@ def _beside_daemons(supply: Supply, kind: PodKind) -> Why | None:
 
 
 def too_few_nodes(supply: Supply, demand: JobDemand) -> Why | None:
-    """Return why the nodes could not take all needed pods together, or None."""
+    """Return why a job's usable nodes could not hold all its needed pods at once even if empty, or None."""
     job, needs = demand.job, demand.needs
     for name in dearest_first(needs.amounts):
         if needs.amounts[name] > (total := supply.total(demand.nodes, name)):
@@ -127,7 +127,7 @@ def _too_large(supply: Supply, task: Task, selected: BoolArray) -> Why | None:
 
 
 def _way_out(supply: Supply, job: Job, task: Task | None) -> dict[str, str]:
-    """Return the `advice`, and in `others` a clause about the worker nodes that only a taint keeps a pod from."""
+    """Return the message fields `advice` (how to get more nodes) and `others`, such as " (others are cordoned)"."""
     advice = "use fewer shards, or add nodes that hash to this one" if supply.cache.options.shard else "add nodes"
     taint = None if task is None else supply.usable.pools().main_taint(task.form, supply.usable.groups_of(job))
     if taint is None or taint.key == TAINT_CONTROL_PLANE:

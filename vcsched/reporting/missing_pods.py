@@ -1,4 +1,4 @@
-"""Why a gang has too few pods."""
+"""Explains why a gang has fewer pods than its minimum."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 
 def incomplete(cache: SchedulerCache, job: Job) -> Why | None:
-    """Return the reason of a gang that has too few pods in total, of a role, or of a sub-group; otherwise None."""
+    """Return why a gang has too few pods in total, in a role, or in a sub-group; None if it has enough."""
     pods, minimum = readiness.valid(job.counts), job.min_available
     if pods < minimum:
         if stranded := cache.stranded.of(job):
@@ -53,7 +53,7 @@ def _advice(job: Job) -> str:
 
 
 def after_eviction(cache: SchedulerCache, job: Job) -> Why | None:
-    """Return the reason of a gang whose controller has yet to replace evicted pods, or None."""
+    """Return a reason if a gang's pods were evicted and its controller has not replaced them yet, or None."""
     has_lost = job.counts[RELEASING] or job.counts[FAILED]
     has_victims = has_lost and any(podflags.makes_way(task.pod) for task in job.tasks.values())
     if not (has_victims or job.is_all_pending()):
@@ -77,7 +77,7 @@ def _evicted_for(winner: Job | None, job: Job) -> Why:
 
 
 def _full_quota(cache: SchedulerCache, job: Job) -> str:
-    """Name a ResourceQuota under which the API server refuses one more of a gang's equal pods; "" if there is none."""
+    """Describe a ResourceQuota that would reject the next pod of a gang of identical pods; "" if there is none."""
     quotas = cache.cluster_state.quotas.get(job.namespace)
     if not quotas or not job.tasks or len(job.role_minimum) > 1:
         return ""

@@ -1,4 +1,4 @@
-"""Brings the health of nodes up to date before a session, and reports its changes in events and metrics."""
+"""Updates the health of nodes before a session, and reports changes in events and metrics."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ log = logging.getLogger(__name__)
 
 
 class HealthReporter:
-    """Reports changes of node health. It remembers by node name which device losses it has reported to jobs."""
+    """Reports changes of node health. Remembers each node's lost devices, so that jobs are warned of a loss once."""
 
     def __init__(self, cache: SchedulerCache) -> None:
         self._cache = cache

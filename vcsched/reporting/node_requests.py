@@ -26,8 +26,8 @@ if TYPE_CHECKING:
 
 
 class Cap:
-    """The node requests under one capability. `granted` has what the `Unschedulable` pods of each job request, and
-    `asked` is the sum. `denied` are the jobs with pods beyond it."""
+    """Tracks the requests for new nodes under one queue capability. `granted` has, by job key, the resources that
+    `Unschedulable` pods request, and `asked` is their sum. `denied` has the jobs with pods over the capability."""
 
     def __init__(self, capability: Capability) -> None:
         self.limit, self.most = capability, capability.most
@@ -36,13 +36,13 @@ class Cap:
         self.denied: dict[str, None] = {}
 
     def left(self) -> FloatArray:
-        """Return, by resource, the capability that is neither in use nor asked for."""
+        """Return, by resource, the part of the capability that is neither used nor granted to requests for nodes."""
         unused = [self.limit.unused(column) if most < np.inf else most for column, most in enumerate(self.most)]
         left: FloatArray = np.array(unused) - self.asked
         return left
 
     def promised(self, ssn: Session, task: Task) -> FloatArray:
-        """Return, by resource, the capability kept from `task` for reserved and partly bound gangs yet to ask."""
+        """Return, by resource, the capability that `task` must leave to reserved gangs and to gangs that lost pods."""
         amounts = np.zeros(len(self.most))
         for column, amount in () if ssn.reserved_in is None else ssn.reserved_in(self.limit, task)[0].items():
             amounts[column] += amount
@@ -52,7 +52,8 @@ class Cap:
 
 
 def lost_in(ssn: Session, capability: Capability) -> dict[int, float]:
-    """Return, by column, the requests of pods that gangs under a capability just lost and will ask new nodes for."""
+    """Return, by resource column, the total requests of the pods that gangs under `capability` have just lost. Only
+    gangs that have yet to ask an autoscaler for replacement nodes count."""
     lost: list[Request] = []
     for job in ssn.cluster_state.replacing:
         if job.partially_bound and capability.covers(job) and (job.scale_up is None or job.scale_up.has_started):
@@ -63,15 +64,15 @@ def lost_in(ssn: Session, capability: Capability) -> dict[int, float]:
 
 
 class Denied(NamedTuple):
-    """The uids of the pods of a job that must not ask for nodes, and the reason for them."""
+    """The UIDs of a job's pods that must not ask an autoscaler for nodes, and the reason to report on those pods."""
 
     pods: set[str]
     why: Why
 
 
 class NodeRequests:
-    """The capabilities of queues with what is asked of each, across the sessions of one configuration. Everything is
-    computed again when a capability or the tree of queues changes."""
+    """Tracks which pending pods may ask an autoscaler for nodes under each queue capability. The records last across
+    the sessions of one configuration, and are rebuilt when a capability or the queue tree changes."""
 
     def __init__(self) -> None:
         self._capabilities: dict[str, list[Capability]] | None = None
@@ -79,8 +80,8 @@ class NodeRequests:
         self._of_job: dict[str, list[Cap]] = {}  # by job key: where it is granted or denied
 
     def begin(self, ssn: Session) -> None:
-        """Drop the requests of jobs that changed or left; those that still wait ask again. The pods of an attempt in
-        progress keep their turn, or nodes would be bought for them and for others. Call it before `ask`."""
+        """Release the node requests of changed or deleted jobs. Call this before `ask`. Pods whose scale-up is in
+        progress ask again at once, or else nodes would be bought both for them and for the next jobs in line."""
         state = ssn.cluster_state
         if (capabilities := ssn.limits.by_queue()) is not self._capabilities:
             self._start_again(ssn, capabilities)
@@ -92,8 +93,8 @@ class NodeRequests:
                 self.ask(ssn, job, [task for task in job.scale_up.granted if task.uid in job.pending])
 
     def ask(self, ssn: Session, job: Job, only: list[Task] | None = None) -> Denied | None:
-        """Let a job's pending pods ask for nodes as far as capabilities allow, and return those that may not. The pods
-        that a gang lacks for its minimum ask together or not at all. With `only`, no other pods ask."""
+        """Let a job's pending pods (or just `only`) ask for nodes as far as capabilities allow; return the denied pods,
+        or None. The pods that a gang lacks for its minimum ask together or not at all."""
         if not (caps := self._over(ssn, job)):
             return None
         self._release(job.key)
@@ -129,23 +130,23 @@ class NodeRequests:
         return Denied({task.uid for task in tasks[count:]}, why)
 
     def left(self, ssn: Session, job: Job, column: int) -> float:
-        """Return how much of a resource a job may ask for beside the other jobs."""
+        """Return how much of a resource a job may request new nodes for, after subtracting other jobs' requests."""
         caps = [cap for cap in self._over(ssn, job) if cap.most[column] < np.inf]
         return min([float((cap.left() + cap.granted.get(job.key, 0.0))[column]) for cap in caps], default=np.inf)
 
     def unasked(self, ssn: Session, queue: Job | str) -> list[float]:
-        """Return, by column, the capability over a job or queue that is neither used nor asked for. It is all zeros if
-        there is none, or if the capabilities have changed since `begin`."""
+        """Return, by resource column, how much capability of a job or queue is neither used nor granted to requests for
+        nodes. Return zeros if no capability applies, or if the capabilities have changed since `begin`."""
         caps = self._over(ssn, queue) if ssn.limits.by_queue() is self._capabilities else []
         left: list[float] = np.min([cap.left() for cap in caps], axis=0).tolist() if caps else []
         return left or [0.0] * ssn.space.width
 
     def withdraw(self, job: Job) -> None:
-        """Release what a job was allowed to ask for, so that other jobs may ask."""
+        """Release a job's node requests, so that other jobs can use that part of the capability."""
         self._release(job.key)
 
     def caps_that_changed(self, ssn: Session) -> list[Cap]:
-        """Return the capabilities with requests whose queues have changed in this session."""
+        """Return each `Cap` that has granted or denied requests and covers a queue that changed in this session."""
         names = ssn.cluster_state.touched_queues if self._of_job else ()
         caps = [cap for cap in self._caps.values() if cap.granted or cap.denied] if names else []
         caps.sort(key=lambda cap: len(cap.limit.members))  # a queue's own comes before its parent's
@@ -161,7 +162,7 @@ class NodeRequests:
                 cap.asked = cap.asked - amounts
 
     def _start_again(self, ssn: Session, capabilities: dict[str, list[Capability]]) -> None:
-        """Drop all requests, and touch the waiting jobs that the old or the new capabilities concern."""
+        """Forget all node requests after capabilities change, and mark the affected pending jobs for another check."""
         for job in [] if self._capabilities is None else list(ssn.cluster_state.pending_jobs().values()):
             if job.queue is not None and (job.key in self._of_job or job.queue_name in capabilities):
                 ssn.touched.setdefault(job.key, job)

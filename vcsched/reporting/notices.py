@@ -32,7 +32,7 @@ INCOMPLETE_S = 60.0
 
 
 class Reminders:
-    """The times at which pending jobs are examined again without a change, because a report may be due by then."""
+    """Timers that have an unchanged pending job examined again when its next report may be due."""
 
     def __init__(self) -> None:
         self._due: list[tuple[float, int, str, LastReport]] = []
@@ -42,8 +42,8 @@ class Reminders:
         heappush(self._due, (when, next(self._numbers), job.key, last))
 
     def collect(self, ssn: Session) -> None:
-        """Mark the jobs whose reminder is due, unless a newer report has replaced it. They are also retried, so that
-        the reported numbers are current."""
+        """Mark each job whose reminder is due as changed, unless a newer report has replaced the reminder. The job is
+        also retried, so that the reported numbers are current."""
         while self._due and self._due[0][0] <= ssn.steady:
             _, _, key, last = heappop(self._due)
             job = ssn.cluster_state.jobs.get(key)
@@ -53,8 +53,8 @@ class Reminders:
 
 
 def is_due(ssn: Session, job: Job, found: Diagnosis, *, is_setback: bool = False) -> bool:
-    """Return whether a job's reason should be reported now, and if so record that it was. `is_setback` says that its
-    PodGroup still shows Scheduled, so that even a known obstacle is reported again."""
+    """Return whether to report a job's diagnosis now, and if so record it as reported. `is_setback` means that the job
+    waits again while its PodGroup still shows `Scheduled`, so even a known obstacle is reported again."""
     last, now = job.verdict, ssn.steady
     asks = job.scale_up is not None and found.nodes_help
     if last is None:
@@ -72,8 +72,8 @@ def is_due(ssn: Session, job: Job, found: Diagnosis, *, is_setback: bool = False
 
 
 def has_lasted(ssn: Session, job: Job, last: LastReport, found: Diagnosis, *, is_setback: bool = False) -> bool:
-    """Return whether a reason that differs from the reported one has lasted long enough. If it is new, set a reminder
-    for that time."""
+    """Return whether a job's new reason `found` has lasted long enough to replace the reported one, `last`. When the
+    reason first appears, set a reminder for the end of that delay."""
     holds_s = INCOMPLETE_S if found.code == codes.INCOMPLETE else HOLDS_S if last.obstacle else 0.0
     if is_setback or (found.causes and found.causes[0].message is messages.PODS_OVER_QUOTA):
         holds_s = min(holds_s, HOLDS_S)
@@ -85,8 +85,8 @@ def has_lasted(ssn: Session, job: Job, last: LastReport, found: Diagnosis, *, is
 
 
 def is_doubtful(ssn: Session, task: Task, reason: str) -> bool:
-    """Return whether to delay a change of a pod's reason, which autoscalers read. A pod that was reported as
-    schedulable keeps that reason until it has not fitted for `HOLDS_S`, and no pod changes to that reason."""
+    """Return whether to withhold a change of a pod's condition reason, which autoscalers read. A pod keeps the reason
+    `Schedulable` until it has not fitted for `HOLDS_S` seconds, and no pod changes from another reason to that one."""
     marked: WrittenCondition | None = task.marked
     last = task.job.verdict if task.job is not None else None
     if last is None or marked is None or marked.reason == reason:

@@ -1,4 +1,4 @@
-"""The phase of a PodGroup, as it follows from its pods (spec 03 §16.1)."""
+"""Derives the phase of a PodGroup from its pods (spec 03 §16.1)."""
 
 from __future__ import annotations
 
@@ -13,11 +13,8 @@ if TYPE_CHECKING:
 
 
 def phase_of(job: Job, stuck: bool, compat: Compatibility) -> str:
-    """Return the phase of a job. `stuck` says that the gang plugin found it unschedulable in this session.
-
-    A completed job stays completed until it gets a new pod, and a job that has run stays admitted while it has a pod
-    left.
-    """
+    """Return the phase of a job. `stuck` means that the gang plugin found the job unschedulable in this session. A
+    completed job stays completed until it gets a new pod. A job that has run stays admitted while it has a pod left."""
     if job.counts[RUNNING] > 0 and stuck:
         return "Unknown"
     scheduled = job.already_scheduled
@@ -39,8 +36,8 @@ def phase_of(job: Job, stuck: bool, compat: Compatibility) -> str:
 
 
 def _has_lost_all(job: Job) -> bool:
-    """Return whether a job has run, and none of its pods now has a node, is pipelined, or has succeeded. One
-    that is recovering keeps its admission."""
+    """Return whether a job has run, but now has no pod that is on a node, pipelined or succeeded. Return False for a
+    recovering job, which stays admitted."""
     has_run = job.phase in ("Running", "Unknown") or job.whole_with > 0
     return has_run and not readiness.ready(job.counts) and not job.counts[PIPELINED] and not job.is_recovering
 

@@ -1,4 +1,4 @@
-"""The reasons that a job's own objects and its queue's state give, before any resource is looked at."""
+"""Finds the reasons for waiting that do not depend on resources: a job's objects, its gates and its queue's state."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 
 def flaw_of_objects(cache: SchedulerCache, job: Job) -> Why | None:
-    """Return what is wrong with a job's PodGroup or its choice of a queue, or the jobs that it waits for."""
+    """Return a reason if a job's PodGroup or queue is missing, invalid or denied, or the job awaits other jobs."""
     if cache.refused and (refused := cache.refused.get(("PodGroup", job.key))) is not None:
         return Why(codes.INVALID, refused)
     if job.obj is None and job.derived is not None:
@@ -37,7 +37,7 @@ def flaw_of_objects(cache: SchedulerCache, job: Job) -> Why | None:
 
 
 def gated_or_closed(cache: SchedulerCache, compat: Compatibility, job: Job, queue: Queue) -> Why | None:
-    """Return the reason of a job whose pods are gated or invalid, or whose queue is not open; otherwise None."""
+    """Return a reason if a job's pods are gated or invalid, or its queue is not open; otherwise None."""
     is_closed = None if queue.is_open(compat.stateless_queue_closed) else closed(queue)
     if not job.gated_count:
         return is_closed

@@ -1,4 +1,4 @@
-"""The reasons of a job that has nodes, or is about to get them."""
+"""Explains what a job still waits for when its nodes are already reserved, nominated or assigned."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 
 def reserved(reservation: Reserved, now: float, *, is_guessed: bool) -> Why:
-    """Return the reason of a job that waits for its reserved nodes."""
+    """Return the reason to report for a job that waits for its reserved nodes, with the time they should be free."""
     count = len(reservation.nodes)
     if reservation.at < now:
         return messages.RESERVED_OVERDUE()
@@ -29,8 +29,8 @@ def reserved(reservation: Reserved, now: float, *, is_guessed: bool) -> Why:
 
 
 def nominated(cache: SchedulerCache, job: Job) -> Why | None:
-    """Return the reason of a gang whose missing pods are all pipelined and wait for other pods to terminate, or None.
-    Between sessions, nominated nodes show that."""
+    """Return a reason if all pods that a gang lacks are pipelined and wait for other pods to terminate, or None.
+    Between sessions, a pod counts as pipelined if its nominated node has terminating pods."""
     nodes: list[Node] = []
     for task in job.tasks.values():
         node = task.node if task.status == PIPELINED else None

@@ -1,4 +1,4 @@
-"""Tells a job whose share is borrowed which protection keeps it from reclaiming that share."""
+"""Explains which eviction protection keeps a job from reclaiming its queue's share from borrowers."""
 
 from __future__ import annotations
 
@@ -21,12 +21,12 @@ if TYPE_CHECKING:
     from vcsched.reporting.supply import PodKind
 
 MOST_EXAMINED: Final = 2_000
-"""A queue with more protected pods than this is not judged, nor is a job whose answer needs more pods read."""
+"""The most pods to examine for one queue or one kind of pod. Beyond this limit, no protection is reported."""
 
 
 class ProtectedBorrowers:
-    """The protections of borrowers after one session. What a queue can give back is cached by resource and amount,
-    what blocks nodes by kind of pod, and the protected pods by node and by job."""
+    """Finds the protected pods that prevent reclaim; valid for one session's results. Caches reclaimable amounts by
+    queue, resource and amount, notes on blocked nodes by kind of pod, and protected pods by node and by job."""
 
     def __init__(self, ssn: Session) -> None:
         self._by_group, self._has_budget, self._cools_down = heeds_groups(ssn), ssn.has_budget, ssn.cools_down
@@ -37,7 +37,7 @@ class ProtectedBorrowers:
         self._covered: dict[Job, dict[Task, str]] = {}
 
     def notes(self, owing: dict[Queue, float], name: str, amount: float) -> list[Why]:
-        """Return a note if the unprotected pods of the borrowers have less than this amount of a resource."""
+        """Return a note naming a protection if less than `amount` can be reclaimed from the borrowers in `owing`."""
         notes: list[Why] = []
         for queue, borrowed in owing.items():
             if queue.reclaimable:
@@ -53,7 +53,7 @@ class ProtectedBorrowers:
         return notes
 
     def on_nodes(self, home: Queue, owing: dict[Queue, float], kinds: Sequence[PodKind]) -> list[Why]:
-        """Return a note if only other queues' protected pods keep some pods off nodes that reclaim could free."""
+        """Return a note if only other queues' protected pods keep reclaim from freeing nodes for one of `kinds`."""
         for kind in kinds:
             key = home, tuple(owing), kind.nodes, kind.task.request, kind.count
             if key not in self._blocking:
@@ -83,7 +83,7 @@ class ProtectedBorrowers:
         return notes if without >= kind.count else []
 
     def _in_the_way(self, home: Queue, owing: dict[Queue, float], row: int) -> list[tuple[Task, Queue, str]]:
-        """Return (pod, queue, protection) for a node's evictable pods of borrowers, and protected ones of the rest."""
+        """List (pod, queue, protection) for a node's evictable pods of borrowers and protected pods of other queues."""
         if row not in self._on_node:
             self._on_node[row] = self._by_queue(row)
         return [
@@ -118,7 +118,7 @@ class ProtectedBorrowers:
         return max(0, int(min(slots, default=0.0)))
 
     def _unprotected(self, queue: Queue, name: str, most: float) -> tuple[float, str]:
-        """Return what a queue's unprotected pods hold, up to `most`. If that is less, also name a protection."""
+        """Return how much of a resource a queue's unprotected pods use, up to `most`, and if less, a protection."""
         found, protection, examined = 0.0, "", 0
         for job in queue.jobs.values():
             if job.is_all_pending():

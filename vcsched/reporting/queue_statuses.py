@@ -46,7 +46,7 @@ class _Status:
 
 
 class QueueStatuses:
-    """The sums and write states of all queues. The scheduler keeps one across its sessions."""
+    """Sums each queue's allocated resources and writes `status.allocated`. One instance serves all sessions."""
 
     def __init__(self) -> None:
         self._made_for: tuple[int, ...] = ()
@@ -57,7 +57,7 @@ class QueueStatuses:
         self._resting: deque[_Status] = deque()
 
     def write(self, ssn: Session) -> None:
-        """Write `status.allocated` of the queues whose sums or objects have changed, unless it is already right."""
+        """Write `status.allocated` of each queue whose usage or object changed, unless the status is up to date."""
         if ssn.cache.options.is_silent:
             return
         moved = [status for row in self._changed(ssn) if (status := self._at[row]) is not None]
@@ -79,7 +79,7 @@ class QueueStatuses:
                 self._write(ssn, status)
 
     def _changed(self, ssn: Session) -> list[int]:
-        """Bring the sums up to date, and return the rows in which they may have changed."""
+        """Update the sums of allocated resources, and return the rows of the queues whose sums may have changed."""
         table, cluster_state = ssn.queue_table, ssn.cluster_state
         changed = self._cursor.take(cluster_state.queue_log)
         made_for = (cluster_state.global_version, table.n, ssn.space.version)
@@ -127,7 +127,7 @@ class QueueStatuses:
 
 
 def charged_devices(cluster_state: ClusterState, queue: Queue) -> dict[str, int]:
-    """Return, by resource, how much more of shared cards the pods in and below a queue got than they are charged."""
+    """Return, by resource, how much more of shared cards a queue and its descendants got than they are charged for."""
     found: dict[str, int] = {}
     for other, sums in cluster_state.shared.beyond_requests().items():
         if queue.row in _way(cluster_state.queues, other):
@@ -142,7 +142,7 @@ def _way(queues: Mapping[str, Queue], queue: Queue) -> list[int]:
 
 
 def _same(shown: Any, names: list[str], held: list[float]) -> bool:
-    """Return whether a status shows these amounts. A missing entry equals 0."""
+    """Return whether the `status.allocated` in `shown` equals the amounts in `held`. A missing entry counts as 0."""
     try:
         known = resources.amounts(shown or {})
     except ValueError:

@@ -47,8 +47,8 @@ _OF_FILTERS: Final = (messages.REFUSED, messages.REFUSED_OR_FULL)
 
 
 class Diagnoser:
-    """Diagnoses jobs under one configuration, when a session closes or between sessions. `borrowers` has the borrowing
-    queues of the last session."""
+    """Explains why jobs wait, at the end of a session or between sessions. An instance serves one configuration.
+    `borrowers` has the queues that were borrowing in the last session."""
 
     def __init__(self, cache: SchedulerCache, configuration: Configuration, usable: Usable) -> None:
         self._cache, self._state, self._compat = cache, cache.cluster_state, configuration.compatibility
@@ -67,7 +67,7 @@ class Diagnoser:
         return found
 
     def on_present_nodes(self, job: Job, *, is_brief: bool) -> Diagnosis:
-        """Return why a job waits, apart from what it has asked of an autoscaler."""
+        """Return why a job cannot start on the existing nodes, ignoring its requests to an autoscaler."""
         why = self._apart_from_resources(job)
         is_refused = job.refusal is not None or job.reserved is not None or bool(job.fit_errors)
         if why is None and is_refused and (job.pending or (job.pending_phase and not job.is_ready())):
@@ -80,7 +80,7 @@ class Diagnoser:
         return found
 
     def over_capabilities(self, job: Job, needs: Needs | None = None) -> list[Why]:
-        """Return a reason for each capability that a job would exceed, with its present needs or with these."""
+        """Return a reason for each capability that a job would exceed with `needs`, by default its current needs."""
         return over_capabilities(self._cache, job, needs)
 
     def _apart_from_resources(self, job: Job) -> Why | None:
@@ -121,7 +121,7 @@ class Diagnoser:
         return found
 
     def _shortage_notes(self, demand: JobDemand, name: str) -> list[Why]:
-        """Return notes on where the rest of a short resource is: on nodes that are down, or with other queues."""
+        """Return notes on why a resource is short: nodes are down, or other queues use the resource."""
         queue, notes = demand.job.queue, []
         if count := self.supply.down(demand, name):
             notes.append(messages.NODES_DOWN(nodes=counted(count, "more node"), verb="is" if count == 1 else "are"))
@@ -153,7 +153,7 @@ class Diagnoser:
     def _temporary_causes(
         self, demand: JobDemand, limits: list[Why], short: Why | None, fit: FitRecord | None
     ) -> list[Why]:
-        """Return the causes of a job that would fit its nodes if they were empty."""
+        """Return why a job waits that would fit its usable nodes if they were empty."""
         job, refusal = demand.job, demand.job.refusal
         domain = None if refusal is None else refusal.domain
         held = None if short or is_confined(refusal) else held_on_nodes(self.supply, demand, domain)
@@ -170,8 +170,8 @@ class Diagnoser:
         return self._held_or_refused(job, held)
 
     def _held_or_refused(self, job: Job, held: Why | None) -> list[Why]:
-        """Return why a job waits although enough is idle and within its limits: `held`, a hold on its nodes, and the
-        refusal from its last attempt unless that follows from the hold."""
+        """Return why a job waits although enough resources are idle and no limit is exceeded. The causes are `held`, a
+        hold on its nodes, and the refusal from its last attempt, unless the hold explains that refusal."""
         refusal = None if job.refusal is None else held_in_sums(self._cache, job, job.refusal)
         if held is None or refusal is None:
             return [why for why in (held, refusal) if why is not None]
@@ -181,7 +181,7 @@ class Diagnoser:
         return [held, refusal] if is_separate else [held]
 
     def _with_advice(self, demand: JobDemand, limits: list[Why]) -> list[Why]:
-        """Return the limits of a job that fits the nodes, with the advice to raise a capability if that starts it."""
+        """Return `limits`, reworded as advice to raise a capability if that alone is sure to start the job."""
         if len(limits) > 1 or limits[0].message is not messages.OVER_CAPABILITY:
             return limits
         widest = self._state.limits.over(demand.job)[-1]
@@ -192,7 +192,7 @@ class Diagnoser:
         return [advice]
 
     def _add_context(self, found: Diagnosis, demand: JobDemand, task: Task | None) -> None:
-        """Add which pods and nodes the causes refer to, and what the claims of a pod have to do with them."""
+        """Add context to a diagnosis: pods of later stages, the shard, excluded nodes, and a pod's claims."""
         first, later = found.causes[0], self._cache.placeholders.awaited(demand.job)[0]
         if later and first.message is not messages.LATER_PODS_UNFIT:
             found.scopes.append(messages.WITH_LATER_PODS(pods=counted(later, "pod")))

@@ -1,4 +1,4 @@
-"""What a session calls to report its results, and the state that reporting keeps between sessions."""
+"""The entry point through which a session reports its results. Keeps the reporting state between sessions."""
 
 from __future__ import annotations
 
@@ -18,14 +18,14 @@ if TYPE_CHECKING:
 
 
 class Reporter:
-    """Reports the sessions of one configuration. `reminders` and `queue_statuses` outlast a reload."""
+    """Reports the results of sessions under one configuration. `reminders` and `queue_statuses` survive a reload."""
 
     def __init__(self, diagnoser: Diagnoser, reminders: Reminders, queue_statuses: QueueStatuses) -> None:
         self.diagnoser, self.reminders, self._queue_statuses = diagnoser, reminders, queue_statuses
         self.node_requests, self.review = NodeRequests(), Review()
 
     def report_holds(self, ssn: Session) -> list[Task]:
-        """Report what the session's open statements hold, before they are undone. Returns their tasks."""
+        """Record the session's unbound placements as holds, and return their tasks. Call before they are undone."""
         return report_placements(ssn)
 
     def write(self, ssn: Session, unbound: list[Task]) -> None:

@@ -22,19 +22,19 @@ if TYPE_CHECKING:
     from vcsched.framework.session import Session
 
 JOBS_PER_S: Final = 4
-"""The rate while only pods come and go, which in a full cluster they always do."""
+"""How many non-urgent jobs are diagnosed per second. The rate is low, as pods always come and go in a full cluster."""
 BATCH: Final = 100
-"""How many urgent jobs a session takes."""
+"""The most urgent jobs to diagnose in one session. Non-urgent jobs have a separate limit of the same size."""
 BURST: Final = 5_000
-"""How many jobs can become urgent through their groups. This credit returns at `JOBS_PER_S`."""
+"""How many jobs can become urgent because a similar job has a new reason. The budget refills at `JOBS_PER_S`."""
 LASTING_S: Final = 60.0
-"""How long a group's new reason must last to be urgent, if its code is the same or turns from `no room` to `held`. In a
+"""How long a minor change of reason (same code, or `no room` to `held`) must last before a group becomes urgent. In a
 full cluster, a whole backlog changes in that way whenever pods end, and soon changes back."""
 
 
 class Review:
-    """Diagnoses waiting jobs in batches that are `HOLDS_S` seconds apart. While urgent jobs have new reasons, each
-    session takes a batch."""
+    """Diagnoses waiting jobs again to find outdated reasons, in batches that are `HOLDS_S` seconds apart. While urgent
+    jobs keep showing new reasons, every session runs a batch."""
 
     def __init__(self) -> None:
         self._jobs = SimilarJobs()
@@ -48,7 +48,7 @@ class Review:
         self._batch_at = self._next_at = -inf
 
     def advance(self, ssn: Session) -> None:
-        """Diagnose the next jobs, and set a reminder for each that has another reason."""
+        """Diagnose the next batch of waiting jobs if one is due, and set a reminder for each whose reason changed."""
         is_first = self._changes < 0  # after a reload, jobs wait already
         self._note_changes(ssn)
         for key in ssn.cluster_state.pending_jobs() if is_first else ssn.touched:
@@ -73,7 +73,7 @@ class Review:
             self._version += 1  # holds also begin and end with time alone
 
     def _note_diagnosed(self, ssn: Session, key: str) -> None:
-        """Put a job at the end of its group, or drop it if it no longer waits."""
+        """Mark a job as just diagnosed: move it to the end of its group of similar jobs, or drop it if not waiting."""
         self._jobs.discard(key)
         self._urgent.pop(key, None)
         self._after_node.pop(key, None)
@@ -83,7 +83,8 @@ class Review:
             self._jobs.add(key, signature_of(job, job.verdict.code, has_capability=has_capability), self._version)
 
     def _schedule_reviews(self, ssn: Session) -> None:
-        """Give each group a turn after any change, and make all jobs urgent after a change of a node."""
+        """After any change, queue each group of similar jobs for a new diagnosis. After a node changes, mark as urgent
+        all waiting jobs that this session has not already diagnosed."""
         if self._batch_version != self._version:
             self._batch_version, self._holds = self._version, _holds(ssn) if self._jobs.groups else []
             self._turns.update(dict.fromkeys(self._jobs.groups))
@@ -94,7 +95,7 @@ class Review:
                 self._after_node.pop(key, None)
 
     def _take_turns(self, ssn: Session, count: int) -> None:
-        """Diagnose up to `count` jobs: the most outdated one of each group in turn."""
+        """Diagnose up to `count` jobs, taking the least recently diagnosed job of each queued group in turn."""
         while count and self._turns:
             signature = self._turns.popitem(last=False)[0]
             group = self._jobs.groups.get(signature)
@@ -119,7 +120,7 @@ class Review:
             self._credit, self._next_at, group.differs_since = self._credit - len(others), ssn.steady, inf
 
     def _changed_codes(self, ssn: Session, key: str) -> tuple[str, str] | None:
-        """Diagnose a job. If it has a reason that was not known yet, set a reminder and return its old and new code."""
+        """Diagnose a job. If its reason is new, set a reminder and return (old code, new code); otherwise None."""
         self._note_diagnosed(ssn, key)
         job = ssn.jobs.get(key)
         if job is None or (said := job.verdict) is None:

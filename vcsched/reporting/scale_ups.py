@@ -26,7 +26,7 @@ _ORDERED: Final = re.compile(messages.NODES_ORDERED.brief.format(where=r"(?: wit
 
 
 def with_scale_up(found: Diagnosis, cache: SchedulerCache, job: Job, state: ScaleUp) -> Diagnosis:
-    """Return a job's diagnosis with its scale-up, given the diagnosis `found` for the present nodes."""
+    """Return `found`, a job's diagnosis for the existing nodes, updated with the state of the job's scale-up."""
     now, steady = cache.clock(), cache.steady()
     if state.denial is not None and found.causes and not state.pause.lasts(steady):
         denial = with_holder(cache, job, state.denial)
@@ -51,8 +51,8 @@ def with_scale_up(found: Diagnosis, cache: SchedulerCache, job: Job, state: Scal
 
 
 def omit_absent_nodes(found: Diagnosis, cache: SchedulerCache, job: Job) -> None:
-    """Drop the cause that no present node suits a job, if only a limit keeps the job from requesting new nodes. A
-    mismatch that may be the user's mistake remains as a note."""
+    """Remove the cause "no existing node suits the job" from `found`, if only a limit or quota keeps the job from
+    requesting new nodes. A mismatch that may be the user's mistake remains as a note."""
     unfit = next((cause for cause in found.causes if cause.stage == codes.UNFIT), None)
     is_limited = any(cause.stage in (codes.LIMIT, codes.QUOTA) for cause in found.causes)
     if unfit is not None and is_limited and cache.autoscaler.may_buy_for(job):
@@ -64,7 +64,7 @@ def omit_absent_nodes(found: Diagnosis, cache: SchedulerCache, job: Job) -> None
 
 
 def _of_size(state: ScaleUp) -> str:
-    """Return a clause on what the autoscaler's refusal has shown about the size of a job's pool, or ""."""
+    """Return the end of the "pool too small" message, such as ", and has had nodes for at most 4", or ""."""
     if not (state.peaks and state.sizes):
         return ""
     size = max([*[size for size, _ in state.peaks.values()], *state.sizes.values()])
@@ -91,7 +91,7 @@ def _add_failure(found: Diagnosis, state: ScaleUp, now: float, steady: float) ->
 
 
 def last_reported(job: Job) -> tuple[Message | None, str]:
-    """Return `NODES_ORDERED` and its domain, `POOL_TOO_SMALL` or `NOT_GROWN`, if a pod's condition has one of them."""
+    """Read the last reported scale-up message and its domain from a pending pod's condition; (None, "") if absent."""
     task = next((task for task in job.pending.values() if not task.is_placeholder), None)
     for condition in () if task is None else task.pod.status.conditions:
         if condition.type == POD_SCHEDULED and (ordered := _ORDERED.search(condition.message)):

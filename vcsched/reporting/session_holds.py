@@ -1,5 +1,5 @@
-"""Reports the holds that a session's placements make: for pipelined pods and the rest of their gangs, for replacements
-of lost pods, for pods of a later stage, and for binds that wait for volumes or devices."""
+"""Records the resources that a session holds for unbound pods: pipelined pods and the rest of their gangs, replacements
+of lost pods, pods of a later stage, and binds that wait for volumes or devices."""
 
 from __future__ import annotations
 
@@ -29,8 +29,8 @@ class _Place(NamedTuple):
 
 
 def report_placements(ssn: Session) -> list[Task]:
-    """Report the holds of a session whose actions have run, before its open statements are undone. Returns their
-    tasks."""
+    """Record a session's unbound placements as holds, and return their tasks. Call this after the actions have run, and
+    before the open statements are undone."""
     cache = ssn.cache
     places = [
         _Place(op.task, op.node, op.kind == PIPELINE)

@@ -1,4 +1,4 @@
-"""Why a job does not fit the free resources of the nodes that it can use, with numbers that a user can check."""
+"""Explains why a job does not fit the free resources of its usable nodes, with numbers that a user can check."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ __all__ = ["Needs", "shortage"]  # plugins of 0.3.0 find `Needs` here
 
 
 def shortage(supply: Supply, demand: JobDemand) -> Why | None:
-    """Return which resource is short, in sum or on single nodes, or None. Of several, a device is named."""
+    """Return a reason naming a resource that is too scarce or too fragmented for a job, or None. Devices come first."""
     names = dearest_first(demand.needs.amounts)
     short = next((name for name in names if demand.needs.amounts[name] > supply.free(demand.nodes, name)), "")
     if not short or short != names[0]:
@@ -41,8 +41,8 @@ def _in_sum(supply: Supply, demand: JobDemand, name: str) -> Why:
 
 
 def _scattered(supply: Supply, demand: JobDemand, kind: PodKind, short: str) -> Why | None:
-    """Return a reason if a resource is too fragmented across nodes for the pods of `kind`, or None. Resources are tried
-    from the dearest, stopping at `short`, the one of which too little is free in total."""
+    """Return a reason if a resource is too fragmented across nodes for the pods of `kind`, or None. Devices are checked
+    first, then memory and CPU. The check stops at `short`, the resource of which too little is free in total."""
     asked, unused, mask = kind.task.request.by_name, supply.unused(), kind.nodes.mask
     each = "each pod" if kind.count > 1 else "a pod" if len(demand.kinds) > 1 else demand.needs.who
     together, names = np.where(mask, np.inf, 0.0), dearest_first(asked)
@@ -72,7 +72,7 @@ def _facts(supply: Supply, nodes: UsableNodes, name: str) -> dict[str, str]:
 
 
 def _users(usage: ResourceUsage, job: Job, name: str, free: float) -> str:
-    """Say who uses how much of a resource: the job with at least half of what is used, or else the number of jobs."""
+    """Describe who uses a resource: the job with at least half of the usage, or else the number of jobs."""
     users = usage.users(name)
     if users.largest is not None and 2 * users.most >= users.used:
         others = f" and others {human(name, usage.total(name) - free - users.most)}" if users.jobs > 1 else ""

@@ -1,5 +1,5 @@
 """Groups the waiting jobs whose reasons are likely to change together. The groups decide only how soon a job is
-diagnosed again, never what it is told."""
+diagnosed again, never which reason is reported."""
 
 from __future__ import annotations
 
@@ -17,8 +17,8 @@ if TYPE_CHECKING:
 
 
 class Group:
-    """Similar waiting jobs. `versions` has by job key the cluster version at the job's last diagnosis, oldest first.
-    Each job that was examined since the time `differs_since` had a new reason."""
+    """A group of similar waiting jobs. `versions` maps each job key to the cluster version at its last diagnosis,
+    oldest first. `differs_since` is the time since which every sampled job has had a new reason, or infinity."""
 
     def __init__(self) -> None:
         self.versions: OrderedDict[str, int] = OrderedDict()
@@ -26,7 +26,7 @@ class Group:
 
 
 class SimilarJobs:
-    """The `groups` by signature, and the `signatures` by job key."""
+    """Index of waiting jobs: `groups` maps a signature to its jobs, and `signatures` a job key to its signature."""
 
     def __init__(self) -> None:
         self.groups: dict[Hashable, Group] = {}
@@ -47,8 +47,8 @@ class SimilarJobs:
 
 
 def signature_of(job: Job, code: str, *, has_capability: bool) -> Hashable:
-    """Return what similar jobs share: the reported code, the code of their refusal, a capability, the choice of nodes,
-    and their size within a factor of two."""
+    """Return the key that groups similar jobs: the reported code, the refusal's code, the queue if a capability
+    applies, the node selection rules, and the pod size and minimum, each within a factor of two."""
     task = next(iter(job.pending.values()), None)
     size = _magnitude(job.min_resources or {}) if task is None else task.form.compiled(_of_form)
     refusal = "" if job.refusal is None else job.refusal.stage

@@ -59,7 +59,7 @@ def write_statuses(ssn: Session) -> None:
 
 
 def _rebalance(ssn: Session, cap: Cap) -> None:
-    """Redo which pods may ask for nodes under a capability whose use has changed, even those of unchanged jobs."""
+    """Decide again which pods may ask for nodes after the usage under a capability changed, even in unchanged jobs."""
     for key in list(cap.granted)[::-1] if (cap.left() < 0).any() else []:
         _mark_again(ssn, key)
         if not (cap.left() < 0).any():
@@ -79,8 +79,8 @@ def _mark_again(ssn: Session, key: str) -> None:
 
 
 def _update_silently(ssn: Session) -> None:
-    """Update only what later sessions depend on, the phases of jobs and the nominated nodes of pods. This is for a
-    scheduler that reports nothing, as in a replay."""
+    """Update only the job phases and the nominated nodes of pods, which later sessions depend on. A scheduler that
+    reports nothing, as in a replay, does this instead of writing statuses."""
     for job in list(ssn.touched.values()):
         if job.queue is None:
             continue
@@ -132,8 +132,8 @@ def _write_job(ssn: Session, job: Job) -> None:
 
 
 def _settle_phase(ssn: Session, job: Job, found: Listed) -> str:
-    """Set and return the phase of a job. A job that allocate has refused loses its reserved minimum when its phase
-    changes."""
+    """Set and return the phase of a job. When a job that `allocate` has blocked changes to Inqueue, its minimum stops
+    counting against the admission of other jobs, subject to `Session.pass_over`."""
     phase = phase_of(job, _is_stuck(found), ssn.compat)
     if phase in WAITING and _is_left_over(ssn, job):
         phase = "Completed"
@@ -147,7 +147,7 @@ def _settle_phase(ssn: Session, job: Job, found: Listed) -> str:
 
 
 def _is_left_over(ssn: Session, job: Job) -> bool:
-    """Return whether a PodGroup only looks incomplete, because its failed workload has deleted pods."""
+    """Return whether a PodGroup has no unfinished pods and its owner has ended, so missing pods will never come."""
     if job.obj is None or job.derived is not None or len(job.tasks) > readiness.completed(job.counts):
         return False
     return has_ended_owner(ssn.cache, job.obj.metadata)
@@ -170,11 +170,11 @@ def _is_stuck(conditions: Listed) -> bool:
 
 
 def _mark_pods(ssn: Session, job: Job, why: Diagnosis) -> None:
-    """Write the reason on each pending pod. Gated pods keep the API server's own condition. Until a new obstacle has
-    lasted long enough to be reported, only pods without any reason get it.
+    """Write a job's reason in the condition of each pending pod. Gated pods keep the API server's own condition. Until
+    a new obstacle has lasted long enough to be reported, it is written only on pods that have no reason yet.
 
-    Autoscalers add nodes for the set of `Unschedulable` pods. So that set has all pods of a gang that lacks nodes, also
-    those that would fit, and no more pods than their queue could hold.
+    Autoscalers add nodes for all `Unschedulable` pods. So every pod of a gang that lacks nodes gets that reason, even a
+    pod that would fit, but no more pods get it than their queue's capability allows.
     """
     writer, whole = ssn.cache.status_writer, ssn.compat.whole_texts
     told, nodes_help = PodReport(why.brief, why.key, why.sentence), why.nodes_help

@@ -1,4 +1,4 @@
-"""The nodes that a job could use, and what they have in all and free. Withheld resources count as free here."""
+"""Finds the nodes that a job could use, and their total and free resources. Resources under a hold count as free."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ class Slots(NamedTuple):
 
 
 class UsableNodes:
-    """The nodes in `mask`, with their allocatable `sums` by resource. `sources` are the masks behind `mask`."""
+    """A set of nodes (`mask`) with their allocatable `sums` by resource. `sources` is what the mask was built from."""
 
     def __init__(self, mask: BoolArray, allocatable: FloatArray, sources: object) -> None:
         self.mask = mask
@@ -52,12 +52,12 @@ class UsableNodes:
         return self._offering[column]
 
     def slots(self, amounts: FloatArray, request: Request) -> FloatArray:
-        """Return for each row how many pods with this request fit `amounts` (float64[C, n]); 0 outside of the set."""
+        """Return, by node row, how many pods with `request` fit `amounts` (float64[C, n]); 0 outside `mask`."""
         return np.where(self.mask, slots_in(amounts, [item for item in request.items if item[0] != PODS]), 0.0)
 
 
 class PodKind:
-    """`count` needed pods like `task`, with equal requests and nodes. `fit` is from their last attempt, if any."""
+    """A job's `count` needed pods with the requests and usable nodes of `task`. `fit` has their last filter results."""
 
     def __init__(self, task: Task, reach: FormReach, nodes: UsableNodes, fit: FitRecord | None) -> None:
         self.task = task
@@ -68,12 +68,12 @@ class PodKind:
 
     @property
     def is_narrowed(self) -> bool:
-        """Whether more than taints, affinity and node groups excludes nodes, such as the zone of a volume."""
+        """Whether a filter other than taints, affinity and node groups excludes nodes, such as a volume's zone."""
         return self.nodes.mask is not self.reach.allowed
 
 
 class JobDemand:
-    """What a job `needs`, its needed pods by kind, and the `nodes` that any of them could use."""
+    """The resources that a job `needs`, its needed pods by kind, and the `nodes` that any of those pods can use."""
 
     def __init__(self, job: Job, needs: Needs, kinds: list[PodKind], nodes: UsableNodes) -> None:
         self.job = job
@@ -83,8 +83,8 @@ class JobDemand:
 
 
 class Supply:
-    """Cache of node sets, by the masks that they are made of, until a node changes. Free amounts and slots are cached
-    by set until a hold or the resources of any node change."""
+    """Computes the usable nodes and free resources of jobs. Node sets are cached by their source masks until a node
+    changes. Free amounts and slots are cached by node set until a hold or any node's resources change."""
 
     def __init__(self, cache: SchedulerCache, usable: Usable) -> None:
         self.cache, self.state, self.usable = cache, cache.cluster_state, usable
@@ -96,7 +96,7 @@ class Supply:
         self._slots: dict[tuple[UsableNodes, Request, HoldScope | None], Slots] = {}
 
     def demand_of(self, job: Job) -> JobDemand:
-        """Return a job's demand. Pods that do not exist yet are assumed to run on any node in service."""
+        """Return what a job needs and which nodes it can use. Pods not yet created may use any node in service."""
         pools = self._refresh()
         fits = {job.tasks[uid].form: fit for uid, fit in job.fit_errors.items() if uid in job.tasks}
         by_form: dict[Form, PodKind] = {}
@@ -114,14 +114,14 @@ class Supply:
         return JobDemand(job, needs_of(job), list(kinds.values()), sets[0] if len(sets) == 1 else self._union(sets))
 
     def version(self) -> object:
-        """Return a value that changes with any node, its resources, or a hold."""
+        """Return a value that changes whenever a node, a node's resources or a hold changes."""
         return self._refresh(), self._version
 
     def allocatable(self) -> FloatArray:
         return self.state.nodes.alloc[:, : self.state.nodes.n]
 
     def unused(self, beside: HoldScope | None = None) -> FloatArray:
-        """Return the free amounts by resource and node row, optionally without some holds."""
+        """Return the free amounts by resource and node row. Holds count as free, except those in scope `beside`."""
         if beside not in self._amounts:
             withheld = self.cache.withheld
             self._amounts[beside] = (
@@ -130,13 +130,13 @@ class Supply:
         return self._amounts[beside]
 
     def total(self, nodes: UsableNodes, name: str) -> float:
-        """Return what these nodes have of a resource. A device that several nodes reach counts once."""
+        """Return the allocatable total of a resource on `nodes`. A device that several nodes share counts once."""
         if name not in nodes.totals:
             nodes.totals[name] = min(nodes.sums[self.state.space.index[name]], self.cache.usage.total(name))
         return nodes.totals[name]
 
     def free(self, nodes: UsableNodes, name: str) -> float:
-        """Return what is free of a resource on these nodes."""
+        """Return the free amount of a resource, summed over `nodes`."""
         column = self.state.space.index[name]
         if (nodes, column) not in self._free:
             self._free[nodes, column] = float(self.unused()[column] @ nodes.mask)
@@ -144,8 +144,8 @@ class Supply:
         return min(free, max(0.0, self.cache.usage.free(name))) if name in self.state.overcounted else free
 
     def down(self, demand: JobDemand, name: str) -> int:
-        """Return how many more nodes with a resource the job could use if they were in service. It is 0
-        where that is unknown, as for pods whose volumes exclude nodes."""
+        """Return how many out-of-service nodes with resource `name` the job could otherwise use. Return 0 if that is
+        unknown, as for pods whose volumes exclude nodes."""
         kind = next((kind for kind in demand.kinds if kind.task.request.get(name)), None)
         nodes = demand.nodes if kind is None else kind.nodes
         if name not in nodes.down and (kind is None or not kind.is_narrowed):
@@ -154,7 +154,7 @@ class Supply:
         return nodes.down.get(name, 0)
 
     def slots(self, kind: PodKind, beside: HoldScope | None = None) -> Slots:
-        """Return how many pods of a kind fit `unused(beside)`."""
+        """Return how many pods of `kind` fit the free resources, by node and in total, after the holds in `beside`."""
         key = kind.nodes, kind.task.request, beside
         if key not in self._slots:
             by_row = kind.nodes.slots(self.unused(beside), kind.task.request)
@@ -170,7 +170,7 @@ class Supply:
         return pools
 
     def _nodes(self, allowed: BoolArray, fit: FitRecord | None) -> UsableNodes:
-        """Return the allowed nodes without those that a node filter refused, and that have not changed since."""
+        """Return the `allowed` nodes, minus the nodes that a filter refused in `fit` and that are unchanged since."""
         excluded = fit.excluded if fit is not None else None
         key = id(allowed), 0 if excluded is None else id(excluded.mask)
         if key not in self._sets:

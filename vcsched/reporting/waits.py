@@ -1,4 +1,4 @@
-"""Reports waiting jobs to the metrics and the log, with the stage of the reason that their users were given."""
+"""Records waiting jobs in the metrics and the log. The metrics use the code of the reason last reported for a job."""
 
 from __future__ import annotations
 
@@ -17,8 +17,8 @@ _V5 = logging.INFO - 5
 
 
 def note(ssn: Session, job: Job) -> None:
-    """Record whether a changed job waits. A gang that has run counts as waiting from the loss of its pods, and a job
-    behind scheduling gates or dependencies does not count."""
+    """Record in the metrics whether a changed job is waiting. A gang that has run counts as waiting from the loss of
+    its pods. A job behind scheduling gates or dependencies does not count."""
     said, waiting = job.verdict, ssn.metrics.waiting
     stage = said.code if said is not None else ""
     if (

@@ -1,1 +1,1 @@
-"""The session: what is decided, taken back and written together, and the points where plugins have a say."""
+"""The scheduling session, its statements of tentative decisions, and the extension points for plugins."""

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from vcsched.model.queue import Queue
 
 MANY_CONDITIONS = 32
-"""From this number on, jobs are filed under size classes."""
+"""Once an action has this many retry conditions, further blocked jobs are indexed by size class where possible."""
 
 
 class Lines:
@@ -50,9 +50,9 @@ class Lines:
 
 
 class RetryCandidates:
-    """The jobs that an action should try. `untried` are not blocked. `met` has the blocked ones by condition, for the
-    conditions that are met; these can be thousands, so they are read queue by queue. `partial_gangs` are the partially
-    bound gangs among them."""
+    """The jobs that an action should try. `untried` are the jobs that are not blocked. `met` maps each met retry
+    condition to its blocked jobs; there can be thousands, so they are read queue by queue. `partial_gangs` are the
+    partially bound gangs among the blocked candidates."""
 
     def __init__(self, untried: list[Job], partial_gangs: list[Job], met: dict[RetryCondition, Lines]) -> None:
         self.untried = untried
@@ -66,7 +66,7 @@ class RetryCandidates:
             listed.append((condition, lines))
 
     def queues(self, others: dict[Queue, Any]) -> Queues:
-        """Return the queues in `others` together with those that have a job on a met condition."""
+        """Return the queues that are in `others` or have a blocked job whose retry condition is met."""
         parts: list[Collection[Queue]] = [others]
         rows = rows_of(others)
         for lines in self.met.values():
@@ -113,8 +113,7 @@ class BlockedJobs:
         self._sorted_by: object = None  # None: no line has been put in order yet
 
     def begin(self, configuration: object, now: float) -> None:
-        """Start a session: unblock the jobs that have changed, or all jobs if the configuration or the global version
-        has."""
+        """Start a session: unblock changed jobs, or all jobs if the configuration or `global_version` changed."""
         self._now = now
         self._sessions += 1
         untried = self._cluster_state.untried
@@ -162,11 +161,9 @@ class BlockedJobs:
         self._cluster_state.untried.pop(job, None)
 
     def _size_class(self, conditions: list[RetryCondition]) -> list[RetryCondition]:
-        """Return the size class under which to file a job that waits only for one node, or else its conditions.
-
-        While a class fits, its jobs are checked one by one. So it takes only one job of a condition, and none while it
-        fits already.
-        """
+        """Return the conditions under which to index a job: a size class if the job waits only for one node, or else
+        its own. While a class fits a node, its jobs are checked one by one. A class therefore takes only one job of
+        each condition, and none while it already fits."""
         if len(conditions) != 1 or (request := conditions[0].request) is None or conditions[0] in self._in_size_class:
             return conditions
         size_class = self.shared(size_class_hint(self._cluster_state, request))
@@ -192,11 +189,11 @@ class BlockedJobs:
         self._cluster_state.untried[job] = None
 
     def lines(self) -> list[tuple[Queue, Line[Job]]]:
-        """Return the lines of all actions and conditions, each with its queue. Together they have every blocked job."""
+        """Return (queue, line of blocked jobs) for every action and retry condition. This covers all blocked jobs."""
         return [each for known in self._waiting.values() for lines in known.values() for each in lines.of.items()]
 
     def sorted_by(self, basis: object) -> None:
-        """Declare what the sort keys of jobs depend on. If that has changed, drop the cached order of all lines."""
+        """Record `basis`, the inputs of job sort keys. If it has changed, drop the cached order of blocked jobs."""
         if self._sorted_by not in (None, basis):
             for conditions in self._waiting.values():
                 for lines in conditions.values():
@@ -205,7 +202,7 @@ class BlockedJobs:
         self._sorted_by = basis
 
     def changed(self, jobs: Iterable[Job]) -> None:
-        """Invalidate the cached sort keys of those of these jobs that are blocked."""
+        """Invalidate the cached sort key of each blocked job in `jobs`."""
         if self._sorted_by is None:
             return
         for job in jobs:
@@ -218,8 +215,8 @@ class BlockedJobs:
     # ------------------------------------------------------------- conditions
 
     def shared(self, hint: RetryHint, times: int = 1) -> RetryCondition:
-        """Return the condition that a hint's measure reaches `times` its `needed`. Callers with the same hint name and
-        amount get the same instance."""
+        """Return a retry condition that is met when `hint.measure()` reaches `times * hint.needed`. Callers with the
+        same hint name and amount get the same instance."""
         needed = hint.needed * times
         condition = self._shared.get((hint.name, needed))
         if condition is None:
@@ -231,7 +228,7 @@ class BlockedJobs:
         return self.shared(RetryHint(self._changes, self._cluster_state.changes + 1, "changes"))
 
     def after_change(self, hint: RetryHint) -> RetryHint:
-        """Return a hint whose measure is 0 until the cluster state next changes, and that of `hint` from then on."""
+        """Return a copy of `hint` that measures 0 until the cluster state next changes."""
         changes = self._cluster_state.changes
 
         def measure() -> float:

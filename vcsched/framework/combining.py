@@ -25,11 +25,11 @@ F = TypeVar("F", bound=Callable[..., Any])
 
 
 class Named(Protocol):
-    """What registers functions: a plugin."""
+    """Anything that can register functions at an extension point, such as a plugin."""
 
     @property
     def name(self) -> str:
-        """The name in messages."""
+        """The plugin's name, as messages show it."""
 
 
 class FaultLog(Protocol):
@@ -40,7 +40,7 @@ class FaultLog(Protocol):
 
 @dataclass(slots=True)
 class Registered:
-    """One function at one point."""
+    """A function that a plugin has registered at an extension point, with the plugin's name and tier."""
 
     plugin: str
     tier: int
@@ -56,7 +56,7 @@ class Opening(NamedTuple):
 
 
 class CurrentPlugin:
-    """Shared by all points while plugins are opened: the plugin entry whose functions are being registered."""
+    """Tells all extension points which plugin entry is being opened, and so is registering functions."""
 
     def __init__(self) -> None:
         self.opening: Opening | None = None
@@ -73,7 +73,7 @@ class Point(Generic[F]):
         self.functions: list[Any] = []  # theirs alone, for points that are asked for every placement
 
     def add(self, plugin: Named, function: F) -> None:
-        """Register a function of a plugin; a second one of the same plugin replaces the first."""
+        """Register a plugin's function at this extension point. It replaces an earlier one of the same plugin."""
         opening = self._opening(plugin)
         if opening is None:
             return
@@ -140,7 +140,7 @@ class Explained(Point[Callable[..., bool]]):
 
     @property
     def all_give_hints(self) -> bool:
-        """Whether every registered function has a hint. One without may decide by anything, such as a name."""
+        """Whether every registered function gives retry hints. One without may depend on anything, such as a name."""
         return all(entry.function in self._hints for entry in self.registered)
 
     def speaker(self, *args: Any) -> Callable[[], str | Why] | None:
@@ -171,7 +171,7 @@ class Explained(Point[Callable[..., bool]]):
 
 
 class All(Explained):
-    """Yes unless a plugin says no."""
+    """An extension point that returns True unless a plugin returns False."""
 
     bad = False
 
@@ -183,7 +183,7 @@ class All(Explained):
 
 
 class AnyOf(Explained):
-    """Yes if any plugin says yes."""
+    """An extension point that returns True if any plugin returns True."""
 
     bad = True
 
@@ -195,7 +195,7 @@ class AnyOf(Explained):
 
 
 class Vote(Point[Callable[[T], int]], Generic[T]):
-    """A vote by tiers: any REJECT means no, a tier with a PERMIT means yes, and so does the end of the list."""
+    """An extension point that votes tier by tier: a REJECT means no, else a PERMIT means yes. The default is yes."""
 
     def __init__(self, turn: CurrentPlugin, *switches: str) -> None:
         super().__init__(turn, *switches)
@@ -205,8 +205,8 @@ class Vote(Point[Callable[[T], int]], Generic[T]):
     def add(
         self, plugin: Named, function: Callable[[T], int], *, unblocks: bool = False, on_shortage: bool = False
     ) -> None:
-        """Register a vote. With `unblocks`, the plugin unblocks a job itself when it starts to permit it. With
-        `on_shortage`, it rejects for lack of resources that evictions could free."""
+        """Register a function that votes PERMIT, ABSTAIN or REJECT. Set `unblocks` if the plugin itself unblocks a job
+        when it starts to permit it. Set `on_shortage` if it rejects for lack of resources that evictions could free."""
         super().add(plugin, function)
         if on_shortage:
             self._on_shortage.add(plugin.name)
@@ -215,12 +215,12 @@ class Vote(Point[Callable[[T], int]], Generic[T]):
 
     @property
     def may_be_overruled(self) -> bool:
-        """Whether a rejection can end without notice, because a plugin of an earlier tier starts to permit."""
+        """Whether an earlier tier could start to permit a rejected job without unblocking it."""
         registered = self.registered
         return any(each.tier != registered[-1].tier and each.plugin not in self._unblocking for each in registered)
 
     def despite_shortage(self, subject: T) -> bool:
-        """Return whether no plugin rejects but those that vote `on_shortage`."""
+        """Return whether no plugin rejects the subject, ignoring the plugins registered with `on_shortage`."""
         return not any(
             each.plugin not in self._on_shortage and each.function(subject) < ABSTAIN for each in self.registered
         )
@@ -242,7 +242,7 @@ class Vote(Point[Callable[[T], int]], Generic[T]):
 
 
 class TierAll(Point[Callable[[T], bool]], Generic[T]):
-    """Yes if all plugins of the first tier that has any say yes. No if none is registered."""
+    """An extension point that is True if all plugins of its first non-empty tier say so; False without plugins."""
 
     def __call__(self, subject: T) -> bool:
         for entry in self.registered:
@@ -254,7 +254,7 @@ class TierAll(Point[Callable[[T], bool]], Generic[T]):
 
 
 class FirstFailure(Point[Callable[..., Any]]):
-    """The first answer that is not None, in plugin order."""
+    """An extension point that returns the first answer that is not None, in plugin order."""
 
     def __call__(self, *args: Any) -> Any:
         for function in self.functions:
@@ -265,7 +265,7 @@ class FirstFailure(Point[Callable[..., Any]]):
 
 
 class FirstLimit(FirstFailure):
-    """The first exceeded capability, or else the first answer of a plugin."""
+    """An extension point that returns the first exceeded queue capability, or else the first plugin's objection."""
 
     def __init__(self, turn: CurrentPlugin) -> None:
         super().__init__(turn)
@@ -280,8 +280,8 @@ class FirstLimit(FirstFailure):
 
 
 class FirstFlaw(Point[Callable[[T], Any]], Generic[T]):
-    """The first answer about one job or task that is not None. It avoids the `*args` of `FirstFailure`, which cost more
-    than most answers."""
+    """An extension point that returns the first answer about a job or task that is not None. Unlike `FirstFailure` it
+    takes one argument, because passing `*args` costs more than most plugin functions."""
 
     def __call__(self, subject: T) -> Any:
         for function in self.functions:
@@ -292,7 +292,7 @@ class FirstFlaw(Point[Callable[[T], Any]], Generic[T]):
 
 
 class First(Point[Callable[..., Any]]):
-    """The answer of the first registered plugin, or None if there is none."""
+    """An extension point that returns the answer of the first registered plugin, or None without plugins."""
 
     def __call__(self, *args: Any) -> Any:
         return self.registered[0].function(*args) if self.registered else None
@@ -302,7 +302,7 @@ FirstAnswer = FirstFailure  # the same loop; here the answer is a result and not
 
 
 class Each(Point[Callable[..., Any]]):
-    """The list of the answers of all plugins."""
+    """An extension point that calls every plugin and returns the list of their answers."""
 
     def __call__(self, *args: Any) -> list[Any]:
         return [function(*args) for function in self.functions]

@@ -33,7 +33,7 @@ class Conditions:
         )
 
     def add(self, job: Job, kind: str, status: str, reason: str, message: str) -> None:
-        """Record a condition for a job. It is written when the session closes, if it is new."""
+        """Record a condition for a job's PodGroup. It is written when the session closes, if it has changed."""
         fresh: Listed = (self.make(kind, status, reason, message),)
         self._of[job] = self.of(job) + fresh
 

@@ -1,7 +1,5 @@
-"""Tasks, nodes, jobs and queues as the JSON values that Volcano sends to extenders (spec 06 §8.4).
-
-They are the documents of the dump with all annotations. API objects have the fields that the scheduler reads.
-"""
+"""Tasks, nodes, jobs and queues as the JSON values that Volcano sends to extenders (spec 06 §8.4). The format is that
+of the cache dump, plus all annotations. API objects have only the fields that the scheduler reads."""
 
 from __future__ import annotations
 
@@ -26,7 +24,7 @@ if TYPE_CHECKING:
 
 
 class Documents:
-    """The documents of one session. That of a node is cached until its tasks or their statuses change."""
+    """Builds the JSON for extenders in one session. A node's is cached until its tasks or their statuses change."""
 
     def __init__(self, ssn: Session) -> None:
         self._state = ssn.cluster_state
@@ -76,7 +74,7 @@ class Documents:
         }
 
     def session(self) -> dict[str, Any]:
-        """Return the whole cluster, as in `onSessionOpen`."""
+        """Return the document of the whole cluster, which an extender gets in `onSessionOpen`."""
         state, nodes = self._state, self._state.nodes_by_name
         statuses = {
             namespace: {name: msgspec.to_builtins(quota.status) for name, quota in quotas.items()}
@@ -100,7 +98,7 @@ def _with_pod(document: dict[str, Any], task: Task) -> dict[str, Any]:
 
 
 def _annotate(plain: dict[str, Any], obj: Object) -> dict[str, Any]:
-    """Give an object all its annotations but kubectl's copy of it, which may hold secrets."""
+    """Copy an object's annotations to `plain`, except kubectl's last-applied one, which may hold secrets."""
     plain["metadata"]["annotations"] = {
         key: text for key, text in obj.metadata.annotations.items() if key != LAST_APPLIED
     }

@@ -1,4 +1,4 @@
-"""Exceptions from plugins. One costs the job that the plugin was asked about its turn, and affects no other job.
+"""Handles exceptions from plugins. An exception ends the turn of the job being handled, and affects no other job.
 
 The traceback identifies the plugin, so calls to plugins need no handler each: an action wraps each job in
 `Session.guard`. A fault is logged once with its traceback, and then counted once a minute.
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 log = logging.getLogger(__name__)
 
 FAULTS = (Exception, SystemExit)
-"""What a plugin may raise without ending the daemon."""
+"""The exceptions that a plugin may raise without ending the daemon."""
 
 COUNTED_EVERY_S = 60.0
 
@@ -74,8 +74,8 @@ def _root(module: str) -> str:
 
 
 class Guard:
-    """The context of `with ssn.guard(job):`. An exception inside undoes the open operations made there, and ends this
-    job's turn."""
+    """The context manager of `with ssn.guard(job):`. On an exception it undoes the uncommitted operations of the block,
+    records the error as the job's reason, and suppresses the exception."""
 
     __slots__ = ("_action", "_job", "_mark", "_ssn")
 

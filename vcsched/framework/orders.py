@@ -73,7 +73,7 @@ class Order(Point[Callable[[T, T], int]], Generic[T]):
             self.functions = [entry.function for entry in self.registered]
 
     def waiting(self, items: Collection[T]) -> Waiting[T] | None:
-        """Return the plugin's own priority queue of the items if exactly one plugin is registered and it gives one."""
+        """Return a plugin's own priority queue of the items; None unless it is the only plugin and provides one."""
         make = self._waiting.get(self.registered[0].plugin) if len(self.registered) == 1 else None
         return make(items) if make is not None else None
 
@@ -104,7 +104,7 @@ class Order(Point[Callable[[T, T], int]], Generic[T]):
             return (1,)
 
     def sort_key(self) -> Callable[[T], tuple[Any, ...]] | None:
-        """Return one key function for all plugins, or None if a plugin only compares."""
+        """Return a sort key that combines the keys of all plugins, or None if some plugin registered no key."""
         if self._key is None and all(entry.plugin in self.keys for entry in self.registered):
             self._key = _one_key([self.keys[entry.plugin] for entry in self.registered])
         return self._key
@@ -143,8 +143,8 @@ def queue_less(points: Points, a: Queue, b: Queue) -> bool:
 
 
 def queue_of_queues(points: Points, queues: Collection[Queue], *, all_move: bool = False) -> Waiting[Queue]:
-    """Return a priority queue of the queues. It assumes that a queue's position changes only during its own turn,
-    unless `all_move` is set."""
+    """Return a priority queue of the given queues, in queue order. Unless `all_move` is set, it assumes that a queue's
+    position changes only while that queue is popped."""
     if not all_move and (own := points.queue_order.waiting(queues)) is not None:
         return own
     key = points.queue_order.sort_key() if not all_move else None
@@ -187,7 +187,7 @@ def job_queue(ssn: Session, refused: Sequence[tuple[RetryCondition, Line[Job]]] 
 
 
 def _with_defaults(key: Callable[[Job], tuple[Any, ...]]) -> Callable[[Job], tuple[Any, ...]]:
-    """Return the plugins' sort key of jobs, followed by the default order."""
+    """Return a sort key for jobs: the plugins' `key`, then creation time and job key."""
 
     def place(job: Job) -> tuple[Any, ...]:
         last: tuple[Any, ...] = job.created, job.key
@@ -205,11 +205,9 @@ def revalidate_lines(ssn: Session) -> None:
 
 
 def first_pending(ssn: Session, accepts: Callable[[Job], bool], of: Callable[[Queue], bool]) -> dict[Queue, Job]:
-    """Return for each queue that `of` accepts its first pending job in job order that `accepts` accepts.
-
-    Where the job order is cached, a line of blocked jobs is read only up to its first accepted job, or up to the
-    best of the other lines.
-    """
+    """Return the first pending job, in job order, of each queue. `of` filters the queues and `accepts` the jobs. If the
+    job order is cached, a line of blocked jobs is read only up to its first accepted job, or until it cannot beat the
+    best job of the other lines."""
     cluster, key = ssn.cluster_state, ssn.job_order.sort_key()
     first: dict[Queue, Job] = {}
 
@@ -347,8 +345,8 @@ def age(task: Task) -> tuple[Any, ...]:
 
 
 def placement_order(ssn: Session, job: Job, tasks: list[Task]) -> list[Task]:
-    """Return pending tasks of a job in task order, but first those that the minimum of a role needs. Spare pods of
-    other roles would take their nodes."""
+    """Sort a job's pending tasks for placement: first the tasks that role minima need, then the rest, each in task
+    order. Otherwise spare pods of one role could take the nodes that another role needs."""
     ordered = tasks_in_order(ssn, tasks)
     if not job.role_minimum or ssn.compat.first_choice_stands:
         return ordered

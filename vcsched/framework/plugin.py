@@ -1,28 +1,28 @@
-"""What a plugin is, and what its functions are given. This is a public interface.
+"""The base class of plugins, and the arguments of their functions. This is a public interface.
 
 A plugin is a class with a `name`, made once per configuration load from its arguments. `open(ssn)` runs at
 the start of every session and registers functions at extension points (`ssn.job_order.add(self, f)`);
 `close(ssn)` ends it. A plugin imports `vcsched.framework` and `vcsched.model`, never another plugin.
 
 Filters and scores come in two forms. The scalar one takes a task and a node, and is easy to write. The vector one
-takes an `Ask` and `Nodes`, and answers for all rows at once; what it reads decides how long the answer is kept:
+takes an `Ask` and `Nodes`, and answers for all rows at once; what it reads decides how long the answer is cached:
 
     reads="node"        the node object: labels, taints, images, allocatable
-    reads="room"        also room and pods of that one node; is called with arrays and with floats, so it uses
+    reads="room"        also that node's free resources and pods; is called with arrays and with floats, so it uses
                         `nodes.maths` and never `if` (see `columns.maths`)
-    reads="pods"        pods anywhere in the cluster; kept while `version(ask)` stays the same
-    reads="storage"     (filters) free volumes, for pods whose claims have none; kept like "pods"
-    reads="job"         (filters) the free resources of one node, and the job; for arrays and floats, kept like "pods",
-                        and it fails nodes as Unschedulable only
-    reads="candidates"  (scores) the set of nodes that are being compared; never kept
-    reads="any"         anything else; never kept, always right (the default)
+    reads="pods"        pods anywhere in the cluster; cached while `version(ask)` stays the same
+    reads="storage"     (filters) free volumes, for pods whose claims have none; cached like "pods"
+    reads="job"         (filters) the free resources of one node, and the job; for arrays and floats, cached like
+                        "pods", and it fails nodes as Unschedulable only
+    reads="candidates"  (scores) the set of nodes that are being compared; never cached
+    reads="any"         anything else; never cached, always correct (the default)
 
-Other kept answers may depend on the shape and the node, never on the queue or job. If one reads more of the pod than
-the built-in fields, `shape_key` must return that; otherwise pods that differ in it share an answer. `queue_key`
-does the same for what it reads of the queue. Answers are kept
-over sessions while the same functions are registered, so register methods of the plugin or functions of the module: a
-lambda or a partial is a new function each time. A function that reads the node object and only one part of the form
-can declare this with `shared_by`; it is then called once for all forms with that part.
+Other cached answers may depend on the shape and the node, never on the queue or job. If a function reads more of the
+pod than the built-in fields, `shape_key` must return that data; otherwise pods that differ in it share an answer.
+`queue_key` likewise returns what it reads of the queue. Answers are cached across sessions while the same functions are
+registered, so register methods of the plugin or functions of the module: a lambda or a partial is a new function each
+time. A function that reads the node object and only one part of the form can declare this with `shared_by`; it is then
+called once for all forms with that part.
 """
 
 from __future__ import annotations
@@ -74,23 +74,23 @@ class Plugin:
 
     name: ClassVar[str] = ""
     kinds: ClassVar[tuple[type[Object], ...]] = ()
-    """Kinds that only this plugin reads. They are watched once the plugin is in the configuration."""
+    """API kinds that only this plugin reads. They are watched once the plugin is in the configuration."""
     deserved: FloatArray | None = None
-    """What queues deserved in the last session, float64[C, rows] by row of the queue table; of a plugin that knows."""
+    """What queues deserved in the last session, as float64[C, queue rows]. Set by a plugin that computes shares."""
     sharing: Settings | None = None
-    """The shared devices that the cluster state is to follow; of the plugin that chooses their cards."""
+    """Which shared devices the cluster state tracks. Set by the plugin that assigns cards to pods."""
     stage_hold_s: float = 0.0
-    """How long resources are held for the later stages of a gang; of the plugin that starts gangs whole."""
+    """How long resources are held for the later stages of a gang. Set by the plugin that starts gangs whole."""
 
     def __init__(self, args: Arguments) -> None:
         self.args = args
 
     def prefetch_state(self, config_maps: ConfigMaps, state: dict[str, Any], steady: float) -> None:
-        """Start to read stored state, before the first session of a daemon or a new configuration. `state` is
-        `ssn.plugin_state`. It is not called in trials and replays."""
+        """Start loading the plugin's stored state, before the first session of a daemon or of a new configuration.
+        `state` is `ssn.plugin_state`. This method is not called in trials and replays."""
 
     def open(self, ssn: Session) -> None:
-        """Register functions for this session, in the configured order. Must not loop over all jobs."""
+        """Register functions for a session. Plugins are opened in the configured order. Do not loop over all jobs."""
 
     def close(self, ssn: Session) -> None:
         """End the session: set conditions and metrics. Plugins are closed in reverse order."""

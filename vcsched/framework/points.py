@@ -1,7 +1,7 @@
 """The extension points: one list, with what each asks and how answers are combined (spec 03 §7).
 
-A plugin registers with `ssn.<point>.add(self, function)` while it is opened; calling the attribute asks.
-A plugin entry whose switch for a point is off is not heard there. Ways to combine:
+A plugin registers with `ssn.<point>.add(self, function)` in its `open`; calling `ssn.<point>(...)` asks the
+plugins. A registration is ignored if the plugin's switch for that point is off. Ways to combine answers:
 
     Order        first non-zero comparison decides (negative: left first), else a default order
     All          no at the first no; yes without a plugin
@@ -13,8 +13,8 @@ A plugin entry whose switch for a point is off is not heard there. Ways to combi
     FirstFailure the first non-None answer ends the walk and is returned
     First        the first that registered decides, whatever it says
     FirstAnswer  the first non-None answer
-    Each         everybody is called
-    Filters, Scores   kept columns, combined by `search`
+    Each         every plugin is called
+    Filters, Scores   cached columns, combined by `search`
 
 | point | plugin function | combined | switch |
 |---|---|---|---|
@@ -78,7 +78,7 @@ if TYPE_CHECKING:
 
 
 class EvictionContext(NamedTuple):
-    """The preemptor, as given to `unified_evictable`; `task` is None for the gang kinds."""
+    """Describes the preemptor to `unified_evictable`. `task` is None for "gangpreempt" and "gangreclaim"."""
 
     kind: str  # "gangpreempt", "gangreclaim", "preempt" or "reclaim"
     job: Job

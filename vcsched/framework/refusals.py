@@ -49,25 +49,25 @@ class Refusals:
         self._ssn.touched[job.key] = self._refused[job.key] = job
 
     def of_task(self, task: Task, fit: FitRecord) -> None:
-        """Record that no node takes a task, with the reasons of the nodes."""
+        """Record that a task fits no node, with each node's reason."""
         job = task.job
         if job is not None:
             job.fit_errors[task.uid] = self.fits[task.uid] = fit
             self._ssn.touched[job.key] = self._refused[job.key] = job
 
     def unmet(self, why: Why) -> Fit:
-        """Return the answer of a pre-filter that has found something wrong with a pod. `why.text` is its reason."""
+        """Record why a pre-filter refuses a pod, and return the error `Fit` for it, whose reason is `why.text`."""
         self._unmet[why.text] = why
         return Fit.error(why.text)
 
     def before_nodes(self, refused: Fit) -> FitRecord:
-        """Return the record of a pod that a pre-filter has refused."""
+        """Return the `FitRecord` of a pod that a pre-filter has refused: the same reason for every node."""
         fit = everywhere(refused.reason, len(self._ssn.nodes))
         fit.unmet = self._unmet.get(refused.reason)
         return fit
 
     def of_amounts(self, job: Job, why: Callable[[], Why | str | None] | None, text: str = "") -> None:
-        """Record that a job asks for more than it may have. `why` is called when the session closes."""
+        """Record that a share or limit refuses a job. `why` is called for the explanation when the session closes."""
         refusal = messages.SHARE_USED(queue=job.queue_name)
         refusal.text = text
         self.record(job, refusal)
@@ -103,7 +103,7 @@ class Refusals:
         self.of_job(job, codes.PLUGIN, f"{sentence}; fix it or take it out of the configuration")
 
     def withdraw(self, job: Job) -> None:
-        """Drop the refusals of a job that has succeeded in another way."""
+        """Drop the recorded refusals of a job, because another attempt for it has succeeded."""
         for uid in job.fit_errors:
             self.fits.pop(uid, None)
         job.fit_errors, job.refusal = {}, None
@@ -134,8 +134,9 @@ class Refusals:
             job.refusal.text = refusal.text if refusal is not None else ""
 
     def _find_limited_nodes(self, job: Job) -> None:
-        """Record which free nodes a job's queue may not use. The search names only the first filter that refuses a
-        node, which may be a reservation. Its retry hint would also outlast the queue's limit."""
+        """Add to a job's fit errors the free nodes that its queue's limits forbid, and retry it when anything is freed.
+        The search names only the first filter that refuses a node, such as a reservation, which may outlast the
+        limit."""
         ssn, revised = self._ssn, {}
         for fit, uid in {fit: uid for uid, fit in job.fit_errors.items() if uid in job.pending}.items():
             if rows := sorted(fit.closed_to_job):

@@ -34,7 +34,7 @@ _CUSTOM = "vcsched_custom_"
 
 
 class PluginLoadError(Exception):
-    """A custom plugin cannot be loaded; the text names the file and the cause."""
+    """Raised if a custom plugin cannot be loaded. The message names the file and the cause."""
 
 
 class Registry:
@@ -47,10 +47,10 @@ class Registry:
         self._texts: dict[Path, bytes] = {}
 
     def load_custom(self) -> bool:
-        """Read the plugins directory (again); True if anything in it changed.
+        """Load or reload the plugins directory, and return whether any plugin file changed.
 
-        PluginLoadError at the first file that cannot be loaded; what was loaded before then stays.
-        A missing or empty directory is no error. A shared library of Volcano is reported only.
+        Raise PluginLoadError at the first file that cannot be loaded; the previous plugins then stay in use. A missing
+        or empty directory is not an error. A Go plugin (`.so`) for Volcano is only logged.
         """
         if self._dir is None:
             return False
@@ -68,22 +68,22 @@ class Registry:
         return True
 
     def plugin_names(self) -> frozenset[str]:
-        """Return every name that a tier may list."""
+        """Return the names of all plugins that the configuration may list in a tier."""
         return _modules_of(_PLUGINS).union(self._packaged, self._custom)
 
     def action_names(self) -> frozenset[str]:
-        """Return every name that `actions` may list."""
+        """Return the names of all actions that the configuration may list in `actions`."""
         return _modules_of(_ACTIONS)
 
     def build_plugin(self, name: str, arguments: Arguments) -> Plugin:
-        """A new plugin object; KeyError for an unknown name, else whatever the plugin's code raises."""
+        """Create a plugin by name. Raise KeyError for an unknown name; errors of the plugin's code propagate."""
         plugin = self._builder(name)(arguments)
         if not isinstance(plugin, Plugin):
             raise TypeError(f"plugin {name}: New returned {plugin!r}, which is no Plugin of vcsched.framework.api")
         return plugin
 
     def build_action(self, name: str) -> Any:
-        """A new action object, with `name` and `execute(ssn)`; KeyError for an unknown name."""
+        """Create an action, which has `name` and `execute(ssn)`. Raise KeyError for an unknown name."""
         if name not in self.action_names():
             raise KeyError(name)
         return _class_of(_ACTIONS, name)()
@@ -134,11 +134,8 @@ def _bytes_of(path: Path) -> bytes:
 
 
 def _load(path: Path, text: bytes) -> Builder:
-    """Run one plugin file as a module of its own and give its `New`.
-
-    The text is compiled here and not by the import system, whose byte-code cache would write into the watched
-    directory and would miss an edit within the same second.
-    """
+    """Execute a plugin file as its own module, and return its `New`. The import system is not used, because its
+    byte-code cache would write into the watched directory and would miss an edit within the same second."""
     name = _CUSTOM + path.stem.replace("-", "_")
     module = ModuleType(name)
     module.__file__ = str(path)

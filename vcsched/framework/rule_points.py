@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 
 class Filters(Point[Callable[..., Any]]):
-    """Which nodes a task fits. A plugin may register several functions: their reasons for a node are collected until
+    """The extension point for node filters. If a plugin registers several, their reasons for a node are collected until
     one is unresolvable or an error. Later plugins are not asked about a node that an earlier one refused."""
 
     def __init__(self, turn: CurrentPlugin, *switches: str) -> None:
@@ -34,7 +34,7 @@ class Filters(Point[Callable[..., Any]]):
         hint: Callable[..., Any] | None = None,
         lack: Callable[..., Any] | None = None,
     ) -> None:
-        """Register a filter: `function(task, node) -> Fit | None`, `vector(ask, nodes, verdict)`, or both if equal.
+        """Register a filter: `function(task, node) -> Fit | None`, an equivalent `vector(ask, nodes, verdict)` or both.
 
         `applies(ask)` returns False if the filter cannot fail for the shape, which skips it. It is called once per
         shape, so it must not depend on nodes or pods.
@@ -73,12 +73,13 @@ class Scores(Point[Callable[..., Any]]):
         version: Callable[..., Any] | None = None,
         normalise: Callable[..., Any] | None = None,
     ) -> None:
-        """`vector(ask, nodes) -> float64[k]` (or a float for one node).
+        """Register a function that scores nodes, in scalar form (`function`) or vector form (`vector`).
 
-        The scalar form is `(task, node) -> float` at `node_order`, and `(task, nodes) -> {name: float}` at
-        `batch_node_order`. With `normalise`, `vector` gives raw values that do not depend on the candidates
-        (kept as `reads` says) and `normalise(ask, raw: float64[k]) -> float64[k]` turns those of the current
-        candidates into scores. A kept answer lasts while `version(ask)` stays the same, if that is given.
+        `function` is `(task, node) -> float` at `node_order`, and `(task, nodes) -> {name: float}` at
+        `batch_node_order`. `vector(ask, nodes)` returns float64[k], or a float for one node. With `normalise`, `vector`
+        returns raw values that do not depend on the candidates and are cached as `reads` says; `normalise(ask, raw:
+        float64[k]) -> float64[k]` turns the raw values of the current candidates into scores. If `version` is given, a
+        cached answer is valid while `version(ask)` stays the same.
         """
         opening = self._opening(plugin)
         if opening is not None:
@@ -104,13 +105,13 @@ class Limit(NamedTuple):
 
 
 class Spares(NamedTuple):
-    """What a plugin that computes queue shares tells reclaim beside its vote.
+    """Callbacks with which a plugin that computes queue shares lets reclaim narrow its search for victims.
 
-    `could(queue, request)`: whether the queue can spare such a pod now, whoever asks. The answer depends only on the
-    queue's usage as long as `since` is the same object. `under(queue, task)`: the limit that holds the task back, if
-    any. `wants(queue)`: whether the queue may reclaim for any pod at all. `most(queue, request)`: the highest priority
-    of a job in the queue that could lose such a pod; None if priorities do not matter. `crowded(task)`: queues
-    and node rows where this task may take pods although `could` says no.
+    `could(queue, request)`: whether the queue can spare such a pod now, for any reclaimer. The answer depends only on
+    the queue's usage as long as `since` is the same object. `under(queue, task)`: the limit that holds the task back,
+    if any. `wants(queue)`: whether the queue may reclaim for any pod at all. `most(queue, request)`: the highest
+    priority of a job in the queue that could lose such a pod; None if priorities do not matter. `crowded(task)`: queues
+    and node rows where this task may evict pods although `could` says no.
     """
 
     could: Callable[[Queue, Request], object]
@@ -146,7 +147,7 @@ class VictimPolicyTraits(NamedTuple):
     judges_alike: bool = False  # it answers the same for preemptors of equal queue, priority and request
     is_final: bool = False  # if it allows no victim, later tiers are not asked
     could_lose: Callable[[Job], object] | None = None
-    """Whether a job could lose a pod now, whoever asks. A plugin that gives this never abstains."""
+    """Returns whether a job could lose a pod now, to any preemptor. A plugin that sets this never abstains."""
     losers: Callable[[], Iterable[Job]] | None = None  # a superset of those jobs when the session opens
     takes_back: TakesBack | None = None  # of a plugin that weighs queues
     vetoes: bool = False  # later tiers choose only among the victims that it allows
@@ -177,7 +178,7 @@ class Victims(Point[VictimFunction]):
         self._protectors: list[Callable[[Any, Sequence[Task]], Sequence[Task]]] = []
 
     def protect(self, plugin: Named, function: Callable[[Any, Sequence[Task]], Sequence[Task]]) -> None:
-        """`function(evictor, candidates)` returns those that may be put to the vote, whatever the plugin's tier."""
+        """Register `function(evictor, candidates)`, which returns the unprotected pods before any tier votes."""
         if self._opening(plugin) is not None:
             self._protectors.append(function)
 
@@ -189,7 +190,7 @@ class Victims(Point[VictimFunction]):
         *,
         traits: VictimPolicyTraits | None = None,
     ) -> None:
-        """Register a vote. `traits` says how the plugin votes; `manner` is an alias of it."""
+        """Register a function that votes on victims. `traits` describes how it votes; `manner` is an alias."""
         super().add(plugin, function)
         self._traits[plugin.name] = traits or manner
         all_traits = [self.traits(entry) for entry in self.registered]
@@ -226,7 +227,7 @@ class Victims(Point[VictimFunction]):
         return False
 
     def who_could_lose(self, jobs: Iterable[Job]) -> list[Job]:
-        """Return those of the jobs of which the plugins could allow a pod as a victim."""
+        """Return the jobs in `jobs` from which the plugins could allow a pod to be evicted."""
         found = [job for job in jobs if self.could_lose(job)]
         return found if any(all(any(map(could, found)) for could in tier) for tier in self._objectors) else []
 
@@ -294,7 +295,7 @@ class Union(Point[Callable[[Sequence["Task"]], Iterable["Task"]]]):
         self._protectors: list[Callable[[Sequence[Task]], Sequence[Task]]] = []
 
     def protect(self, plugin: Named, function: Callable[[Sequence[Task]], Sequence[Task]]) -> None:
-        """`function(victims)` returns those that may be evicted; it is asked last, whatever the plugin's tier."""
+        """Register `function(victims)`, which returns the pods that may be evicted. It runs after all tiers."""
         if self._opening(plugin) is not None:
             self._protectors.append(function)
 
@@ -302,7 +303,7 @@ class Union(Point[Callable[[Sequence["Task"]], Iterable["Task"]]]):
         return self.unprotected(self._named(tasks))
 
     def unprotected(self, victims: Sequence[Task]) -> list[Task]:
-        """Return those of the victims that no plugin protects."""
+        """Return the victims that no plugin protects."""
         for protector in self._protectors:
             victims = protector(victims)
         return list(victims)

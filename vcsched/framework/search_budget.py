@@ -1,12 +1,12 @@
-"""The budget of a session for searches that start no job, so that hopeless jobs do not hold up the others.
+"""Limits a session's work on searches that start no job, so that jobs that cannot start do not delay the others.
 
-Victim searches that fail, reservation plans, and the device searches inside both share it. It is counted in steps, so a
-replay is the same on every machine. A step is a tentative change of a node, a backtracking step of the device
+Failed victim searches, reservation plans, and the device searches inside both share the budget. It is counted in steps,
+so a replay is the same on every machine. A step is a tentative change of a node, a backtracking step of the device
 allocator, or other work that takes about as long.
 
-Searches take turns in rounds: once the budget is used up, the next session goes on with those that have not had their
-turn. Searches that have not failed recently have a budget of their own, so that a new job does not wait for a round.
-The queue that has used up that budget gets a third one until its burst of new jobs is over.
+Searches take turns in rounds: once the budget is used up, the next session continues with the searches that have not
+run. Searches that have not failed recently have a second budget, so that a new job does not wait for a round. The queue
+that has used up the second budget gets a third one until its burst of new jobs is over.
 """
 
 from __future__ import annotations
@@ -25,21 +25,21 @@ if TYPE_CHECKING:
 
 LEAST_STEPS: Final = 4_000.0
 STEPS_PER_S: Final = 1_000.0
-"""For each second between two sessions, so that a replay with a long period gets as far as the daemon."""
+"""Steps earned per second between sessions, so that a replay with a long period searches as much as the daemon."""
 RECENT_S: Final = 60.0
-"""How long after its last failure, and at least for a round, a search counts as repeated."""
+"""How long a search counts as repeated after its last failure. It does so for at least one round."""
 _NEW, _BURST, _REPEATED = range(3)
 
 
 def steps_taken(ssn: Session) -> int:
-    """Return a count of steps, whose increase is the cost of a search. It is 0 while caches are off, because the
-    searches that caches would spare must not change a decision."""
+    """Return a step counter; its increase during a search is the cost of that search. It is 0 while caches are off, so
+    that the extra searches made without caches do not change a decision."""
     state = ssn.cluster_state
     return state.room_log.position + ssn.search_budget.other_steps + EFFORT.steps if state.uses_caches else 0
 
 
 class SearchBudget:
-    """Lasts across sessions. Searches add the work that changes no node to `other_steps`."""
+    """The step budget for failed searches, kept across sessions. Work that changes no node goes in `other_steps`."""
 
     def __init__(self, least: float = LEAST_STEPS) -> None:
         self._least = self._steps = least
@@ -61,7 +61,7 @@ class SearchBudget:
         return self._is_unfinished or any(self._postponed) or bool(self._round)
 
     def begin(self, steady: float) -> None:
-        """Start a session, and a new round if the last one is complete."""
+        """Start a session with a full budget. Start a new round too if no repeated search was postponed."""
         self._steps = max(self._least, STEPS_PER_S * (steady - self._ended))
         self._round |= self._session
         if not self._postponed[_REPEATED] and self._round:  # a stream of new jobs must not prolong it
@@ -76,11 +76,11 @@ class SearchBudget:
         self._is_unfinished = False
 
     def end(self, steady: float) -> None:
-        """End a session. Its duration adds no steps, or a slow session would make the next one slower."""
+        """Record when a session ends. Only time between sessions earns steps, or a slow one would slow the next."""
         self._ended = steady
 
     def allows(self, search: Hashable, job: Job | None = None) -> bool:
-        """Return whether it is the turn of a search. `job` is given if it looks for that job's victims."""
+        """Return whether a search may run now, or must wait for a later session. Pass `job` for a victim search."""
         if search in self._round:
             return False
         queue = "" if job is None else job.queue_name
@@ -93,16 +93,16 @@ class SearchBudget:
         return False
 
     def allows_more(self, steps: int) -> bool:
-        """Return whether a search that can be resumed later may go on after so many steps. It may always begin."""
+        """Return whether a resumable search may continue after `steps` steps. It may always take its first step."""
         return not steps or self._spent[_NEW] + steps < self._steps or not self.put_off()
 
     def put_off(self) -> bool:
-        """Leave a search to a later session, unless the budget is unlimited. Returns whether it is left."""
+        """Postpone a search to a later session and return True, or return False if the budget is unlimited."""
         self._is_unfinished = self._least < inf
         return self._is_unfinished
 
     def failed(self, search: Hashable, steps: int, job: Job | None = None) -> None:
-        """Charge a search that has not placed its job. `job` is as in `allows`."""
+        """Charge the steps of a failed search to its budget. Pass `job` for a victim search."""
         if steps:
             queue = "" if job is None else job.queue_name
             self._session.add(search)

@@ -1,7 +1,7 @@
 """A session: one pass of the actions over the cluster state, with the plugins' functions registered.
 
-Opening costs what the plugins' `open` costs, closing what changed: nothing here loops over the cluster. No events are
-taken in during a session, so no snapshot is needed (docs/design.md#one-owner).
+Nothing here loops over the cluster: opening only calls the plugins' `open`, and closing handles only what changed. No
+events are applied during a session, so no snapshot is needed (docs/design.md#one-owner).
 """
 
 from __future__ import annotations
@@ -223,11 +223,9 @@ class Session(SessionAliases):
             self.search_budget.end(cache.steady())
 
     def let_go(self) -> None:
-        """Drop all attributes of a closed session, which breaks its reference cycles.
-
-        Plugins hold a session until the next one opens. By then it is too old for the young-generation collector, and a
-        cycle would stay in memory until the next full collection.
-        """
+        """Drop all attributes of a closed session, which breaks its reference cycles. Plugins hold a session until the
+        next one opens. By then it has left the young generation, so a cycle would stay until the next full
+        collection."""
         vars(self).clear()
 
     # ------------------------------------------------------------------ for actions
@@ -307,8 +305,7 @@ class Session(SessionAliases):
         return scores
 
     def nodes_of(self, hypernode: str) -> NodeSet:
-        """Return the nodes of a HyperNode. A name that the tree does not have stands for all nodes, as the root
-        does."""
+        """Return the nodes of a HyperNode, or all nodes for the root or an unknown name."""
         domain = self.topology.tree.by_name.get(hypernode) if hypernode != ROOT else None
         return ALL_NODES if domain is None else domain.nodes
 
@@ -325,7 +322,7 @@ class Session(SessionAliases):
         return Statement(self)
 
     def trial(self) -> Statement:
-        """Return an empty statement whose rollback is not reported on its pods."""
+        """Return an empty statement for a dry run. Its rollback does not record the attempted nodes on the pods."""
         return Statement(self, is_trial=True)
 
     def valid(self, job: Job) -> bool:
@@ -340,7 +337,7 @@ class Session(SessionAliases):
         return job.invalid is None
 
     def awaits_nodes(self, job: Job) -> bool:
-        """Return whether nothing may be evicted for a job, because an autoscaler may add its nodes."""
+        """Return whether a job must wait for an autoscaler to add nodes, instead of evicting pods."""
         return self.scale_ups is not None and not self.scale_ups.may_evict(job)
 
     def queue_less(self, a: Queue, b: Queue) -> bool:
@@ -369,7 +366,7 @@ class Session(SessionAliases):
         return annotations
 
     def committed(self, bound: Iterable[Task] = ()) -> None:
-        """Note that a decision was committed, which retries the jobs that are blocked until any change."""
+        """Record that a decision was committed, so that jobs that are blocked until any change are retried."""
         self.cluster_state.changes += 1
         assumed = self.assumed
         for task in bound:
@@ -384,7 +381,7 @@ class Session(SessionAliases):
 
     @property
     def attainable(self) -> FloatArray:
-        """`total`, with infinity for the resources that an autoscaler adds."""
+        """The cluster's total resources by column, with infinity for the resources that an autoscaler can add."""
         return self.cache.autoscaler.unbounded(self.total)
 
     @property
@@ -393,12 +390,11 @@ class Session(SessionAliases):
         return self.cluster_state.total("used")
 
     def admission_minimum(self, job: Job) -> Mapping[str, float]:
-        """What is reserved for an admitted job: its minimum without the requests of its gated pods (spec 05 §1.2)."""
+        """Return what is reserved for an admitted job: its minimum less its gated pods' requests (spec 05 §1.2)."""
         return admission_minimum(job, self.job_table)
 
     def set_condition(self, job: Job, kind: object, status: object, reason: object, message: object) -> None:
-        """Set a condition on the job's PodGroup. It is written when the session closes, if it differs from the current
-        one."""
+        """Set a condition on the job's PodGroup. It is written when the session closes, if it has changed."""
         self.conditions.add(job, str(kind), str(status), str(reason), printable(str(message)))
 
     def event(self, job: Job, kind: object, reason: object, message: object) -> None:
@@ -409,21 +405,21 @@ class Session(SessionAliases):
         )
 
     def report_holds(self, source: Callable[[], list[Hold]]) -> None:
-        """Report what a plugin withholds in this session, for reasons. `source` may be called after the session."""
+        """Register `source`, which lists a plugin's holds to explain why jobs wait. It may run after the session."""
         self.cache.withheld.report(source)
 
     def reconsider(self, job: Job) -> None:
-        """Note that a plugin's answers about a job have changed: unblock it, and invalidate what is cached about it."""
+        """Unblock a job and invalidate what is cached about it. Call this when a plugin's answers about it change."""
         self.accounting.touch(job)
         self.blocked_jobs.lift(job)
 
     def reconsider_nodes(self, rows: Iterable[int]) -> None:
-        """Note, in `open`, that a plugin's answers with `reads="node"` have changed for these rows. They are asked
-        again, and jobs that might now fit there are retried."""
+        """Invalidate the cached `reads="node"` answers for these node rows, and retry the jobs that might now fit
+        there. A plugin calls this in `open` when its answers have changed."""
         self.accounting.touch_nodes(rows)
 
     def wake_at(self, when: float) -> None:
-        """Try waiting jobs again at this unix time."""
+        """Try pending jobs again at the unix time `when`."""
         self.wake_in(when - self.now)
 
     def wake_in(self, wait_s: float) -> None:

@@ -1,7 +1,5 @@
-"""Members of `Session` under the names that earlier releases gave them.
-
-Plugins written against those releases keep working through these. New code uses the member that each one calls.
-"""
+"""Members of `Session` under the names that earlier releases gave them, so that older plugins keep working. New code
+uses the member that each alias calls."""
 
 from __future__ import annotations
 
@@ -39,7 +37,7 @@ _GIVEN_IF |= dict.fromkeys(("current", "exceeds", "is_reached", "is_within_capab
 
 
 def _callbacks(shares: Any) -> dict[str, Any]:
-    """Return the members of some `Shares` as optional callbacks: None stands for one that no plugin has given."""
+    """Return the methods of a `Shares` object by name, with None for each that no plugin provides."""
     given = {name: getattr(shares, name) if getattr(shares, flag) else None for name, flag in _GIVEN_IF.items()}
     return getattr(shares, "callbacks", given)
 

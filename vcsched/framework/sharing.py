@@ -1,4 +1,4 @@
-"""What plugins may use of the shared devices in the cluster state, which is `ssn.cluster.shared`."""
+"""The plugin API for shared devices. Their state is in `ssn.cluster.shared`."""
 
 from vcsched.cache.sharing.chooser import CardChoice, Need
 from vcsched.cache.sharing.ledger import SharedDevices

@@ -17,20 +17,16 @@ if TYPE_CHECKING:
 
 
 def task_signature(ssn: Session, task: Task) -> Hashable:
-    """Return a key that is equal for tasks of one job which fit the same nodes and may take the same victims.
-
-    The nominated node is not part of it: a node that takes a task without an eviction is found for any equal task.
-    """
+    """Return a key that is equal for tasks of one job which fit the same nodes and may evict the same victims. The
+    nominated node is left out, because a node that fits without an eviction is found for any equal task."""
     by_plugins = tuple([alike(task) for alike in ssn.allocatable.alike.values()])
     return ssn.search.shapes.of(task), task.priority, task.pod.spec.priority, task.never_preempts, by_plugins
 
 
 def job_signature(ssn: Session, job: Job) -> Hashable:
-    """Return a key that is equal for jobs that have the same standing, the same minimum and equal tasks.
-
-    A job with volumes or devices equals only itself, because the shapes of its tasks change with the claims while the
-    job does not.
-    """
+    """Return a key that is equal for jobs that have the same `standing`, the same minimum and equal tasks. A job with
+    volumes or devices equals only itself, because its tasks' shapes can change with the claims while the job does
+    not."""
     rights = standing(job)
     tasks = [] if rights is job else waiting_tasks(ssn, job)
     if rights is job or any(task.held and ssn.search.shapes.of(task).needs for task in tasks):
@@ -44,11 +40,8 @@ def job_signature(ssn: Session, job: Job) -> Hashable:
 
 
 def standing(job: Job) -> Hashable:
-    """Return the part of a job's signature that decides which victims it may take: its queue and priority.
-
-    A job that holds resources, or has gates, roles, sub-groups or anti-affinity to other groups, equals only
-    itself.
-    """
+    """Return the part of a job's signature that decides which victims it may evict, such as its queue and priority. A
+    job that holds resources, or has gates, roles, sub-groups or anti-affinity to other groups, equals only itself."""
     is_plain = not (job.role_minimum or job.policies or job.gated_count or job.partially_bound)
     is_plain = is_plain and (job.obj is None or job.obj.spec.topology_affinity is None)
     scale_up = None if job.scale_up is None else (job.scale_up.may_evict, job.scale_up.is_denied)
@@ -56,7 +49,7 @@ def standing(job: Job) -> Hashable:
 
 
 def signature_version(ssn: Session) -> Hashable:
-    """Return a value that changes when a task that has not changed may have another signature."""
+    """Return a version that changes whenever the signature of an unchanged task may have changed."""
     state = ssn.cluster_state
     tree = state.domains.version if ssn.topology.has_domains else 0
     return state.counters.version, tuple(ssn.allocatable.alike), tree, state.health.version()

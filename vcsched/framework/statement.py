@@ -44,7 +44,7 @@ class Ledgers:
         self.active: list[Ledger] = []
 
     def add(self, plugin: Plugin, ledger: Ledger) -> None:
-        """Let a ledger see every operation of this session."""
+        """Register a ledger, which is then told of every operation and undo in this session."""
         self.active.append(ledger)
 
 
@@ -73,11 +73,11 @@ class Statement:
         return self._do(Op(ALLOCATE, task, node), ALLOCATED)
 
     def pipeline(self, task: Task, node: Node, *, after_eviction: bool = False) -> str:
-        """Give a pending task resources that are being freed. Returns the same as `allocate`."""
+        """Give a pending task resources that are being freed. Return "", or the reason why a ledger refused."""
         return self._do(Op(PIPELINE, task, node, after_eviction=after_eviction), PIPELINED)
 
     def evict(self, task: Task, reason: str) -> None:
-        """Take a running or bound task off its node; until the session ends, filters do not see it."""
+        """Tentatively evict a running or bound task. Filters do not see it on its node until the session ends."""
         self._do(Op(EVICT, task, task.node, reason=reason), RELEASING)
 
     def spare(self, task: Task) -> None:
@@ -127,11 +127,11 @@ class Statement:
     # ------------------------------------------------------------------ undoing
 
     def mark(self) -> int:
-        """Return a position to which `rollback` can return."""
+        """Return the current position in the statement, to pass to `rollback` or `plan` later."""
         return len(self.ops)
 
     def rollback(self, mark: int = 0) -> None:
-        """Undo everything after the mark, last first. Except in a trial, each task remembers the node it had."""
+        """Undo the operations after `mark`, last first. Except in a trial, store each placement in `Task.attempt`."""
         while len(self.ops) > mark:
             op = self.ops.pop()
             if op.kind != EVICT and not self._is_trial:
@@ -169,7 +169,7 @@ class Statement:
         return plan
 
     def replay(self, plan: Plan) -> str:
-        """Repeat all operations of a plan or none. Returns "" or why not."""
+        """Apply all operations of a plan, or none if a ledger refuses one. Return "", or the ledger's reason."""
         mark = self.mark()
         status = {ALLOCATE: ALLOCATED, PIPELINE: PIPELINED, EVICT: RELEASING}
         for planned in plan:
@@ -213,7 +213,7 @@ class Statement:
         self.ops = []
 
     def _work_lost(self) -> dict[str, str]:
-        """Return by job key the work that the victims lose, as a text."""
+        """Return, by job key, a text that says how much work the victims of this statement lose."""
         victims: dict[str, list[Task]] = {}
         for op in self.ops if not self._ssn.compat.whole_texts else ():
             if op.kind == EVICT:
@@ -255,7 +255,7 @@ def dismiss_expected(ssn: Session) -> None:
 
 
 def is_undone_at_close(op: Op) -> bool:
-    """Return whether an operation ends with the session: an open one, or any pipelining."""
+    """Return whether an operation is undone when the session closes: it is uncommitted, or a pipelining."""
     return op.state == OPEN or (op.state == COMMITTED and op.kind == PIPELINE)
 
 

@@ -55,7 +55,7 @@ class VictimQueueOrder(Point[Callable[["Queue", "Queue", "Queue"], int]]):
 
 
 def first_to_last(points: Points, preemptor: Task, victims: Collection[Task]) -> list[Task] | None:
-    """Return the victims in their current eviction order, or None if sorting cannot find it."""
+    """Return the victims sorted in eviction order, or None if only pairwise comparison can order them."""
     home = preemptor.job.queue if preemptor.job is not None else None
     job_key, task_key = points.job_order.sort_key(), points.task_order.sort_key()
     if home is None or job_key is None or task_key is None:
@@ -110,8 +110,8 @@ def _queues_in_order(points: Points, home: Queue, queues: list[Queue]) -> list[Q
 
 
 def one_after_the_other(points: Points, preemptor: Task, victims: Sequence[Task]) -> Iterator[Task]:
-    """Yield the victims in Volcano's heap order, which takes the evictions between two steps into account. The heap is
-    built only if more than the first victim is needed."""
+    """Yield the victims in Volcano's heap order, which reflects the evictions that the caller makes between items. The
+    heap is built only if more than the first victim is needed."""
     less = orders.victim_less(points, preemptor)
     ordered = first_to_last(points, preemptor, victims) if len(victims) > 1 else None
     if ordered is None:

@@ -1,7 +1,7 @@
-"""The admitted jobs whose minimum is kept from others, and the time limit on that.
+"""Tracks the admitted jobs whose minimum resources are reserved, so that other jobs cannot be admitted on them.
 
-A job whose pods are not created in time is passed over, as is one that is backing off for long. This holds for every
-plugin that counts admitted minima, so it does not depend on which of them are configured.
+A job is passed over, and its minimum is no longer reserved, if its pods are not created in time or it has a long
+back-off. This applies to every plugin that counts admitted minima, whichever of them are configured.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ _LONG_PAUSE_S: Final = 60.0  # the longest back-off after refused binds
 
 
 class _Expected(NamedTuple):
-    """The deadline for a job's missing pods. `uid` tells the job from one that is recreated under its name."""
+    """The deadline for a job's missing pods. `uid` distinguishes the job from a later one with the same name."""
 
     uid: str
     until: float
@@ -37,7 +37,7 @@ class AdmittedJobs:
         self._expected: dict[str, _Expected] = {}  # by job key, the earliest first
 
     def update(self, ssn: Session) -> None:
-        """Read the jobs that changed, and pass over those whose time is up. Called when a session closes."""
+        """Update `holding` when a session closes. Pass over jobs with overdue pods or a long back-off."""
         expected = self._expected
         for key in ssn.cluster_state.departed:
             self.holding.pop(key, None)
@@ -66,7 +66,7 @@ class AdmittedJobs:
         ssn.cache.withheld.report(partial(self._holds, ssn.now - ssn.steady))
 
     def _holds(self, clock_offset_s: float) -> list[Hold]:
-        """Return the minima that are kept from others, the oldest first."""
+        """Return a `Hold` for each admitted job whose minimum is reserved, the oldest first."""
         return [
             Hold(job, "which is admitted and lacks pods", self._expected[key].until + clock_offset_s)
             if key in self._expected
@@ -76,12 +76,12 @@ class AdmittedJobs:
 
 
 def holds_minimum(ssn: Session, job: Job) -> bool:
-    """Return whether a job's minimum is kept from others although the job has not started."""
+    """Return whether a job is admitted but not started, and its minimum resources are still reserved for it."""
     if job.phase != "Inqueue" or not job.min_resources or job.queue is None:
         return False
     return not job.has_started() and job.key not in ssn.cluster_state.passed_over
 
 
 def lacks_pods(job: Job) -> bool:
-    """Return whether pods are missing for one of a gang's minima: of pods, of roles or of sub-groups."""
+    """Return whether a job has too few pods for its `minMember`, or for the minimum of a role or sub-group."""
     return readiness.valid(job.counts) < job.min_available or not (job.roles_valid() and job.groups_reach("exists"))

@@ -15,14 +15,14 @@ if TYPE_CHECKING:
 
 
 def borrows(ssn: Session, job: Job) -> bool:
-    """Return whether a job's next turn would take its queue beyond its share."""
+    """Return whether borrowing is enabled and a job's next admission or pods would exceed its queue's share."""
     shares = ssn.queue_shares
     return shares.allow_borrowing and job.queue is not None and shares.exceeds(job.queue, next_amounts(ssn.space, job))
 
 
 def is_own(ssn: Session, queue: Queue, wanted: dict[int, float], *, are_held: bool = False) -> bool:
-    """Return whether a queue stays within its own share of the main resource with these amounts, which it may hold
-    already. Idle queues do not enlarge that share. Without shares everything is a queue's own."""
+    """Return whether a queue stays within its own share of the main resource if it gets `wanted`. `are_held` means that
+    its usage already includes `wanted`. Idle queues do not enlarge an own share. True if there are no shares."""
     if not ssn.queue_shares.exist:
         return True
     own = ssn.queue_shares.own()[:, queue.row].tolist()
@@ -40,6 +40,6 @@ def heeds_groups(ssn: Session) -> bool:
 
 
 def end_turn(ssn: Session, borrower: Queue) -> None:
-    """Put a queue that has just borrowed, and its ancestors, behind the queues that are otherwise equal to them."""
+    """Move a queue that has just borrowed, and its ancestors, behind their ties in the queue order."""
     for queue in with_named_parents(borrower, ssn.queues):
         queue.borrowed_at = ssn.cluster_state.changes

@@ -1,7 +1,7 @@
-"""Keeps a pod off the nodes on which its devices would take more than its queue's limit leaves.
+"""Keeps a pod off the nodes on which its devices would take its queue over its limit.
 
-A queue's limit is checked against the least that a pending pod can take. What it does take may depend on the node, as
-with all devices of a node or a percentage of a card.
+The queue's own check uses the least that a pending pod can be charged. The actual charge may depend on the node, for
+example if the pod asks for all devices of a node or a percentage of a card.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ class ChargeFilter:
     _ssn: Session
 
     def register(self, plugin: Plugin, ssn: Session) -> None:
-        """Add the filter to a session, unless no pod's charge has ever varied."""
+        """Add the filter to a session, if the device charge of any pod has ever depended on the node."""
         self._ssn = ssn
         if ssn.cluster_state.held.varies:
             ssn.predicate.add(plugin, vector=self.refuse, reads="job", applies=self.applies, version=self.version)

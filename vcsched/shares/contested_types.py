@@ -1,4 +1,4 @@
-"""In which columns a queue must exceed its share to lose a pod to a job that wants the same devices."""
+"""Decides which GPU types or devices a queue must hold in excess of its share before reclaim may evict its pods."""
 
 from __future__ import annotations
 
@@ -15,14 +15,14 @@ if TYPE_CHECKING:
 
 
 class ContestedTypes:
-    """Compares requests in one session, and caches their main resources until it ends."""
+    """Compares the device requests of reclaimers and victims. Caches each request's `main` amounts for one session."""
 
     def __init__(self, ssn: Session) -> None:
         self.columns, self._names, self._queues = ssn.type_columns, ssn.space.names, ssn.queue_table
         self._main: dict[Request, dict[int, float]] = {}
 
     def main(self, request: Request) -> dict[int, float]:
-        """Return the pending pod's amounts that decide reclaim: its GPUs, or else its other devices, or else all."""
+        """Return the amounts of a request that decide reclaim: its GPUs, or else its other devices, or else all."""
         found = self._main.get(request)
         if found is None:
             found = self._main[request] = self.columns.main(total_of([request.as_pending()]))
@@ -36,9 +36,12 @@ class ContestedTypes:
         return [column for column in found if "/" in names[column] and victim.get(names[column])]
 
     def remaining(self, reclaimer: Task, victim: Request, headroom: Callable[[int], float]) -> list[int]:
-        """Return the victim's GPU types that a reclaimer which accepts several may reclaim as if it had named them:
-        all, if its queue's `headroom` for another type is too small for its gang, or else those that a guarantee
-        covers."""
+        """Return the columns of the victim's GPU types that a reclaimer may treat as if it had requested them by name.
+
+        The reclaimer accepts several types. All that the victim holds qualify if the `headroom` of the reclaimer's
+        queue for another accepted type is too small for its gang. Otherwise only types qualify for which the queue's
+        guarantee covers the gang.
+        """
         types, names = reclaimer.request.types, self._names
         if types is None:
             return []
@@ -55,20 +58,22 @@ class ContestedTypes:
         return cells.charged[column][queue.row] + still_needed(task).get(self.columns.base_of(column), 0.0) <= guarantee
 
     def gives_way(self, victim: Request, column: int, is_over: Callable[[int], bool]) -> bool:
-        """Return whether a victim's queue exceeds its share (`is_over`) of `column`, so that the pod may be reclaimed.
-        A victim that accepts fewer GPU types needs an excess of those too, or it would reclaim its place back."""
+        """Return whether a victim may be reclaimed because its queue exceeds its share (`is_over`) of `column`. If the
+        victim accepts fewer GPU types, its queue must exceed its share of these too, or it would reclaim in return."""
         columns, base = self.columns, self.columns.base_of(column)
         own = [each for each in self.main(victim) if columns.base_of(each) == base]
         return is_over(column) and all(columns.members(column) <= columns.members(c) or is_over(c) for c in own)
 
     def has_own_type(self, victim: Request, column: int, is_over: Callable[[int], bool]) -> bool:
-        """Return whether the victim's queue exceeds its share of a GPU type in `column`, but not of the victim's."""
+        """Return whether the victim's queue exceeds its share (`is_over`) of some GPU type that `column` counts, but
+        not of the type that the victim holds."""
         types = self.columns.members(column)
         held = [each for each in types if victim.get(self._names[each])]
         return bool(held) and not any(map(is_over, held)) and any(map(is_over, types))
 
     def wins(self, reclaimer: Task, victim: Request, column: int, owed: float, is_over: Callable[[int], bool]) -> bool:
-        """Return whether `gives_way` holds, and the reclaimer's gang needs no more of the resource than `owed`."""
+        """Return whether a reclaimer may evict a victim for the GPU type in `column`: `gives_way` allows it, and the
+        reclaimer's gang needs at most `owed`, the amount that its queue may still reclaim."""
         if not self.gives_way(victim, column, is_over):
             return False
         return still_needed(reclaimer).get(self.columns.base_of(column), 0.0) <= owed

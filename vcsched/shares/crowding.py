@@ -1,8 +1,8 @@
-"""Which queues hold more than their part of the CPUs or memory of a pool of nodes that a reclaimer needs.
+"""Finds the queues that hold more than their part of the CPUs or memory in a node pool that a reclaimer needs.
 
-Shares of the whole cluster do not show that while other nodes have CPUs left. A pool is the nodes of a GPU type, or
-those that a job without devices selects. The queues that use a pool divide it by weight. A reclaimer must stay within
-its part of both resources, so it cannot lose by the same rule.
+Cluster-wide shares miss this while other nodes have free CPUs. A pool is the nodes of a GPU type, or the nodes that a
+job without devices selects. The queues that use a pool divide it by weight. A reclaimer must stay within its part of
+both CPUs and memory, so that this rule cannot evict it in turn.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ _MAX_AGE_S: Final = 60.0  # of a `_Pool`, because `room_log` does not show that 
 
 
 class _Pool:
-    """The CPUs and memory of some `nodes`, and what each queue holds of them. Pods are read on demand."""
+    """The CPUs and memory of a pool of `nodes`, and how much of them each queue holds. Pods are read on demand."""
 
     def __init__(self, ssn: Session, nodes: BoolArray, gpu_type: int | None) -> None:
         self.nodes, self.gpu_type = nodes, gpu_type
@@ -43,7 +43,7 @@ class _Pool:
         self._position: int | None = None
 
     def excess(self, ssn: Session, weights: FloatArray, home: Queue, wanted: dict[int, float]) -> FloatArray:
-        """Return what queues hold beyond their parts, by resource and queue row, if `home` gets these amounts too."""
+        """Return each queue's usage minus its part of the pool, by resource and row, if `home` also got `wanted`."""
         self._update(ssn)
         held = self._held[:, :_NO_QUEUE].copy()
         held[:, home.row] += [wanted.get(each, 0.0) for each in _RESOURCES]
@@ -75,11 +75,9 @@ class _Pool:
 
 
 class Crowding:
-    """Finds the queues that crowd a pool. Pods are read only if a reclaimer finds idle GPUs without CPUs or memory
-    beside them, or selects full nodes.
-
-    Pools are cached by GPU type or node mask, until a node or queue changes and for at most `_MAX_AGE_S`.
-    """
+    """Finds the queues that hold more than their part of a node pool's CPUs or memory. It reads pods only if a
+    reclaimer finds idle GPUs on nodes that lack CPUs or memory, or selects full nodes. Pools are cached by GPU type or
+    node mask, until a node or queue changes and for at most `_MAX_AGE_S`."""
 
     _ssn: Session
     _weights: Callable[[int | None], FloatArray]
@@ -93,7 +91,7 @@ class Crowding:
         self._concerned: dict[Job, bool] = {}
 
     def begin(self, ssn: Session, weights: Callable[[int | None], FloatArray]) -> None:
-        """Start a session. `weights` returns the queues' weights by row in a GPU type's pool, or (None) any other."""
+        """Start a session. `weights(gpu_type)` returns queue weights by row; it gets None for any other pool."""
         state, compat = ssn.cluster_state, ssn.compat
         self._ssn, self._weights, self._short, self._concerned = ssn, weights, {}, {}
         follows_volcano = compat.shares_are_limits or compat.shares_count_all or not ssn.eviction_policy.protects
@@ -103,7 +101,7 @@ class Crowding:
             self._pools, self._version, self._until = {}, version, ssn.steady + _MAX_AGE_S
 
     def crowded(self, reclaimer: Task) -> list[tuple[Queue, set[int]]]:
-        """Return the queues that may lose pods to a reclaimer, each with the rows of those pods' nodes."""
+        """Return the queues that crowd a reclaimer out, each with the rows of the nodes where it may evict."""
         found: list[tuple[Queue, set[int]]] = []
         for pool, column, is_short in self._shortages(reclaimer):
             excess = self._claimable(reclaimer, dict(reclaimer.request.items), pool)
@@ -113,7 +111,7 @@ class Crowding:
         return found
 
     def concerns(self, job: Job) -> bool:
-        """Return False if no pod gives way to any pod of a job. The answer is cached for the session."""
+        """Return whether any pod of a job lacks CPUs or memory in a pool. The answer is cached for the session."""
         if job not in self._concerned:
             self._concerned[job] = any(self._shortages(task) for task in job.tasks.values())
         return self._concerned[job]
@@ -134,7 +132,7 @@ class Crowding:
         return False
 
     def in_place_of(self, reclaimer: Task, home: Queue, victim: Task) -> tuple[Request, list[float]]:
-        """Return the reclaimer's request on the victim's node, and what `home` would hold with its gang started."""
+        """Return the reclaimer's request on the victim's node, and its queue's usage once its gang has started."""
         types, needed, request = self._ssn.cluster_state.gpu_types, still_needed(reclaimer), reclaimer.request
         if request.types is not None:
             request = types.on_node(reclaimer, request, victim.node)
@@ -144,8 +142,8 @@ class Crowding:
         return request, held
 
     def _has_own_claim(self, reclaimer: Task, victim: Task, earlier: Sequence[Task], pool: _Pool, column: int) -> bool:
-        """Return whether the victim could reclaim its place in `pool` back: its job has devices, or it is confined to
-        another pool, which lacks some of these nodes and in which its queue is within its part."""
+        """Return whether the victim could reclaim from the reclaimer in return. It could if its job has devices, or if
+        it is confined to another pool that lacks some nodes of `pool` and in which its queue is within its part."""
         home, queue = _queue_of(reclaimer), _queue_of(victim)
         if home is None or queue is None or victim.job is None or has_devices(self._ssn, victim.job):
             return True
@@ -170,8 +168,8 @@ class Crowding:
     # ------------------------------------------------------------------ the pools of a pod
 
     def _shortages(self, task: Task) -> list[tuple[_Pool, int, BoolArray]]:
-        """Return a pool, a resource and the nodes that have too little of it for the task. The answer is cached for the
-        session, so that it does not change in the middle of a dry run."""
+        """Return (pool, resource column, mask of nodes) for each shortage of CPUs or memory that affects a task. The
+        answer is cached for the session, so that it does not change in the middle of a dry run."""
         if not self.is_on or (job := task.job) is None:
             return []
         request, selected, table = task.request.as_pending(), self._selected_by(task), self._ssn.node_table
@@ -189,7 +187,8 @@ class Crowding:
         return self._short[key]
 
     def _idle_gpus(self, request: Request) -> list[tuple[_Pool, FloatArray]]:
-        """Return the pools of the types with enough free GPUs for a pod, and those GPUs by node, in units of pods."""
+        """Return the pool of each GPU type that has enough free GPUs for a request, together with each node's free GPUs
+        divided by the number requested."""
         ssn, table, asked, found = self._ssn, self._ssn.node_table, dict(request.items), []
         for gpu_type in request.types.scope if request.types is not None else ():
             free, gpus = table.future[gpu_type, : table.n], asked.get(ssn.type_columns.base_of(gpu_type), 0.0)
@@ -200,7 +199,7 @@ class Crowding:
         return found
 
     def _selected_by(self, task: Task) -> _Pool | None:
-        """Return the pool to which a pod confines itself, unless its job has devices."""
+        """Return the pool of nodes to which a pod is confined; None if there is none or its job has devices."""
         if task.job is None or not _selects_nodes(task) or has_devices(self._ssn, task.job):
             return None
         usable = self._ssn.usable
@@ -213,18 +212,18 @@ class Crowding:
 
 
 def has_devices(ssn: Session, job: Job) -> bool:
-    """Return whether a pod of a job that has not ended requests a device."""
+    """Return whether any unfinished pod of a job requests a device."""
     requested = ssn.job_table.cells.requested
     return any("/" in name and requested[column][job.row] > 0 for column, name in enumerate(ssn.space.names))
 
 
 def may_have_pool(task: Task) -> bool:
-    """Return False if no queue can crowd a pod out, because it has neither GPU types nor a selection of nodes."""
+    """Return whether a pod requests typed GPUs or selects nodes. Otherwise no queue can crowd it out of a pool."""
     return task.request.types is not None or _selects_nodes(task)
 
 
 def _selects_nodes(task: Task) -> bool:
-    """Return whether a pod selects a pool. Named nodes are none, or any user could choose whose job to evict."""
+    """Return whether a pod selects a node pool. Naming nodes does not count, or users could pick their victims."""
     if task.request.types is not None or not (rule := rule_of(task.form)).restricts or rule.pinned is not None:
         return False
     required = [*rule.selector, *[part for term in rule.terms or () for part in term.labels]]

@@ -1,7 +1,5 @@
-"""Reserves a part of a queue's limit for charges, such as a shared claim, that its pods split with outside pods.
-
-The other pods may end first. The queue is then charged in full, and must still be within its limit.
-"""
+"""Reserves part of a queue's limit for charges, such as a shared claim, that it splits with pods of other queues. If
+those pods end first, the queue is charged in full and must still be within its limit."""
 
 from __future__ import annotations
 
@@ -22,8 +20,8 @@ if TYPE_CHECKING:
 def excess_by_divided_charges(
     ssn: Session, task: Task, owner: str, is_inside: Callable[[str], bool], held: Cells, limit: Cells
 ) -> Why | None:
-    """Return why the limit of the queue `owner` would not cover a pending pod after the other pods have ended, or None.
-    `is_inside` says whether the queue of a given name counts against that limit."""
+    """Return why a pending pod would exceed the limit of queue `owner` if that queue paid its shared charges in full,
+    or None. `is_inside(queue_name)` says whether a queue counts against the limit."""
     row = ssn.queues[owner].row
     for column, amount in task.request.items:
         most, name = limit[column][row], ssn.space.names[column]
@@ -36,8 +34,8 @@ def excess_by_divided_charges(
 
 
 def _paid_by_others(ssn: Session, task: Task, name: str, is_inside: Callable[[str], bool]) -> float:
-    """Return what pods outside the limit pay of charges split with pods inside it. Charges that `task` would join are
-    left out, because its own request includes them."""
+    """Return how much of a resource pods outside the limit pay for charges that they share with pods inside it. Charges
+    that `task` would join are left out, because its own request includes them."""
     jobs, rest = ssn.cluster_state.jobs, 0.0
     for charge in ssn.cluster_state.held.divided.values():
         if name in charge.amounts and task.uid not in charge.users:

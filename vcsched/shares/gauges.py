@@ -74,7 +74,7 @@ class QueueGauges:
                 self._overused[name] = is_overused
 
     def _changed(self, what: str, now: FloatArray, fresh: set[int]) -> list[int]:
-        """Return the rows of the queues that are `fresh`, or whose values in `now` (float64[any, rows]) are new."""
+        """Return the rows of the queues that are `fresh`, or whose values in `now` (float64[any, rows]) changed."""
         before = self._shown.get(what)
         self._shown[what] = now
         if before is None or before.shape != now.shape:

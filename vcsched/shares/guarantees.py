@@ -1,8 +1,8 @@
-"""Keeps unused guarantees free. Each queue's own limit spares them, but several queues together could take them.
+"""Keeps unused guarantees free. Each queue's own limit excludes them, but several queues together could take them.
 
 The rule is a limit that all queues share. A queue below its share therefore reclaims from the borrowers, and does not
-take the idle resources of a guarantee. If borrowers hold a part of a guarantee already, a job that evicts need not free
-that part: the owner reclaims it when it has a job.
+take the idle resources of a guarantee. If borrowers already hold part of a guarantee, a job that evicts need not free
+that part: the guaranteed queue reclaims it when it has a job.
 """
 
 from __future__ import annotations
@@ -44,10 +44,8 @@ class _Usage(NamedTuple):
 
 
 class Guarantees:
-    """What the guarantees of other queues leave to a queue. It outlives sessions, as its retry hints do.
-
-    `columns` are the resources of which some queue has a guarantee. If there are none, nothing has to be asked.
-    """
+    """Computes how much a queue may take without using the unused guarantees of other queues. It outlives sessions, as
+    its retry hints do. `columns` are the resources that have a guarantee; if it is empty, no check is needed."""
 
     _ssn: Session
     _reserved: ReservedIdle
@@ -65,19 +63,20 @@ class Guarantees:
         self._held: list[float] = []  # by column, what the preemptor's queue held
 
     def set_amounts(self, amounts: FloatArray) -> None:
-        """Set what is kept free, by resource and queue row."""
+        """Set the guaranteed amounts to keep free, by resource and queue row."""
         self._amounts = amounts
         self.columns = [column for column in np.flatnonzero(amounts.any(axis=1)).tolist() if column != PODS]
 
     def set_tree(
         self, levels: Sequence[tuple[IntArray, IntArray]], paths: Mapping[str, tuple[int, ...]], most: FloatArray
     ) -> None:
-        """Set the hierarchy: the rows of each level with those of their parents, top first, the rows from the root to
-        each queue, and the limits by resource and row. A guarantee is also kept within the limit of each ancestor."""
+        """Set the queue hierarchy, so that guarantees are also kept free within each ancestor's limit. `levels` has
+        (rows, parent rows), top first; `paths` the rows from the root to each queue; `most` the limits by resource and
+        row."""
         self._levels, self._paths, self._most = levels, paths, most
 
     def begin(self, ssn: Session) -> None:
-        """Start a session. Dedicated nodes count, because they may be where a guarantee is meant to be used."""
+        """Start a session. The total includes dedicated nodes, because a guarantee may be meant for use there."""
         self._ssn, self._reserved, self._usages = ssn, ReservedIdle(ssn), {}
         if self.columns:
             ssn.set_preemptor = self.set_preemptor
@@ -85,7 +84,7 @@ class Guarantees:
             self._total = ssn.cache.autoscaler.unbounded(total, but=ssn.cache.autoscaler.exhausted).tolist()
 
     def set_preemptor(self, job: Job | None) -> None:
-        """Record how much of the guarantees is lent out before a job evicts. None ends the job's search for victims."""
+        """Record how much of the guarantees is lent out when a job starts its victim search. None ends the search."""
         self._preemptor, self._lent = job, {}
         if job is not None and job.queue is not None:
             self._held = self._ssn.queue_table.charged[:, job.queue.row].tolist()
@@ -93,8 +92,8 @@ class Guarantees:
                 self._lent[column] = [max(0.0, -margin) for margin in self._margins(job.queue, column, _rank(job))]
 
     def is_exchange(self, queue: Queue, task: Task, limit: Cells) -> bool:
-        """Return whether a preempting or nominated task may start because it only takes what its victims held, even if
-        its queue is above the `limit` that others' guarantees leave it. The caller checks capabilities."""
+        """Return whether a preempting or nominated task only takes what its victims held. It may then start even if its
+        queue is above the `limit` that other queues' guarantees leave it. The caller checks capabilities."""
         if not self.columns or not (task.job is self._preemptor or nominated_node_name(task)):
             return False
         for column, amount in task.request.items:
@@ -106,11 +105,11 @@ class Guarantees:
         return True
 
     def short(self, queue: Queue, task: Task) -> list[tuple[int, float]]:
-        """Return the columns and amounts of a task's request that would take what others are guaranteed.
+        """Return the (column, amount) pairs of a task's request that would take other queues' unused guarantees.
 
-        A partially bound gang may be completed, and a nominated task takes what was freed for it.
-        A trial is not judged, because it may assume the end of only some pods, nor is a task that cannot start, so that
-        its reason comes from the nodes and autoscalers see it.
+        The list is empty for a partially bound gang, which may be completed, and for a nominated task, which takes what
+        was freed for it. It is empty in a trial, which may assume that only some pods end. It is also empty for a task
+        that can never start, so that the task's reason comes from the nodes and autoscalers see it.
         """
         job, ssn = task.job, self._ssn
         if not self.columns or job is None or ssn.open_trials or ssn.usable.is_unmet(queue, task):
@@ -121,7 +120,7 @@ class Guarantees:
         return [(c, n) for c, n in task.request.items if n > 0 and n > self._left(queue, c, _rank(job), evicts=evicts)]
 
     def hint(self, queue: Queue, task: Task) -> RetryHint | None:
-        """Return what has to become free for a task; None if no guarantee refuses it."""
+        """Return a retry hint that is met when enough is free for a task; None if no guarantee refuses the task."""
         short = self.short(queue, task)
         if not short or task.job is None:
             return None
@@ -129,12 +128,12 @@ class Guarantees:
         return RetryHint(partial(self._left, queue, column, rank), amount, ("guarantees", queue, column, rank))
 
     def under_limit(self, queue: Queue, task: Task) -> Limit | None:
-        """Return the shared limit if it refuses a task."""
+        """Return the limit on all queues together if unused guarantees refuse a task, otherwise None."""
         short = self.short(queue, task)
         return Limit(list(self._ssn.queues.values()), {column for column, _ in short}) if short else None
 
     def why(self, queue: Queue, job: Job) -> Why | None:
-        """Explain that a job needs what others are guaranteed and do not use; None if it does not."""
+        """Explain a refusal because a job needs other queues' unused guarantees; return None if it needs none."""
         ssn, needs, found = self._ssn, needs_of(job), []
         for column in self.columns:
             name, held = ssn.space.names[column], ssn.queue_table.cells.charged[column][queue.row]
@@ -150,7 +149,7 @@ class Guarantees:
         return guaranteed_away(queue.name, excess, needs, owners, besides)
 
     def _left(self, queue: Queue, column: int, rank: float, *, evicts: bool = False) -> float:
-        """Return how much more of a resource a queue may take; infinity if the others use their guarantees."""
+        """Return how much more of a resource a queue may take; infinity if no other queue has unused guarantees."""
         if column not in self.columns:
             return inf
         (_, _, unused, _, unused_count), path = self._usage(column), self._path(queue)

@@ -1,5 +1,5 @@
-"""How the `nodegroup` plugin bounds the demand of queues. This is read from the configuration, because the plugins that
-compute shares may open before it."""
+"""Computes how the `nodegroup` plugin limits the demand of queues. It reads the configuration instead of asking that
+plugin, because the plugins that compute shares may open first."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ Groups = frozenset[str | None]
 
 
 def allowed_groups(state: ClusterState, configuration: Configuration) -> dict[int, Groups]:
-    """Return the node groups of each queue by row; nothing if the plugin does not filter nodes."""
+    """Return, by queue row, the node groups that each queue may use; empty if `nodegroup` filters no nodes."""
     found: dict[int, Groups] = {}
     for entry in configuration.entries():
         if entry.name == "nodegroup" and entry.is_enabled("enablePredicate"):
@@ -48,8 +48,8 @@ def capacity_of_groups(state: ClusterState, allowed: dict[int, Groups]) -> Float
 
 
 def shared_groups(state: ClusterState, allowed: dict[int, Groups]) -> tuple[FloatArray, BoolArray]:
-    """Return the sets of node groups to which several queues are confined, subsets first: their sizes by set and
-    resource, and these queues by set and row. A resource that no node lists has the size of the whole cluster."""
+    """Return the sets of node groups to which several queues are confined, subsets first, as capacity[set, resource]
+    and is_confined[set, queue row]. A resource that no node lists has the size of the whole cluster."""
     sizes, totals, members = _sizes(state), [], []
     for groups in sorted(dict.fromkeys(allowed.values()), key=len):
         rows = [row for row, own in allowed.items() if own and own <= groups]

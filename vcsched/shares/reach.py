@@ -57,7 +57,7 @@ class Pool(NamedTuple):
 
 
 class ClosedNodes(NamedTuple):
-    """The rows that would take `slots` pods of a form if they were not set aside or `due` for maintenance."""
+    """The rows of the nodes that are `set_aside` or `due` for maintenance, and would otherwise fit `slots` pods."""
 
     set_aside: IntArray
     due: IntArray
@@ -65,8 +65,8 @@ class ClosedNodes(NamedTuple):
 
 
 class FormReach(NamedTuple):
-    """Where pods of one form could run. `slots` of them fit the `allowed` nodes when empty. `pools` are the tainted
-    pools among those. `is_confined` is set if affinity or node groups exclude an untainted node."""
+    """Where pods of one form could run. `slots` pods fit on the `allowed` nodes if these are empty. `pools` are the
+    tainted pools that fit a pod. `is_confined` is set if affinity or node groups exclude an untainted node."""
 
     slots: int
     pools: tuple[int, ...]
@@ -108,7 +108,7 @@ class NodePools:
         self._reach: WeakKeyDictionary[Form, dict[tuple[Groups | None, float], FormReach]] = WeakKeyDictionary()
 
     def reach(self, form: Form, groups: Groups | None, runs_into: float = -inf) -> FormReach:
-        """Return where pods of a form could run within some node groups, or with None in the whole cluster."""
+        """Return where pods of a form could run within the node groups `groups`; None means the whole cluster."""
         by_groups = self._reach.get(form)
         if by_groups is None:
             by_groups = self._reach[form] = {}
@@ -132,7 +132,7 @@ class NodePools:
         return np.where(self._open_to(form, groups, runs_into), np.minimum(slots, _MANY), 0.0)
 
     def selected(self, form: Form, groups: Groups | None) -> BoolArray:
-        """Return the nodes that a form's node affinity and some node groups select, whatever their taints are."""
+        """Return the mask of the nodes that match a form's node affinity and are in `groups`. Taints are ignored."""
         rule, selected = rule_of(form), self._alive.copy()
         if groups is not None:
             selected &= self._cluster_state.label(NODE_GROUP).select(slice(self._n)).where(groups.__contains__)
@@ -141,7 +141,7 @@ class NodePools:
         return selected
 
     def main_taint(self, form: Form, groups: Groups | None) -> Taint | None:
-        """Return the taint that costs pods of a form the most slots, or None. That of the control plane comes last."""
+        """Return the taint that denies a form the most pod slots, or None. The control-plane taint ranks last."""
         rows = np.flatnonzero(self.selected(form, groups) & ~self._allowed_for(form, groups))
         slots = np.minimum(slots_in(self._cluster_state.nodes.alloc[:, rows], form.request.items), _MANY)
         lost: dict[Taint, float] = {}
@@ -151,7 +151,7 @@ class NodePools:
         return max(lost, key=lambda taint: (taint.key != TAINT_CONTROL_PLANE, lost[taint])) if lost else None
 
     def down(self, form: Form | None, groups: Groups | None) -> IntArray:
-        """Return the rows that pods of a form, or any pods, cannot use only because they are cordoned or not ready."""
+        """Return the node rows that a form (None: any pod) cannot use only because they are cordoned or not ready."""
         tolerations = () if form is None else form.spec.tolerations
         is_down = np.array([_only_outage_excludes(taints, tolerations) for taints in self._taints])
         rows: IntArray = self.tainted[is_down[self.pool_of]]

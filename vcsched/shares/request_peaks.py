@@ -25,7 +25,7 @@ class RequestPeaks:
         self._lately: FloatArray = np.zeros((0, 0))
 
     def forget(self, jobs: list[Job], status: int = SUCCEEDED) -> None:
-        """Take the pods with this status out of the peaks, because they will not ask for resources again."""
+        """Subtract the jobs' pods that have this status from the peaks, because they will not request again."""
         if not jobs:
             return
         gone = np.zeros_like(self._lately)
@@ -39,7 +39,7 @@ class RequestPeaks:
         self._earlier, self._lately = self._earlier - gone, self._lately - gone
 
     def highest(self, now: float, requested: FloatArray) -> FloatArray:
-        """Record the current requests, and return the peak including them. `now` is a steady time."""
+        """Record the queues' current requests, and return their recent peaks. `now` is a monotonic time."""
         if now - self._since >= REMEMBERED_S or self._lately.shape != requested.shape:
             is_next = now - self._since < 2 * REMEMBERED_S and self._lately.shape == requested.shape
             self._earlier = self._lately if is_next else requested

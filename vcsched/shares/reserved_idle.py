@@ -1,8 +1,5 @@
-"""What is idle on reserved nodes, and needed by the jobs that reserve them.
-
-If that counted as a free guarantee, small jobs would fill all other nodes, and the guarantee would refuse the reserving
-jobs for ever.
-"""
+"""Sums the idle resources on reserved nodes that the reserving jobs need. If these counted as a free guarantee, small
+jobs would fill all other nodes, and the guarantee would refuse the reserving jobs for ever."""
 
 from __future__ import annotations
 

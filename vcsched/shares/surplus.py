@@ -22,12 +22,12 @@ if TYPE_CHECKING:
 class Surplus:
     """Decides in one session which queues may reclaim and which pods they may evict.
 
-    `terms` has the charged and deserved amounts by queue row and the tolerance, for each resource. `lasting` is the
+    `terms` has, for each resource, the charged and deserved amounts by queue row, and the tolerance. `lasting` is the
     amount up to which a queue may reclaim. `most` has the limits on what it may hold, now and once restarting pods are
     back. With `asked_for`, a pod is a victim only if it requests a resource of which its queue holds too much.
 
-    With `rivals`, a job that requests devices is judged by those alone. `contested` are the columns of which queues
-    request more than there is. `crowding` adds the pods that keep GPUs idle.
+    With `rivals`, only devices decide for a job that requests devices. `contested` are the columns in which requests
+    exceed capacity. `crowding` also allows victims whose CPUs or memory keep the reclaimer out of a node pool.
     """
 
     def __init__(
@@ -52,7 +52,7 @@ class Surplus:
         self._asked_for = asked_for
 
     def may_reclaim(self, queue: Queue, tasks: Sequence[Task]) -> bool:
-        """Return whether the queue is open and would stay within `lasting` with all these tasks."""
+        """Return whether a queue may reclaim for these tasks: it is open, and stays within `lasting` with them."""
         if not self.is_open(queue):
             return False
         wanted = total_of([task.request.as_pending() for task in tasks])
@@ -86,7 +86,8 @@ class Surplus:
         return victims, PERMIT
 
     def could_spare(self, queue: Queue, request: Request, *, more: float = 0.0) -> bool:
-        """Return whether some job could reclaim a pod with this request if the queue held `more` further such pods."""
+        """Return whether a pod with this request could be reclaimed from the queue, if the queue ran `more` additional
+        such pods."""
         held = [charged[queue.row] for charged in self._charged]
         for column, amount in request.items if more else ():
             held[column] += more * amount
@@ -108,8 +109,8 @@ class Surplus:
         return TakesBack(self.claims, self.owes, self.lacks)
 
     def claims(self, home: Queue, victim: Request) -> bool:
-        """Return whether `home` could reclaim a pod like `victim` back after losing it: the queue is open, and holds no
-        more than `lasting` of the resources that decide reclaim for the pod."""
+        """Return whether the queue `home` could reclaim in return after losing `victim`. It could if it is open and
+        holds at most its `lasting` share of the resources that decide reclaim for that pod."""
         if not self.is_open(home):
             return False
         judged = total_of([victim.as_pending()]) if self._rivals is None else self._rivals.main(victim)
@@ -123,7 +124,7 @@ class Surplus:
         return any(self._is_over(column, row, self._charged[column][row] + amount) for column, amount in main.items())
 
     def lacks(self, home: Queue, victim: Request) -> bool:
-        """Return whether losing the victim would leave a queue below its share of a resource of the victim's."""
+        """Return whether losing `victim` would leave its queue below its share of a resource that the pod requests."""
         for column, amount in victim.as_pending().items:
             left = self._charged[column][home.row] - amount
             if amount > 0 and column != PODS and self._lasting[column][home.row] - left >= self._terms[column][2]:
@@ -131,9 +132,8 @@ class Surplus:
         return False
 
     def _gives_way(self, reclaimer: Task, victim: Request, held: list[float], row: int) -> bool:
-        """Return whether the queue in this row loses a pod while it has `held`. If both pods want the same devices,
-        those devices decide. Another resource counts only if the devices are uncontested and the reclaimer is owed
-        it."""
+        """Return whether the reclaimer may evict `victim` from the queue in `row`, whose usage is `held`. Devices that
+        both pods want decide. Another resource counts only if they are uncontested and the reclaimer is owed it."""
         rivals = self._rivals
         common = [] if rivals is None else rivals.common(reclaimer.request, victim)
         if rivals is None or not common:
@@ -157,7 +157,7 @@ class Surplus:
         return any(is_over(c) and self._charged[c][home.row] < self._lasting[c][home.row] for c in others)
 
     def _crowds(self, reclaimer: Task, victim: Task, earlier: list[Task]) -> bool:
-        """Return whether `Crowding` lets the reclaimer evict a pod, and that pod could not then reclaim its place."""
+        """Return whether `Crowding` lets the reclaimer evict a pod, and that pod could not reclaim in return."""
         home = reclaimer.job.queue if reclaimer.job is not None else None
         if home is None or self._crowding is None or not self._crowding.gives_way(reclaimer, victim, earlier):
             return False
@@ -169,8 +169,8 @@ class Surplus:
         return held - deserved[row] >= least
 
     def _relieves(self, request: Request, held: list[float], row: int) -> bool:
-        """Return whether `held` exceeds what the queue in this row deserves of a requested resource, or without
-        `asked_for` of any resource."""
+        """Return whether the usage `held` exceeds what the queue in `row` deserves. With `asked_for`, only the
+        resources in `request` are compared."""
         if self._asked_for:
             columns = [column for column, amount in request.items if amount > 0 and column != PODS]
         else:

@@ -19,8 +19,8 @@ def usable_total(ssn: Session) -> FloatArray:
 
 
 def left_by_others(ssn: Session, held: list[float] | None = None) -> list[float]:
-    """Return by column what queues hold plus what is free and usable; with `othersHoldNothing` the usable total.
-    `held` is what all queues hold together, if the caller knows it."""
+    """Return, by column, what is left for queues after pods outside any queue: queue usage plus usable free resources.
+    With `othersHoldNothing`, return the usable total. `held` is the usage of all queues, if the caller has it."""
     total: list[float] = usable_total(ssn).tolist()
     if ssn.compat.others_hold_nothing:
         return total

@@ -30,13 +30,13 @@ OVER_TYPE_LIMIT: Final = (
 
 
 def type_rules(configuration: Configuration, limits: Limits) -> TypeRules:
-    """Return what decides under a configuration which types a pod can use."""
+    """Return the settings of a configuration that decide which GPU types a pod can use."""
     filters, is_on = filters_of(configuration), not configuration.compatibility.shares_count_all
     return TypeRules(is_on, filters.taints, filters.affinity, limits.are_enforced, limits.is_hierarchical)
 
 
 def unlimited_types(ssn: Session) -> list[int]:
-    """Return the columns of the types that no capability or guarantee names. Only their nodes limit them."""
+    """Return the columns of the GPU types that no capability or guarantee names. Only their nodes limit them."""
     typed, table = ssn.type_columns.typed, ssn.queue_table
     if not typed:
         return []
@@ -60,7 +60,7 @@ def refuse_types(
     refused: Callable[[Ask], tuple[str, ...]],
     applies: Callable[[Ask], bool] | None = None,
 ) -> None:
-    """Add a filter that keeps a pod off the nodes of the types that `refused` names. `reason` has the field `name`."""
+    """Add a filter that keeps a pod off nodes with the GPU types that `refused` names. `reason` takes `{name}`."""
 
     def refuse(ask: Ask, nodes: Nodes, verdict: Any) -> None:
         for name in refused(ask):
@@ -85,14 +85,14 @@ class TypeFilter:
     _allows: Callable[[Queue, Task], bool]
 
     def register(self, plugin: Plugin, ssn: Session, limits: FloatArray, allows: Callable[[Queue, Task], bool]) -> None:
-        """Add the filter to a session, if some type is limited. `limits` are by resource and queue row."""
+        """Add the filter to a session, if some GPU type is limited. `limits` are by resource and queue row."""
         self._ssn, self._limits, self._allows = ssn, limits, allows
         self._limited = ssn.type_columns.typed.keys() - unlimited_types(ssn)
         if self._limited:
             refuse_types(plugin, ssn, OVER_TYPE_LIMIT, self.refused, has_types)
 
     def admits(self, job: Job) -> bool:
-        """Return False, and record why, if a job's minimum alone exceeds a capability of its type."""
+        """Return False, and record why, if a job's minimum alone exceeds a queue's capability for its GPU type."""
         ssn = self._ssn
         if not self._limited or not job.min_types:
             return True
@@ -103,8 +103,8 @@ class TypeFilter:
         return False
 
     def refused(self, ask: Ask) -> tuple[str, ...]:
-        """Return the types that a pod may not take now. A trial assumes the end of pods, so there the gang only has to
-        fit the limit alone."""
+        """Return the GPU types that a pod may not take now because of its queue's limits. A trial assumes that other
+        pods end, so there only the gang's own usage counts against the limit."""
         ssn, task, types = self._ssn, ask.task, ask.task.request.types
         if types is None or ask.queue is None or ask.job is None or task.node is not None:
             return ()
@@ -124,7 +124,7 @@ class TypeFilter:
         return tuple(found)
 
     def _probe(self, task: Task, column: int, amount: float) -> Task:
-        """Return a stand-in pod that requests one GPU type. It stays nominated only if that node has the type."""
+        """Return a stand-in pod that requests one GPU type. It keeps its nominated node only if that has the type."""
         probe, node = stand_in(task, request_of({column: amount})), self._ssn.nodes.get(nominated_node_name(task))
         if node is None or not self._ssn.node_table.alloc[column, node.row]:
             probe.marked, probe.nominated = None, ""

@@ -90,7 +90,7 @@ class Usable:
         self.guarantee_scale: FloatArray = np.zeros(0)
 
     def refresh(self) -> None:
-        """Take in the changes since the last call. Further calls in the same session do nothing."""
+        """Update usable capacity and demand from the latest changes. Only the first call in a session does so."""
         state = self._cluster_state
         if self._touched is state.touched:
             return
@@ -174,15 +174,15 @@ class Usable:
         return queue.row in self._unmet_rows
 
     def is_unmet(self, queue: Queue, task: Task) -> bool:
-        """Return whether a pending task cannot start, however much becomes free."""
+        """Return whether a pending task could not start even if all resources became free."""
         demands = self._of_job.get(task.job_key)
         return demands is not None and any(
             each.form is task.form and each.row == queue.row and not each.can_be_met for each in demands
         )
 
     def beside_daemons(self, now_s: float) -> FloatArray:
-        """Return `left_by_daemons` by resource and node row. It reads all pods, and is cached for a minute or until
-        `pools` finds that a node has changed."""
+        """Return each node's allocatable amounts minus DaemonSet and static pods, by resource and node row. This reads
+        all pods, so it is cached for a minute or until `pools` finds that a node has changed."""
         if self._beside_daemons is None or self._beside_daemons[0] <= now_s:
             state = self._cluster_state
             left = np.zeros((state.space.width, state.nodes.n))
@@ -220,8 +220,8 @@ class Usable:
         return self._pools
 
     def _classify(self, job: Job, pools: NodePools) -> dict[Demand, int]:
-        """Count the pending pods of a job that cannot start, are confined to some nodes, or tolerate a taint. Under
-        a limit on pods, count all."""
+        """Count, by `Demand`, a job's pending pods that cannot start, are confined to some nodes, or tolerate a taint.
+        If the job's queue limits its number of pods, count all pending pods."""
         queue = job.queue
         if queue is None or not job.pending:
             return {}
@@ -244,12 +244,12 @@ class Usable:
         return found
 
     def _runs_into(self, job: Job) -> dict[Form, float]:
-        """Return the maintenance that the pending pods of each form run into. It is empty if none is planned."""
+        """Return, by form, the start of the last maintenance that a job's pending pods may run into, if any."""
         health = self._cluster_state.health
         return {task.form: health.runs_into(task) for task in job.pending.values()} if health.starts else {}
 
     def _is_held_back(self, job: Job) -> bool:
-        """Return whether a job's queue is closed to it, or has a limit below the minimum that the job needs."""
+        """Return whether a job cannot start in its queue: it is denied, or the queue is closed or too small for it."""
         queue, state = job.queue, self._cluster_state
         if queue is None or job.denial or job.is_over_protected_share or not queue.is_open(self._stateless_is_closed):
             return True
@@ -315,8 +315,8 @@ class Usable:
         self.unusable = np.where(pending > 0, unusable, self.out_of_service)
 
     def _scale_guarantees(self) -> None:
-        """Set `guarantee_scale`, so that all queues bear the loss of nodes in proportion. What is guaranteed beyond the
-        size of the whole cluster could never be had, and is not counted as lost."""
+        """Set `guarantee_scale`, which shrinks all guarantees in proportion when nodes are out of service. Guarantees
+        beyond the size of the whole cluster could never be met, and do not count as lost."""
         state = self._cluster_state
         table, total = state.queue_table, state.total("alloc")
         left = total - self.out_of_service
@@ -329,7 +329,7 @@ class Usable:
 
 
 def _beyond_largest(requests: list[tuple[float, int]], count: int) -> float:
-    """Sum (amount, number of pods) pairs without the `count` largest pods, as any pod may be the next to start."""
+    """Sum (amount, pods) pairs, omitting the `count` largest pods because any pod may be the next to start."""
     rest = 0.0
     for amount, pods in sorted(requests, reverse=True):
         rest += amount * max(0, pods - count)
@@ -338,7 +338,7 @@ def _beyond_largest(requests: list[tuple[float, int]], count: int) -> float:
 
 
 def _by_form(job: Job) -> tuple[_Counts, _Counts]:
-    """Count a job's pending pods by form: those that may be placed, and those that gates hold back."""
+    """Count a job's pending pods by form and request. Return the counts of placeable pods and of gated pods."""
     free: _Counts = {}
     held: _Counts = {}
     for task in job.pending.values():

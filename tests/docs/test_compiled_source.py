@@ -74,6 +74,20 @@ def test_no_default_is_an_ellipsis():
 
 
 @pytest.mark.slow
+def test_a_class_with_interpreted_subclasses_says_so():
+    """Otherwise the compiled wheel raises a TypeError when it creates an instance of the subclass."""
+    bases = set()
+    for path in set(SETUP["PACKAGE"].rglob("*.py")) - set(SETUP["compiled_modules"]()):
+        nodes = list(ast.walk(ast.parse(path.read_text())))
+        imported = {each.name for node in nodes if getattr(node, "module", None) in TREES for each in node.names}
+        bases |= imported & {name_of(base) for node in nodes if isinstance(node, ast.ClassDef) for base in node.bases}
+    allowing = "allow_interpreted_subclasses=True", "native_class=False", "Protocol"
+    closed = {node.name for _, node in CLASSES if not any(mark in heading(node) for mark in allowing)}
+    assert "Plugin" in bases
+    assert bases & closed == set()
+
+
+@pytest.mark.slow
 def test_a_weakly_referenced_class_says_so():
     """A compiled class supports weak references only with `@mypyc_attr(weakrefs=True)`."""
     weak = set()

@@ -80,6 +80,7 @@ class Ledger:
         """Clear the state at the end of a session; not called for lasting ledgers."""
 
 
+@mypyc_attr(allow_interpreted_subclasses=True)
 class SumLedger(Ledger):
     """A ledger of sums, to which `count` adds a placed task and from which it takes a victim."""
 

@@ -150,7 +150,7 @@ class NodeRequests:
         names = ssn.cluster_state.touched_queues if self._of_job else ()
         caps = [cap for cap in self._caps.values() if cap.granted or cap.denied] if names else []
         caps.sort(key=lambda cap: len(cap.limit.members))  # a queue's own comes before its parent's
-        return list({cap: None for name in names for cap in caps if name in cap.limit})
+        return list({cap: None for name in names for cap in caps if name in cap.limit.members})
 
     def _over(self, ssn: Session, job: Job | str) -> list[Cap]:
         return [self._caps.get(each) or self._caps.setdefault(each, Cap(each)) for each in ssn.limits.over(job)]

@@ -291,8 +291,9 @@ class Rules:
 
     def _capabilities_to_check(self, queue: Queue, task: Task) -> list[Capability]:
         names = (queue.name, ROOT) if self._ssn.scale_ups is None else (ROOT,)  # see `beside_under`
-        in_share = [each for each in self._ssn.limits.over(queue.name) if each.queue in names]
-        return [each for each in self._ssn.limits.over(task.job or queue.name) if each not in in_share]
+        # These are ids, because mypyc compiles `capability in list` to `capability.__contains__(list)`.
+        in_share = [id(each) for each in self._ssn.limits.over(queue.name) if each.queue in names]
+        return [each for each in self._ssn.limits.over(task.job or queue.name) if id(each) not in in_share]
 
     def _share_covers(self, queue: Queue, task: Task, asker: ReservationQuery) -> bool:
         """Return whether the queue and its parents could hold the task together with the reservations before it."""

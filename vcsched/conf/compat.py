@@ -335,7 +335,8 @@ class Compatibility:
         False,
         True,
         "The resourcequota plugin checks only the pods that a gang has yet to create, by the resource names and "
-        "scopes of Kubernetes. With `true`, it checks the whole minimum, compares names literally and ignores scopes.",
+        "scopes of Kubernetes, in any tier. With `true`, it checks the whole minimum, compares names literally, "
+        "ignores scopes, and can be overruled by an earlier tier.",
     )
     forgets_failures: bool = _switch(
         "forgetsFailures",

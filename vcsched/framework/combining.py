@@ -201,13 +201,23 @@ class Vote(Point[Callable[[T], int]], Generic[T]):
         super().__init__(turn, *switches)
         self._unblocking: set[str] = set()  # names of plugins
         self._on_shortage: set[str] = set()
+        self._limits: set[str] = set()
 
     def add(
-        self, plugin: Named, function: Callable[[T], int], *, unblocks: bool = False, on_shortage: bool = False
+        self,
+        plugin: Named,
+        function: Callable[[T], int],
+        *,
+        unblocks: bool = False,
+        on_shortage: bool = False,
+        is_limit: bool = False,
     ) -> None:
         """Register a function that votes PERMIT, ABSTAIN or REJECT. Set `unblocks` if the plugin itself unblocks a job
-        when it starts to permit it. Set `on_shortage` if it rejects for lack of resources that evictions could free."""
+        when it starts to permit it. Set `on_shortage` if it rejects for lack of resources that evictions could free,
+        and `is_limit` if no earlier tier may overrule its rejection."""
         super().add(plugin, function)
+        if is_limit:
+            self._limits.add(plugin.name)
         if on_shortage:
             self._on_shortage.add(plugin.name)
         if unblocks:
@@ -225,13 +235,17 @@ class Vote(Point[Callable[[T], int]], Generic[T]):
             each.plugin not in self._on_shortage and each.function(subject) < ABSTAIN for each in self.registered
         )
 
+    def within_limits(self, subject: T) -> bool:
+        """Return whether no plugin that is registered with `is_limit` rejects the subject."""
+        return not any(each.plugin in self._limits and each.function(subject) < ABSTAIN for each in self.registered)
+
     def __call__(self, subject: T) -> bool:
         permitted = False
         tier = -1
         for entry in self.registered:
             if entry.tier != tier:
                 if permitted:
-                    return True
+                    return not self._limits or self.within_limits(subject)
                 tier = entry.tier
             vote = entry.function(subject)
             if vote < ABSTAIN:

@@ -5,8 +5,8 @@ exist yet, and the same part of gangs that were admitted before counts as used. 
 the API server. A scope is judged by a pod of the gang or else by its PodGroup; where neither tells, the quota is left
 to the API server.
 
-With `quotaAsWritten`, the whole minimum is asked, names are compared as written, scopes are ignored, and only the
-admissions of the same session count.
+With `quotaAsWritten`, the whole minimum is asked, names are compared as written, scopes are ignored, only the
+admissions of the same session count, and an earlier tier can overrule the plugin.
 """
 
 from __future__ import annotations
@@ -62,7 +62,7 @@ class QuotaAdmission(Plugin):
         self._as_written = ssn.compat.quota_as_written
         self._promised: dict[tuple[str, str], _Promised] = {}  # by namespace and name of the quota
         self._is_counted = self._as_written  # whether `_promised` has the admissions of earlier sessions
-        ssn.job_enqueueable.add(self, self.vote)
+        ssn.job_enqueueable.add(self, self.vote, is_limit=not self._as_written)
         ssn.job_enqueued.add(self, self.admit)
         ssn.limited.add(self, self.limited)
 

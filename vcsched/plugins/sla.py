@@ -1,9 +1,9 @@
-"""sla: a job that has waited too long comes first, and passes limits of later plugins (spec 05 §11.2).
+"""sla: a job that has waited too long comes first, and is admitted despite later plugins (spec 05 §11.2).
 
 The waiting time is in the job's PodGroup, or else in the argument `sla-waiting-time`. After it, the plugin votes for
-admission and for keeping promised room; this overrules only plugins of later tiers. In any tier, an admitted
-job that has waited too long keeps its minimum from jobs that ask for admission, as long as the nodes could ever take
-it.
+admission and for keeping promised room; this overrules later tiers, except a ResourceQuota. In any tier, an
+admitted job that has waited too long keeps its minimum from jobs that ask for admission, as long as the nodes
+could ever take it.
 """
 
 from __future__ import annotations

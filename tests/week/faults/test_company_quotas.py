@@ -36,13 +36,7 @@ def test_a_gang_that_needs_its_whole_limit_is_not_passed_by_later_small_jobs(com
     assert cluster.starts(large, 70 * MINUTE), cluster.why(large)
 
 
-@pytest.mark.parametrize(
-    "conf",
-    [
-        faulty(PLAIN, id="plain", reason="the vote of reservation in the first tier overrules resourcequota"),
-        pytest.param(QUOTA_FIRST, id="resourcequota in the first tier"),
-    ],
-)
+@pytest.mark.parametrize("conf", [PLAIN, QUOTA_FIRST], ids=["plain", "resourcequota in the first tier"])
 def test_a_vcjob_beyond_its_quota_starts_or_waits_unadmitted_with_that_reason(company_of, conf):
     cluster = company_of(4, conf, a=32)
     cluster.add_quota("a", 16)

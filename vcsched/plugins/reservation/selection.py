@@ -301,11 +301,11 @@ class Selection:
 
 
 def _may_enter(ssn: Session, job: Job, queue: Queue) -> bool:
-    """Return whether the queue is open and its limits could hold the job's `minResources`."""
+    """Return whether the queue is open, its limits could hold the job's `minResources`, and quotas admit it now."""
     minimum = minimum_of(job)
     if not queue.is_open(ssn.compat.stateless_queue_closed) or any(name not in ssn.space.index for name in minimum):
         return False
-    return ssn.limits.could_ever_hold(job, by_column(ssn.space, minimum))
+    return ssn.limits.could_ever_hold(job, by_column(ssn.space, minimum)) and ssn.job_enqueueable.within_limits(job)
 
 
 def _is_stuck(job: Job) -> bool:

@@ -156,7 +156,8 @@ def _is_partial(ssn: Session, job: Job) -> bool:
     nodes are down that they may only be cut off from the control plane."""
     if not job.whole_with:
         return job.partially_bound and _has_too_few(job)
-    if job.partially_bound and (job.counts[BINDING] or not job.is_whole()):
+    has_shrunk = readiness.ready(job.counts) < job.whole_with < job.min_available  # after its minimum was raised
+    if has_shrunk or (job.partially_bound and (job.counts[BINDING] or not job.is_whole())):
         return readiness.holding(job.counts) > 0
     stranded = ssn.cache.stranded.running(job)
     if not stranded or ssn.cache.stranded.is_large_outage:

@@ -104,6 +104,7 @@ class BetweenQueues(VictimRules):
         self._limit_victims: dict[Hashable, LimitVictims] = {}
         self._own_types: OwnTypes | None = None
         self._avoids_cycles = ssn.eviction_policy.reclaim_spares
+        self.victims_compete = self._avoids_cycles and bool(ssn.reclaimable.spares)
         self._predictors = predictors(ssn) if self._avoids_cycles else []
         # Of the plugins that entitle a queue to reclaim; None for one that has to be asked about each task.
         self._shares = [ssn.reclaimable.traits(entry).spares for entry in ssn.preemptive.registered]

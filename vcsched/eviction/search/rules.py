@@ -33,6 +33,7 @@ class VictimRules:
         self.ssn = ssn
         self.action = action
         self.voters = voters
+        self.victims_compete = False  # whether one eviction can forbid another, as when both use up a queue's surplus
 
     def may_evict_for_all(self, job: Job, tasks: list[Task]) -> bool:
         """Return False if the job cannot get enough of these tasks to start, whatever is evicted."""

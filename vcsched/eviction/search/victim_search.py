@@ -12,7 +12,7 @@ For each pending task of a job:
 The evictions are committed only if the job then has all the tasks that it needs to start. The action supplies the
 victim filter and the cost order as `VictimRules`. For the gang actions, topologies and sub-groups, `whole_gangs`
 chooses the victims of all tasks together, from the same index and with the same filter, and asks the gang placer
-whether they suffice. It also takes over where the search fails for a gang whose pods differ or depend on each other.
+whether they suffice. It also takes over where the search fails and an early choice may have ruled out a later one.
 """
 
 from __future__ import annotations
@@ -160,7 +160,7 @@ class VictimSearch:
         if statement is None or self._conclude(statement, job):
             return
         is_intricate = not ssn.compat.first_choice_stands and job.min_available > 1 and order_matters(ssn, tasks)
-        if is_intricate or self._is_limited_by_node(tasks[0]):
+        if is_intricate or self.rules.victims_compete or self._is_limited_by_node(tasks[0]):
             self._for_whole_gang(job, tasks, signature)
         else:
             self._failed.add(ssn, signature)

@@ -74,10 +74,18 @@ class InDomain:
                 continue
             best = self._greedy(allowed)
             if len(allowed) <= FEW_OFFERS:
+                allowed = allowed if best is not None else list(filter(self._may_go_alone, allowed))
                 best = self._enumerated(allowed, slots, enumeration, best)
             if best is not None:
                 return best
         return None
+
+    def _may_go_alone(self, offer: Offer) -> bool:
+        """Return whether the plugins allow an offer as the first eviction. If not, they allow no set that has it."""
+        statement = self._ssn.trial()
+        is_allowed = offer.evict(self._ctx, statement)
+        statement.rollback()
+        return is_allowed
 
     def _place(self) -> Statement | None:
         self._ssn.search_budget.other_steps += PLACEMENT_STEPS

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, ClassVar
 import numpy as np
 
 from vcsched.eviction.retry.idle_runs import IdleRuns
+from vcsched.eviction.retry.patience import let_reclaim_go_first, patient_jobs
 from vcsched.eviction.search.cost import loss_of
 from vcsched.eviction.search.preemptors import Preemptors, by_queue, pending_jobs
 from vcsched.eviction.search.reference import preempt_search
@@ -35,7 +36,8 @@ if TYPE_CHECKING:
     from vcsched.eviction.search.index import Bounds
     from vcsched.framework.rule_points import Victims
     from vcsched.framework.session import Session
-    from vcsched.model.job import Job
+    from vcsched.framework.statement import Statement
+    from vcsched.model.job import Deferral, Job
     from vcsched.model.task import Task
     from vcsched.search.rules import Ask
 
@@ -108,6 +110,7 @@ class BetweenJobs(VictimRules):
         super().__init__(ssn, action, voters)
         self._lower_jobs = lower_jobs
         self._limit_victims: dict[Hashable, LimitVictims] = {}
+        self._patient: dict[Job, Deferral] | None = None
 
     def may_evict_for(self, task: Task) -> bool:
         return not task.never_preempts
@@ -144,6 +147,11 @@ class BetweenJobs(VictimRules):
     def cost(self, ctx: PreemptionContext, eviction: Eviction) -> Cost:
         """At an equal loss, prefer to break no gang, and then the fewest victims."""
         return *loss_of(self.ssn, eviction.victims), eviction.breaks_a_gang, len(eviction.victims)
+
+    def deferral(self, job: Job, statement: Statement) -> Deferral | None:
+        if self._patient is None:
+            self._patient = patient_jobs(self.ssn)
+        return let_reclaim_go_first(self.ssn, job, statement, self._patient)
 
     def lower_bound(self, bounds: Bounds) -> list[FloatArray]:
         level, priority, work = bounds.level_of_several(), bounds.highest_priority(), bounds.work(self.ssn)

@@ -4,7 +4,7 @@ import pytest
 
 from tests.week.clock import HOUR, MINUTE
 from tests.week.company.scenario import gpus
-from tests.week.faults.marks import faulty, known_fault, require
+from tests.week.faults.marks import faulty, require
 
 pytestmark = pytest.mark.slow
 
@@ -16,7 +16,6 @@ def let_jobs_work(cluster, hours):
     cluster.period_s = period_s
 
 
-@known_fault("reclaim waits to spare 16 GPU-hours of the borrower, and preempt destroys 64 of the owner instead")
 def test_a_queue_below_its_share_does_not_preempt_its_own_long_job_while_reclaim_waits(company_of):
     cluster = company_of(2, a=12, b=4)
     long = cluster.submit("long", "a", gpus=4, priority="low")
@@ -32,7 +31,6 @@ def test_a_queue_below_its_share_does_not_preempt_its_own_long_job_while_reclaim
     assert long not in cluster.evicted, cluster.why(long)
 
 
-@known_fault("preempt frees a node for a job beyond its queue's share, and the waiting owner reclaims it at once")
 def test_no_job_is_preempted_for_one_that_a_waiting_owner_reclaims_at_its_start(company_of):
     cluster = company_of(3, a=16, b=8)
     for name in "big-0", "big-1":

@@ -2,19 +2,23 @@
 
 Within its own share, a queue waits until waiting has cost as much as the victims would lose. Beyond that share it
 destroys no work: it would lose the same resources when the idle queues return, so work would be lost twice.
+The wait also ends when `preempt` would defeat its purpose.
 """
 
 from __future__ import annotations
 
+from dataclasses import replace
 from math import inf
 from typing import TYPE_CHECKING, Final
 
 from vcsched.columns.journal import EVICT
 from vcsched.eviction.search.cost import loss_of
+from vcsched.eviction.victims.shares import share_lets_go
 from vcsched.model.job import Deferral
 from vcsched.model.waiting import messages
 from vcsched.model.waiting.words import time_text
 from vcsched.model.work import MINUTE_S, hours_lost, hours_text, min_runtime_s
+from vcsched.placement.fit import has_room
 from vcsched.queues.demand import main_resource, total_of
 from vcsched.shares.borrowing import is_own
 
@@ -57,7 +61,43 @@ def deferral_of(ssn: Session, job: Job, statement: Statement, patience_s: float)
     since = _waiting_since(ssn, queue, tasks[0])
     until = min(until, since + wait_s, since + patience_s)
     note = messages.PATIENT(work=work, time=time_text(since + patience_s, ssn.now))
-    return Deferral(ssn.now, until, note, since + patience_s) if until > ssn.now else None
+    return Deferral(ssn.now, until, note, since + patience_s, loss.work) if until > ssn.now else None
+
+
+def patient_jobs(ssn: Session) -> dict[Job, Deferral]:
+    """Return the jobs within their queues' own shares whose reclaims are deferred."""
+    jobs = ssn.cluster_state.pending_jobs().values() if ssn.configuration.reclaims else []
+    return {job: each for job in jobs if (each := job.deferral) is not None and each.spares and each.holds(ssn.now)}
+
+
+def let_reclaim_go_first(ssn: Session, job: Job, plan: Statement, patient: dict[Job, Deferral]) -> Deferral | None:
+    """End the wait of a reclaim that a job's preemption would defeat, and return a deferral until that reclaim has run.
+
+    The job's own reclaim is defeated if `plan` loses more work than it spares. That of another queue is defeated if
+    it would evict the job at its start, when the job has no work to lose. The plan is in effect.
+    """
+    lost = loss_of(ssn, [op.task for op in plan.ops if op.kind == EVICT]).work if job in patient else 0.0
+    for other, deferral in patient.items():
+        if (queue := other.queue) is not None and (
+            lost > deferral.spares if other is job else _takes(ssn, other, plan)
+        ):
+            queue.first_deferred = queue.first_deferred[0], 0.0
+            ssn.committed()
+            return replace(deferral, until=ssn.now)
+    return None
+
+
+def _takes(ssn: Session, owner: Job, plan: Statement) -> bool:
+    """Return whether a waiting job could start by reclaiming just the pods that a plan of another queue places."""
+    placed, task = [op for op in plan.ops if op.kind != EVICT], next(iter(owner.pending.values()), None)
+    new = placed[0].task
+    if task is None or new.job is None or (home := new.job.queue) is None or home is owner.queue:
+        return False
+    if min_runtime_s(new, ssn.queues) or not (new.preemptable and home.reclaimable and share_lets_go(ssn, task, new)):
+        return False
+    rows = ssn.search.openable(ssn.search.ask(task))
+    on_node = {op.node: [each.task for each in placed if each.node is op.node] for op in placed if op.node.row in rows}
+    return sum([has_room(ssn, task, node, pods) for node, pods in on_node.items()]) >= owner.missing_pods() > 0
 
 
 def _has_overtaken(ssn: Session, victim: Task, waiting: Task) -> bool:

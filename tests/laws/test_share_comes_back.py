@@ -10,7 +10,7 @@ from itertools import combinations
 import pytest
 
 from tests.laws.configurations import cluster, configuration, seeds_of
-from tests.scheduling.mixed import GPU
+from tests.scheduling.mixed import GPU, Mixed
 
 
 def fill(rng, world, nodes):
@@ -72,3 +72,15 @@ def check(seed):
 @seeds_of(30, 2000)
 def test_a_gang_of_exactly_its_share_starts_if_some_permitted_victims_make_room(seeds):
     assert sum(map(check, seeds)) > len(seeds) / 3
+
+
+def test_a_gang_is_reclaimed_where_a_smaller_victim_would_use_up_the_surplus():
+    world = Mixed(h100=2)
+    world.queue("a", weight=3)
+    world.queue("b", weight=1)
+    world.running("a-gang", on=["h100-0", "h100-1"], queue="a", min_member=2, cpu=1, requests={GPU: 5})
+    world.running("a-sweep", on=["h100-0", "h100-1"], queue="a", cpu=1, requests={GPU: 2})
+
+    world.submit("b-small", gpus=4)
+
+    assert (world.placed("b-small"), sorted(world.victims())) == (1, ["a-gang-0", "a-gang-1"])

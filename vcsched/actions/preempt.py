@@ -110,7 +110,7 @@ class BetweenJobs(VictimRules):
         super().__init__(ssn, action, voters)
         self._lower_jobs = lower_jobs
         self._limit_victims: dict[Hashable, LimitVictims] = {}
-        self._patient: dict[Job, Deferral] | None = None
+        self._patient: list[Job] | None = None
 
     def may_evict_for(self, task: Task) -> bool:
         return not task.never_preempts

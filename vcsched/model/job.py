@@ -34,13 +34,13 @@ Contribution = tuple[tuple[int, int, float], ...]
 @dataclass(frozen=True, slots=True)
 class Deferral:
     """Why a job does not evict yet, as found at the unix time `at`. It is tried again at `until`, and waits until
-    `latest` at most. `spares` is the work, as in `Loss`, for whose sake a job within its queue's share waits."""
+    `latest` at most. `_spares` is the work, as in `Loss`, for whose sake a job within its queue's share waits."""
 
     at: float
     until: float
     note: Why
     latest: float | None = None
-    spares: float = 0.0
+    _spares: float = 0.0
 
     @property
     def sentence(self) -> str:

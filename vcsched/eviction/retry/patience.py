@@ -7,7 +7,6 @@ The wait also ends when `preempt` would defeat its purpose.
 
 from __future__ import annotations
 
-from dataclasses import replace
 from math import inf
 from typing import TYPE_CHECKING, Final
 
@@ -64,27 +63,30 @@ def deferral_of(ssn: Session, job: Job, statement: Statement, patience_s: float)
     return Deferral(ssn.now, until, note, since + patience_s, loss.work) if until > ssn.now else None
 
 
-def patient_jobs(ssn: Session) -> dict[Job, Deferral]:
-    """Return the jobs within their queues' own shares whose reclaims are deferred."""
+def patient_jobs(ssn: Session) -> list[Job]:
+    """Return the jobs within their queues' own shares whose reclaims are deferred; of equal jobs, only one."""
     jobs = ssn.cluster_state.pending_jobs().values() if ssn.configuration.reclaims else []
-    return {job: each for job in jobs if (each := job.deferral) is not None and each.spares and each.holds(ssn.now)}
+    return list({id(job.deferral): job for job in jobs if _spared_work(ssn, job)}.values())
 
 
-def let_reclaim_go_first(ssn: Session, job: Job, plan: Statement, patient: dict[Job, Deferral]) -> Deferral | None:
-    """End the wait of a reclaim that a job's preemption would defeat, and return a deferral until that reclaim has run.
+def _spared_work(ssn: Session, job: Job) -> float:
+    return job.deferral._spares if job.deferral is not None and job.deferral.holds(ssn.now) else 0.0
+
+
+def let_reclaim_go_first(ssn: Session, job: Job, plan: Statement, patient: list[Job]) -> Deferral | None:
+    """End the wait of a reclaim that a job's preemption would defeat, and return a deferral for this session.
 
     The job's own reclaim is defeated if `plan` loses more work than it spares. That of another queue is defeated if
     it would evict the job at its start, when the job has no work to lose. The plan is in effect.
     """
-    lost = loss_of(ssn, [op.task for op in plan.ops if op.kind == EVICT]).work if job in patient else 0.0
-    for other, deferral in patient.items():
-        if (queue := other.queue) is not None and (
-            lost > deferral.spares if other is job else _takes(ssn, other, plan)
-        ):
-            queue.first_deferred = queue.first_deferred[0], 0.0
-            ssn.committed()
-            return replace(deferral, until=ssn.now)
-    return None
+    spared = _spared_work(ssn, job)
+    loses_more = spared > 0 and loss_of(ssn, [op.task for op in plan.ops if op.kind == EVICT]).work > spared
+    waiting = job if loses_more else next((owner for owner in patient if _takes(ssn, owner, plan)), None)
+    if waiting is None or waiting.queue is None or waiting.deferral is None:
+        return None
+    waiting.queue.first_deferred = waiting.queue.first_deferred[0], 0.0
+    ssn.committed()  # reclaim repeats a failed search only after a change
+    return Deferral(ssn.now, ssn.now, waiting.deferral.note)
 
 
 def _takes(ssn: Session, owner: Job, plan: Statement) -> bool:

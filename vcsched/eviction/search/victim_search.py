@@ -160,8 +160,8 @@ class VictimSearch:
         if statement is None or self._conclude(statement, job):
             return
         is_intricate = not ssn.compat.first_choice_stands and job.min_available > 1 and order_matters(ssn, tasks)
-        if is_intricate or self.rules.victims_compete or self._is_limited_by_node(tasks[0]):
-            self._for_whole_gang(job, tasks, signature)
+        if (is_thorough := is_intricate or self._is_limited_by_node(tasks[0])) or self.rules.victims_compete:
+            self._for_whole_gang(job, tasks, signature, is_brief=not is_thorough)
         else:
             self._failed.add(ssn, signature)
 
@@ -185,13 +185,13 @@ class VictimSearch:
         prefer_one_type(self.rules, job, statement)
         return statement
 
-    def _for_whole_gang(self, job: Job, tasks: list[Task], signature: Hashable) -> None:
+    def _for_whole_gang(self, job: Job, tasks: list[Task], signature: Hashable, *, is_brief: bool = False) -> None:
         planner = self._planner = self._planner or GangPlanner(self.rules)
         tasks = self.rules.evicting(job, [task for task in tasks if not task.best_effort])
         searched = self._searched.pop(job, set())
 
         def plan() -> Statement:
-            found = planner.plan(job, tasks, searched)
+            found = planner.plan(job, tasks, searched, is_brief=is_brief)
             prefer_one_type(self.rules, job, found)
             if found:
                 searched.clear()

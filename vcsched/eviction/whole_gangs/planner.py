@@ -104,12 +104,15 @@ class GangPlanner:
         self._budget = SESSION_BUDGET
         self.is_interrupted = False
 
-    def plan(self, job: Job, tasks: list[Task], searched: set[str], nodes: NodeSet = ALL_NODES) -> Statement:
+    def plan(
+        self, job: Job, tasks: list[Task], searched: set[str], nodes: NodeSet = ALL_NODES, *, is_brief: bool = False
+    ) -> Statement:
         """Evict for the job's minimum out of these pending tasks, and pipeline it. The statement is empty if no plan
-        is found. The widest domains whose names are in `searched` are left out, and those that fail are added."""
+        is found. The widest domains whose names are in `searched` are left out, and those that fail are added.
+        With `is_brief`, only the victims of the `SAMPLE` are considered."""
         ssn, statement = self._ssn, self._ssn.statement()
         self._job, self._searched, self._start, self._nodes = job, searched, steps_taken(ssn), nodes
-        self._has_begun = self.is_interrupted = False
+        self._has_begun, self.is_interrupted, self._is_brief = False, False, is_brief
         self._search = GangPlacer(ssn, AFTER_EVICTIONS).parts
         self._enumeration = Enumeration(budget := min(JOB_BUDGET, self._budget))
         layout, minimum = ssn.topology.layout(job) or ssn.topology.plain(job), pods_wanted(ssn, job)
@@ -213,6 +216,8 @@ class GangPlanner:
             keys += [index.least_work(ssn, rows, ctx.ask.request), priorities]
         order = np.lexsort(keys)
         plan = among(rows[order[:size]])
+        if self._is_brief:
+            return plan
         if len(rows) > size and (plan is None or index.priority(int(levels[order[size]])) < plan.cost.priority):
             plan = among(rows) or plan
         if plan is None and rival is None and len(rows) < len(prospects.rows):

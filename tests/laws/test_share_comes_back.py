@@ -74,6 +74,10 @@ def test_a_gang_of_exactly_its_share_starts_if_some_permitted_victims_make_room(
     assert sum(map(check, seeds)) > len(seeds) / 3
 
 
+def test_the_largest_victim_goes_last():
+    assert check(1000)  # one of 2 GPUs must go before one of 5
+
+
 def test_a_gang_is_reclaimed_where_a_smaller_victim_would_use_up_the_surplus():
     world = Mixed(h100=2)
     world.queue("a", weight=3)

@@ -174,8 +174,10 @@ class InDomain:
         return best
 
     def _dry_run(self, offers: list[Offer]) -> GangPlan | None:
+        """Try a set of victims. The largest goes last, because only the last may take a queue below its share."""
         statement = self._ssn.trial()
-        are_allowed = all(offer.evict(self._ctx, statement) for offer in offers)
+        ordered = sorted(offers, key=lambda offer: offer.size(self._ssn))
+        are_allowed = all(offer.evict(self._ctx, statement) for offer in ordered)
         return self._conclude(statement, self._place() if are_allowed else None)
 
     def _conclude(self, statement: Statement, placed: Statement | None) -> GangPlan | None:

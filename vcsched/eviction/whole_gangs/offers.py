@@ -8,9 +8,11 @@ from typing import TYPE_CHECKING
 from vcsched.eviction.search.cost import rounded, work_of
 from vcsched.eviction.victims import gangs
 from vcsched.model.status import EVICTABLE, HOLDING
+from vcsched.model.work import dominant_share
 
 if TYPE_CHECKING:
     from vcsched.eviction.victims.candidates import PreemptionContext
+    from vcsched.framework.session import Session
     from vcsched.framework.statement import Statement
     from vcsched.model.job import Job
     from vcsched.model.task import Request, Task
@@ -27,6 +29,10 @@ class Offer:
         self.is_whole = is_whole
         self.breaks = int(is_whole and job.is_whole())
         self.is_refused = False
+
+    def size(self, ssn: Session) -> float:
+        """Return the sum of the pods' dominant shares of the cluster."""
+        return sum([dominant_share(task.request, ssn.total.tolist(), ssn.space.index) for task in self.tasks])
 
     def evict(self, ctx: PreemptionContext, statement: Statement) -> bool:
         """Evict the pods if all rules allow it after the evictions so far. Otherwise change nothing."""

@@ -65,7 +65,8 @@ nav:
   - Detailed rules:
       - Gangs and workloads: docs/reference/gangs.md
       - Queues and GPU types: docs/reference/queues.md
-      - Admission and reservation: docs/reference/reservation.md
+      - Admission: docs/reference/admission.md
+      - Reservation: docs/reference/reservation.md
       - Evictions: docs/reference/eviction.md
       - Dependencies: docs/reference/dependencies.md
       - DRA devices: docs/reference/devices.md

@@ -16,7 +16,17 @@ from datetime import datetime
 
 from vcsched.controllers import kinds
 from vcsched.controllers.cluster import Cluster
-from vcsched.controllers.objects import Note, Obj, annotations_of, at, controller_of, labels_of, name_of, namespace_of
+from vcsched.controllers.objects import (
+    Note,
+    Obj,
+    annotations_of,
+    at,
+    controller_of,
+    labels_of,
+    name_of,
+    namespace_of,
+    seconds,
+)
 from vcsched.controllers.settings import Settings
 from vcsched.controllers.store import Index
 from vcsched.controllers.watches import Outlines, Reflection
@@ -27,6 +37,7 @@ from vcsched.kube.objects import Object
 from vcsched.kube.objects.kinds import Resource
 from vcsched.kube.workloads import deferred, status
 from vcsched.kube.workloads.kinds import JOB
+from vcsched.model.rules.quota import KEEPS_PLACE_S
 from vcsched.model.rules.quota_room import QuotaRoom, missing_pods
 
 FIRST_POD_S = 60.0
@@ -73,7 +84,8 @@ class DeferredJobs:
             self._room_changed(old, new)
 
     def _group_changed(self, old: Obj | None, new: Obj | None) -> None:
-        if self._jobs.store.objects and (group := new or old) and annotations_of(old) != annotations_of(new):
+        is_changed = annotations_of(old) != annotations_of(new) or _is_pending(old) != _is_pending(new)
+        if self._jobs.store.objects and (group := new or old) and is_changed:
             self._work.add(f"{namespace_of(group)}/{at(controller_of(group), 'name')}")
 
     async def _reconcile(self, key: str) -> None:
@@ -100,22 +112,30 @@ class DeferredJobs:
         jobs = [job async for job in listed if self._is_served(job)]
         quotas = await self._rules(kinds.RESOURCE_QUOTA, namespace)
         room = QuotaRoom(quotas, await self._rules(kinds.LIMIT_RANGE, namespace))
+        pending = [
+            each for each in self._groups.objects.values() if namespace_of(each) == namespace and _is_pending(each)
+        ]
+        oldest = min([seconds(each["metadata"]["creationTimestamp"]) for each in pending], default=math.inf)
         failure: Exception | None = None
         for job in sorted(jobs, key=_turn):
             try:
                 with self._reporting(job):
-                    await self._take_turn(job, room)
+                    await self._take_turn(job, room, oldest)
             except (ApiError, ValueError) as error:
                 failure = error
             await asyncio.sleep(0)  # a long line must not hold up the lease
         if failure is not None:
             raise failure
 
-    async def _take_turn(self, job: Obj, room: QuotaRoom) -> None:
+    async def _take_turn(self, job: Obj, room: QuotaRoom, oldest: float) -> None:
+        """Resume a Job if it fits. `oldest` is when the namespace's first PodGroup that is not admitted was created. If
+        that may keep its place, the scheduler decides who passes it, so a later Job needs to be admitted too."""
         if _promised_for_s(job) > 0:
             room.promise(job)
         elif deferred.is_deferred(job) and await self._is_due(job):
-            if obstacle := room.obstacle(job):
+            group = self._groups.get(f"{namespace_of(job)}/{deferred.group_name(job)}")
+            is_later = oldest < min(time.time() - KEEPS_PLACE_S, seconds(at(group, "metadata", "creationTimestamp")))
+            if (obstacle := room.obstacle(job)) or (is_later and _is_pending(group)):
                 await self._name_quota(job, obstacle)
                 return
             meta = deferred.RESUME["metadata"] | {"labels": {keys.AUTO_RESUME: deferred.RESUMED}}
@@ -176,6 +196,10 @@ class DeferredJobs:
         """Patch the version that was read, since its user may suspend the Job at this moment."""
         meta = patch["metadata"] | {"resourceVersion": job["metadata"]["resourceVersion"]}
         await self._cluster.patch(kinds.BATCH_JOB, job, patch | {"metadata": meta})
+
+
+def _is_pending(group: Obj | None) -> bool:
+    return group is not None and at(group, "status", "phase") in (None, "", "Pending")
 
 
 def _turn(job: Obj) -> tuple[bool, str, str]:

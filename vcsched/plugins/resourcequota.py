@@ -5,6 +5,8 @@ exist yet, and the same part of gangs that were admitted before counts as used. 
 the API server. A scope is judged by a pod of the gang or else by its PodGroup; where neither tells, the quota is left
 to the API server.
 
+The first refused job in job order keeps its place, so its minimum counts as used for the jobs behind it.
+
 With `quotaAsWritten`, the whole minimum is asked, names are compared as written, scopes are ignored, only the
 admissions of the same session count, and an earlier tier can overrule the plugin.
 """
@@ -14,11 +16,14 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Mapping
 from fractions import Fraction
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
+from vcsched.cache.gangs.job_states import awaits_resume, owner_of
+from vcsched.framework.orders import job_less, job_queue
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin
 from vcsched.kube.keys import CPU, MEMORY
 from vcsched.model.amounts import resources
+from vcsched.model.lengths import never_ends
 from vcsched.model.rules import quota as rules
 from vcsched.model.rules.quota import NONE, Amounts, Traits, read
 from vcsched.model.status import RELEASING, TERMINATED
@@ -29,13 +34,19 @@ from vcsched.queues.demand import Needs
 from vcsched.shares.admitted import holds_minimum, lacks_pods
 
 if TYPE_CHECKING:
+    from vcsched.conf.arguments import Arguments
     from vcsched.framework.session import Session
     from vcsched.kube.objects import Quantity, ResourceQuota
     from vcsched.model.job import Job
+    from vcsched.model.task import Task
+
+LASTING_S: Final = 86400.0
+"""The age from which a pod may never end, so that no quota is kept for a job that waits for it. Half of the job's wait
+counts instead if that is longer."""
 
 
 class Excess(NamedTuple):
-    """A resource of a quota of which too much is requested. `holder` is an admitted job for which a part is kept."""
+    """A resource of a quota of which too much is requested. `holder` is a job for which a part is kept."""
 
     name: str
     asked: Quantity
@@ -44,12 +55,11 @@ class Excess(NamedTuple):
     holder: Job | None = None
 
 
-class _Promised:
-    """What admitted jobs have yet to be charged by one quota, and the first such job for each of its entries."""
+class _Promised(NamedTuple):
+    """What other jobs have yet to be charged by one quota, and the first such job for each of its entries."""
 
-    def __init__(self) -> None:
-        self.amounts: Amounts = {}
-        self.holders: dict[str, Job] = {}
+    amounts: Amounts
+    holders: dict[str, Job]
 
 
 class QuotaAdmission(Plugin):
@@ -57,8 +67,15 @@ class QuotaAdmission(Plugin):
 
     _ssn: Session
 
+    def __init__(self, args: Arguments) -> None:
+        super().__init__(args)
+        self._refused: dict[str, Job] = {}  # by key, those for which the last vote found no room
+
     def open(self, ssn: Session) -> None:
         self._ssn = ssn
+        self._first: dict[tuple[str, str], Job | None] = {}  # in line, by namespace and name of the quota
+        for key in ssn.cluster.departed:
+            self._refused.pop(key, None)
         self._as_written = ssn.compat.quota_as_written
         self._promised: dict[tuple[str, str], _Promised] = {}  # by namespace and name of the quota
         self._is_counted = self._as_written  # whether `_promised` has the admissions of earlier sessions
@@ -69,9 +86,16 @@ class QuotaAdmission(Plugin):
     def vote(self, job: Job) -> int:
         """Whether every quota of the namespace has room for the job's minimum."""
         found = self._full(job)
+        ssn, was_refused = self._ssn, self._refused.pop(job.key, None) is job
+        if was_refused != (found is not None) and self._has_waited(job):
+            self._first.clear()
         if found is None:
             return PERMIT
-        self._ssn.refusals.of_amounts(job, None, _text(found[1]))
+        self._refused[job.key] = job
+        ssn.refusals.of_amounts(job, None, _text(found[1]))
+        if any(each.holder is not None and each.holder.pending_phase for each in found[1]):
+            ssn.retry_on(job, None)
+            ssn.retry_on(job, ssn.blocked_jobs.later())  # the pods that the holder waits for grow older
         return REJECT
 
     def limited(self, job: Job, needs: Needs) -> Why | None:
@@ -92,7 +116,7 @@ class QuotaAdmission(Plugin):
     def admit(self, job: Job) -> None:
         """From now on what the job has yet to be charged counts as used."""
         for name, quota in self._quotas(job):
-            promised = self._promised.setdefault((job.namespace, name), _Promised())
+            promised = self._promised.setdefault((job.namespace, name), _Promised({}, {}))
             asked = self._asked(job, quota)
             rules.add(promised.amounts, asked)
             for entry in () if self._as_written else asked:
@@ -111,9 +135,44 @@ class QuotaAdmission(Plugin):
     def _full(self, job: Job) -> tuple[str, list[Excess]] | None:
         """The first quota without room for the job's minimum, and what it lacks."""
         for name, quota in self._quotas(job):
-            if found := self._excesses(job, quota, self._promised.get((job.namespace, name)) or _Promised()):
+            promised = self._promised.get((job.namespace, name)) or _Promised({}, {})
+            found = self._excesses(job, quota, promised)
+            if not found and (first := self._first_in_line(job.namespace, quota)) and job_less(self._ssn, first, job):
+                kept = self._asked(first, quota)
+                found = self._excesses(
+                    job, quota, _Promised(rules.add(dict(kept), promised.amounts), dict.fromkeys(kept, first))
+                )
+            if found:
                 return name, found
         return None
+
+    def _has_waited(self, job: Job) -> bool:
+        return job.created <= self._ssn.now - rules.KEEPS_PLACE_S and not self._as_written
+
+    def _first_in_line(self, namespace: str, quota: ResourceQuota) -> Job | None:
+        """Return the first refused job that has waited long enough, and will get its part of a quota as pods end."""
+        ssn, key = self._ssn, (namespace, quota.metadata.name)
+        if key not in self._first:
+            line, self._first[key] = job_queue(ssn), None
+            for job in self._refused.values():
+                is_open = job.queue is not None and job.queue.is_open(ssn.compat.stateless_queue_closed)
+                if job.namespace == namespace and job.pending_phase and is_open and self._has_waited(job):
+                    line.push(job)
+            jobs = [job for job in ssn.jobs.values() if job.namespace == namespace] if line else []
+            while line and self._first[key] is None:
+                if self._will_fit(job := line.pop(), quota, jobs):
+                    self._first[key] = job
+        return self._first[key]
+
+    def _will_fit(self, job: Job, quota: ResourceQuota, others: list[Job]) -> bool:
+        """Return whether a job needs a quota, and fits it once the pods of other jobs that are likely to end have."""
+        now, asked = self._ssn.now, self._asked(job, quota)
+        since = now - max(LASTING_S, (now - job.created) / 2)
+        tasks = [task for other in others for task in other.tasks.values() if task.status not in TERMINATED]
+        freed = _usage([task for task in tasks if task.created > since and not never_ends(task)], quota)
+        hard, used = read(quota.status.hard), read(quota.status.used)
+        staying = {name: max(NONE, used.get(name, NONE) - freed.get(rules.charged_as(name), NONE)) for name in asked}
+        return bool(asked) and all(staying[name] + amount <= hard[name] for name, amount in asked.items())
 
     def _excesses(self, job: Job, quota: ResourceQuota, promised: _Promised) -> list[Excess]:
         listed, status = minimum_of(job), quota.status
@@ -137,17 +196,24 @@ class QuotaAdmission(Plugin):
             return {name: amount for name, amount in read(minimum_of(job)).items() if name in hard}
         if not lacks_pods(job) or not rules.applies(quota, _traits(job)):
             return {}
-        missing = _uncharged(job)
+        staying = [task for task in job.tasks.values() if task.status not in TERMINATED and task.status != RELEASING]
+        missing = rules.add({}, rules.minimum_usage(minimum_of(job), job.min_available), self._copies(job))
+        rules.add(missing, _usage(staying, quota), -1)
         return {name: amount for name in hard if (amount := missing.get(rules.charged_as(name), NONE)) > 0}
 
+    def _copies(self, job: Job) -> int:
+        """Return how often a job needs its minimum. The PodGroup of a deferred Job may state only one of its pods."""
+        owner = owner_of(self._ssn.cache, job) if awaits_resume(job) and job.min_available == 1 else None
+        return owner.size if owner and owner.summary and owner.summary.is_whole_gang else 1
 
-def _uncharged(job: Job) -> Amounts:
-    """The quota usage of the job's minimum, less that of its pods that exist and will stay."""
-    usage = rules.minimum_usage(minimum_of(job), job.min_available)
-    staying = [task for task in job.tasks.values() if task.status not in TERMINATED and task.status != RELEASING]
-    specs = {(task.form, task.role): task.pod.spec for task in staying}
-    for kind, pods in Counter((task.form, task.role) for task in staying).items():
-        rules.add(usage, rules.pod_usage(specs[kind]), -pods)
+
+def _usage(tasks: list[Task], quota: ResourceQuota) -> Amounts:
+    """What a quota charges for these pods."""
+    usage: Amounts = {}
+    specs = {(task.form, task.role): task.pod.spec for task in tasks}
+    for kind, pods in Counter((task.form, task.role) for task in tasks).items():
+        if rules.applies(quota, rules.traits_of(specs[kind])):
+            rules.add(usage, rules.pod_usage(specs[kind]), pods)
     return usage
 
 

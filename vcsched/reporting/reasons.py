@@ -14,6 +14,7 @@ from math import inf
 from typing import TYPE_CHECKING, Final
 
 from vcsched.cache.devices.reporting import about_devices
+from vcsched.cache.gangs.job_states import awaits_resume
 from vcsched.cache.volumes.reporting import about_claims, about_their_nodes
 from vcsched.model.amounts.resources import dearest_first
 from vcsched.model.job_names import kind_and_name
@@ -93,9 +94,10 @@ class Diagnoser:
             return why
         if refusal is not None and refusal.stage not in codes.OF_RESOURCES:
             return refusal
-        # Operators that create a PodGroup create its pods after admission. The controller of Jobs does not wait.
+        # Operators that create a PodGroup create its pods after admission. A Job waits only if it is deferred.
         awaits_admission = refusal is not None and job.pending_phase
-        if awaits_admission and (job.pending or (job.derived is None and kind_and_name(job)[0] != "Job")):
+        creates_later = awaits_resume(job) or (job.derived is None and kind_and_name(job)[0] != "Job")
+        if awaits_admission and (job.pending or creates_later):
             return None
         return incomplete(cache, job)
 

@@ -4,10 +4,10 @@ from functools import partial
 
 import pytest
 
-from tests.week.clock import HOUR, MINUTE
+from tests.week.clock import DAY, HOUR, MINUTE
 from tests.week.company.configurations import CONFIGURATIONS
 from tests.week.company.scenario import gpus
-from tests.week.faults.marks import faulty, require
+from tests.week.faults.marks import require
 from vcsched.model.waiting import codes
 
 pytestmark = pytest.mark.slow
@@ -18,7 +18,7 @@ QUOTA_FIRST = PLAIN.replace("  - name: resourcequota\n", "").replace(
 )
 
 
-@pytest.mark.parametrize("limit", ["capability", faulty("quota", reason="nothing reserves a ResourceQuota for a gang")])
+@pytest.mark.parametrize("limit", ["capability", "quota"])
 def test_a_gang_that_needs_its_whole_limit_is_not_passed_by_later_small_jobs(company_of, limit):
     cluster = company_of(4)
     cluster.add_queue("a", gpus(h100=16), capability={"": 16} if limit == "capability" else None)
@@ -48,3 +48,46 @@ def test_a_vcjob_beyond_its_quota_starts_or_waits_unadmitted_with_that_reason(co
     if not cluster.starts(gang, HOUR):
         answer = cluster.explain(gang)
         assert (answer.phase, answer.why.stage) == ("Pending", codes.QUOTA), answer.why.sentence
+
+
+def submit(cluster, kind, name, **options):
+    """Submit a vcjob, or a Job that waits for its quota without pods."""
+    if kind == "vcjob":
+        return cluster.submit_vcjob(name, "a", **options)
+    return cluster.submit(name, "a", is_deferred=True, **options)
+
+
+@pytest.mark.parametrize("small_kind", ["vcjob", "Job"])
+@pytest.mark.parametrize("large_kind", ["vcjob", "Job"])
+def test_later_jobs_pass_the_first_in_line_only_with_a_higher_priority(company_of, large_kind, small_kind):
+    cluster = company_of(4, a=32)
+    cluster.add_quota("a", 16)
+    require(cluster.starts(submit(cluster, small_kind, "first", gpus=1, work_s=HOUR), MINUTE), "a small job runs")
+    large = submit(cluster, large_kind, "large", size=2, gpus=8)
+    cluster.run(20 * MINUTE)
+    cluster.restart_scheduler()
+
+    later = submit(cluster, small_kind, "later", gpus=1, priority="low")
+    urgent = submit(cluster, small_kind, "urgent", gpus=1, priority="high", work_s=10 * MINUTE)
+
+    assert cluster.starts(urgent, MINUTE), cluster.why(urgent)
+    assert not cluster.starts(later, 20 * MINUTE)
+    assert (cluster.explain(later).why.stage, "large" in cluster.why(later)) == (codes.QUOTA, True)
+    assert cluster.starts(large, 25 * MINUTE), cluster.why(large)
+
+
+@pytest.mark.parametrize(("obstacle", "within_s"), [("size", MINUTE), ("server", MINUTE), ("endless job", DAY)])
+def test_a_gang_that_may_never_fit_its_quota_holds_up_no_other_job_for_long(company_of, obstacle, within_s):
+    cluster = company_of(4, a=32)
+    cluster.add_quota("a", 15 if obstacle == "size" else 16)
+    if obstacle == "server":
+        cluster.add_server("server", "a", 1, gpus=1)
+    elif obstacle == "endless job":
+        cluster.submit("endless", "a", gpus=1, work_s=30 * DAY)
+    cluster.run(MINUTE)
+    cluster.submit_vcjob("large", "a", size=2, gpus=8, priority="high")
+    cluster.run(HOUR)
+
+    later = cluster.submit_vcjob("later", "a", gpus=1)
+
+    assert cluster.starts(later, within_s), cluster.why(later)

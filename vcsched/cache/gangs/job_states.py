@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from vcsched.kube.keys import AUTO_RESUME
 from vcsched.kube.workloads import kinds
 from vcsched.kube.workloads.references import controller_uid
 from vcsched.kube.workloads.status import CANCELLED, COMPLETED, FAILED, SUSPENDED, is_driver
@@ -62,6 +63,11 @@ def owner_of(cache: SchedulerCache, job: Job) -> Workload | None:
     if job.obj is not None:
         return _controller(cache, job.obj.metadata)
     return next((_controller(cache, task.pod.metadata) for task in job.tasks.values()), None)
+
+
+def awaits_resume(job: Job) -> bool:
+    """Return whether a job is the PodGroup of a deferred Job, and has no pods yet."""
+    return job.obj is not None and AUTO_RESUME in job.obj.metadata.labels and not job.tasks
 
 
 def summary_for(cache: SchedulerCache, owner: Workload | None) -> Summary | None:

@@ -106,6 +106,8 @@ def trouble_of(cache: SchedulerCache, job: Job) -> Trouble | None:
         if (owner := owner_of(cache, job)) is not None and owner.awaited_quota:
             return Trouble(QUOTA, AWAITS_QUOTA.format(obstacle=owner.awaited_quota))
         if job.awaited is None and owner is not None and owner.deferred_template:
+            if job.pending_phase and job.refusal is not None:
+                return None
             if cache.clock() - max(job.created, job.released) <= HAND_OVER_S:
                 return Trouble("resuming", BEING_RESUMED)
             return Trouble("suspended", NOT_RESUMED.format(job=name))

@@ -16,6 +16,8 @@ if TYPE_CHECKING:
 Amounts = dict[str, Fraction]
 NONE = Fraction(0)
 POD_OBJECTS = "count/pods"
+KEEPS_PLACE_S = 600.0
+"""The wait after which a job that a quota has no room for keeps its place."""
 _REQUESTS, _LIMITS = "requests.", "limits."
 _NATIVE = (CPU, MEMORY, EPHEMERAL_STORAGE)
 

@@ -73,6 +73,11 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     verbs: [delete]
+  # retry: whether evictions are paused
+  - apiGroups: [scheduling.volcano.sh]
+    resources: [queues]
+    resourceNames: [root]
+    verbs: [get]
   # retry, podgroup
   - apiGroups: [""]
     resources: [pods/status]

@@ -35,6 +35,7 @@ SERIES = {
     },
     "VcschedBindsFailing": {'volcano_schedule_attempts_total result="error"': ("0x20 1x20", "0+1x40")},
     "VcschedEvictionsRefused": {'vcsched_evictions_total outcome="refused"': ("0x20 1x20", "0+1x40")},
+    "VcschedEvictionsPaused": {"vcsched_evictions_paused": ("0x100 1x300", "1x400")},
     "VcschedNodesSetAside": {"vcsched_nodes_set_aside": ("1x2 0x38", "0x30 1x2 0x8")},
     "VcschedObjectsRefused": {"vcsched_refused_objects": ("0x40", "1x40")},
     "VcschedGangWaitingLong": {"vcsched_longest_wait_seconds": ("0+60x40", "3000+60x40")},
@@ -83,7 +84,8 @@ def test_every_alert_fires_on_its_fault_and_not_otherwise(rules, tmp_path):
             for name, values in SERIES[alert].items()
         ]
         count = f'count(ALERTS{{alertname="{alert}",alertstate="firing"}}) or vector(0)'
-        expected = {"expr": count, "eval_time": "40m", "exp_samples": [{"labels": "{}", "value": fires}]}
+        minutes = 400 if alert == "VcschedEvictionsPaused" else 40
+        expected = {"expr": count, "eval_time": f"{minutes}m", "exp_samples": [{"labels": "{}", "value": fires}]}
         return {"name": alert, "interval": "1m", "input_series": series, "promql_expr_test": [expected]}
 
     (tmp_path / "rules.yaml").write_text(yaml.safe_dump(rules))

@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
+import json
 from typing import Any
 
 import pytest
+from click.testing import CliRunner
 
+from tests.controlplane.launch import ControlPlane
 from tests.e2e.cluster import Cluster
 from tests.e2e.conftest import StartDaemon
-from tests.e2e.evicting import PREEMPT, TOPOLOGY_AWARE, classes, evicted, runs, start
+from tests.e2e.evicting import PREEMPT, TOPOLOGY_AWARE, Owner, classes, evicted, runs, start
+from vcsched.cli.main import main
 
 pytestmark = pytest.mark.controlplane
 
@@ -111,3 +115,36 @@ def test_who_is_in_the_way_goes_though_bystanders_are_lower(cluster: Cluster, da
     owner.stays(
         lambda: runs(cluster, "high") == 2 and runs(cluster, "blocker") == 1 and runs(cluster, "bystander") == 3
     )
+
+
+def test_a_pause_outlasts_the_scheduler_and_stops_evictions_but_not_placement(
+    installed: ControlPlane, cluster: Cluster, daemon: StartDaemon
+) -> None:
+    def run(*words: str) -> str:
+        done = CliRunner().invoke(main, [*words, f"--kubeconfig={installed.admin}"])
+        assert done.exit_code == 0, done.output
+        return done.stdout
+
+    classes(cluster)
+    cluster.nodes(1, cpu=3)
+    cluster.gang("low", cpu=2, priority_class="low")
+    cluster.submit()
+    first, owner = daemon(configuration=PREEMPT), Owner(cluster)
+    owner.wait(lambda: runs(cluster, "low") == 1)
+    run("evictions", "pause", "--reason", "storage is down")
+    try:
+        owner.wait(lambda: "vcsched_evictions_paused 1" in first.metrics())
+        first.terminate()
+        cluster.gang("high", cpu=2, priority_class="high", min_resources=None)
+        cluster.gang("small", cpu=1)
+        cluster.submit()
+        second = daemon(configuration=PREEMPT)
+
+        owner.stays(lambda: runs(cluster, "small") == 1 and runs(cluster, "low") == 1)
+        assert evicted(cluster) == []
+        assert "storage is down" in run("explain", f"--daemon={second.healthz}")
+        assert json.loads(run("evictions", "-o", "json"))["paused"]
+    finally:
+        run("evictions", "resume")
+    owner.wait(lambda: runs(cluster, "high") == 1)
+    assert "vcsched_evictions_paused 0" in second.metrics()

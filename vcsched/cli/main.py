@@ -31,6 +31,7 @@ _COMMANDS = {
     "resume": "Let suspended jobs start again.",
     "nodes": "Show free and used resources by GPU type and domain.",
     "maintenance": "Announce that nodes go down at a time, or list or clear that.",
+    "evictions": "Pause or resume all evictions and force deletions.",
     "queue": "Create, change, open, close and delete queues.",
     "explain": "Explain why a job, a pod or a queue is pending.",
     "ui": "Serve the web page of a cluster's scheduler.",

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator, Callable, Iterable
 from functools import partial
 from typing import Any
 
@@ -19,6 +19,7 @@ from vcsched.kube.link import Event, Reference
 from vcsched.kube.nesting import read_nested
 from vcsched.kube.objects.kinds import Resource
 from vcsched.kube.write.events import Recorder
+from vcsched.model.eviction_pause import pause_of
 
 COMPONENT = "vc-controller-manager"
 _PAGE = 500
@@ -124,6 +125,20 @@ class Cluster:
             store.put(reply)
         elif store:
             store.remove(obj)
+
+    async def evict(self, pods: Iterable[Obj]) -> bool:
+        """Delete running pods by our own decision, and not by their job's policy or their user's command. Returns False
+        and deletes none while evictions are paused."""
+        try:
+            root = await self.get(kinds.QUEUE, "root")
+        except ApiError as error:
+            if error.status != 404:  # without the CRD there is no pause
+                raise
+            root = None
+        if pause_of(annotations_of(root)):
+            return False
+        await asyncio.gather(*(self.delete(kinds.POD, pod) for pod in pods))
+        return True
 
     async def _write(
         self, method: str, resource: Resource, obj: Obj, subresource: str, body: bytes, **params: str

@@ -166,6 +166,7 @@ class Loop:
         metrics.tried("scheduled", len(cache.binder.times))
         metrics.tried("error", cache.binder.failed - self._failed)
         self._failed = cache.binder.failed
+        metrics.set_evictions_paused(bool(cache.evictor.pause))
         cache.binder.times.clear()
         now = cache.clock()
         for took_s, created in cache.binder.volume_binds.times:

@@ -185,8 +185,13 @@ class Statement:
     # ------------------------------------------------------------------ keeping
 
     def commit(self) -> None:
-        """Send the binds and evictions. Pipelined tasks hold their resources only until the session ends."""
+        """Send the binds and evictions. Pipelined tasks hold their resources only until the session ends.
+
+        While evictions are paused, a statement with one is undone instead, since its placements may depend on it.
+        """
         ssn = self._ssn
+        if ssn.cache.evictor.pause and self.has_evictions:
+            self.rollback()
         lost: dict[str, str] | None = None
         is_lasting = False
         for op in self.ops:

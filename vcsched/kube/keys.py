@@ -136,6 +136,9 @@ QUEUED_SINCE = "vcsched.io/queued-since"
 PROTECTION_LIMIT = "vcsched.io/protection-limit"
 """Queue annotation: The longest minimum run time or cooldown of its pods, such as `1h` or `1d`. Their other
 protections from reclaim then hold only within the queue's own share."""
+EVICTIONS_PAUSED = "vcsched.io/evictions-paused"
+"""Queue annotation: On `root`, any value but `"false"` pauses all evictions and force deletions, and is shown to users.
+`vcsched evictions pause` sets it."""
 INHERITED_MIN_RUNTIME = "vcsched.io/inherited-min-runtime"
 """PodGroup annotation: Set by the controllers to mark a minimum run time as the owner's, which it then follows."""
 SAFE_TO_FORCE_DELETE = "vcsched.io/safe-to-force-delete"

@@ -136,6 +136,9 @@ class Metrics:
             registry=self.registry,
         )
         self._valid.set(1)
+        self._paused = Gauge(
+            "vcsched_evictions_paused", "1 on the leader while all evictions are paused", registry=self.registry
+        )
         self._set_aside = Gauge(
             "vcsched_nodes_set_aside", "Bad nodes that get no pods at present", registry=self.registry
         )
@@ -220,6 +223,9 @@ class Metrics:
     def set_refused_objects(self, kind: str, count: int) -> None:
         """How many objects of a kind are refused at present."""
         self._refused.at(kind).set(count)
+
+    def set_evictions_paused(self, is_paused: bool) -> None:
+        self._paused.set(is_paused)
 
     def set_bad_nodes(self, set_aside: int, tried_last: int) -> None:
         self._set_aside.set(set_aside)

@@ -47,6 +47,11 @@
   for: 15m
   severity: warning
   summary: The API server keeps refusing evictions in queue {{ "{{ $labels.queue }}" }}.
+- alert: VcschedEvictionsPaused
+  expr: max(max_over_time(vcsched_evictions_paused{ {{- $scheduler -}} }[10m])) == 1
+  for: 6h
+  severity: warning
+  summary: Evictions have been paused for six hours.
 - alert: VcschedNodesSetAside
   expr: max(max_over_time(vcsched_nodes_set_aside{ {{- $scheduler -}} }[15m])) > 0
   for: 5m

@@ -6,10 +6,11 @@ from datetime import UTC, datetime
 import pytest
 
 from tests.controllers.objects import job, obj, on, pod_spec, task
-from tests.e2e.controllers.process import wait
+from tests.e2e.controllers.process import ACCOUNT, wait
 from vcsched.controllers import kinds
 from vcsched.controllers.heartbeats import POLL_S
 from vcsched.controllers.objects import timestamp
+from vcsched.controllers.retry.verdicts import RESTARTED
 from vcsched.kube import keys
 
 pytestmark = pytest.mark.controlplane
@@ -172,3 +173,28 @@ def test_the_peer_of_a_disrupted_pod_of_a_submitted_job_is_excused_and_loses_its
 
     wait(lambda: list(map(verdict, "ab")), [(["False"], "0")] * 2)
     assert "uses no retry" in user.event("PeerDisrupted")
+
+
+def test_the_survivor_of_a_gang_that_restarts_is_deleted_only_after_a_pause_of_evictions(user, plane):
+    def set_pause(note):
+        user.patch(kinds.QUEUE, "root", {"metadata": {"annotations": {keys.EVICTIONS_PAUSED: note}}})
+
+    def looks():
+        return sum((one.verb, one.name) == ("get", "root") and ACCOUNT in one.user for one in plane.asked())
+
+    annotations = {keys.JUDGE_FAILURES: "true", keys.GROUP_MIN_MEMBER: "2", keys.GROUP_NAME: "g"}
+    owner = {"apiVersion": "batch/v1", "kind": "Job", "name": "j", "uid": "u", "controller": True}
+    meta = {"annotations": annotations | {keys.INDEX_FAILURES: "0"}, "ownerReferences": [owner]}
+    spec = pod_spec(nodeName="n", schedulerName="volcano")
+    user.create(obj(kinds.POD, "a", spec, finalizers=[keys.JOB_TRACKING], **meta))
+    wait(lambda: user.field(kinds.POD, "a", "status", "conditions"))
+    before = looks()
+    set_pause("true")
+    try:
+        restarted = {"type": keys.OWN_FAILURE, **RESTARTED._asdict()}
+        user.patch(kinds.POD, "a", {"status": {"conditions": [restarted]}}, "status")
+        wait(lambda: looks() > before)
+        assert not user.field(kinds.POD, "a", "metadata", "deletionTimestamp")
+    finally:
+        set_pause(None)
+    wait(lambda: user.field(kinds.POD, "a", "metadata", "deletionTimestamp"))

@@ -7,7 +7,8 @@ from typing import TYPE_CHECKING
 
 from vcsched.columns.space import MEMORY
 from vcsched.model.amounts import resources
-from vcsched.model.queue import Queue
+from vcsched.model.eviction_pause import pause_of
+from vcsched.model.queue import ROOT, Queue
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -17,6 +18,8 @@ if TYPE_CHECKING:
 
 def upsert(cache: SchedulerCache, obj: QueueObject) -> str:
     cluster_state = cache.cluster_state
+    if obj.metadata.name == ROOT:
+        cache.evictor.set_pause(pause_of(obj.metadata.annotations))
     queue = cluster_state.queues.get(obj.metadata.name)
     if queue is None:
         queue = cluster_state.queues[obj.metadata.name] = Queue(obj, cluster_state.queue_table.new_row())
@@ -49,6 +52,8 @@ def delete(cache: SchedulerCache, key: str, uid: str) -> None:
     if queue is None or (uid and queue.uid != uid):
         return
     del cluster_state.queues[key]
+    if key == ROOT:
+        cache.evictor.set_pause("")
     cluster_state.global_version += 1
     cache.groups.queue_gone(queue)
     cluster_state.touched_queues.pop(key, None)

@@ -8,6 +8,7 @@ writer reads the node again before it deletes a pod.
 from __future__ import annotations
 
 from dataclasses import dataclass
+from functools import partial
 from math import inf
 from typing import TYPE_CHECKING, Final
 
@@ -105,6 +106,8 @@ class StrandedPods:
             return recovery.TOLERATES_TAINT if stays else recovery.IS_TAINTED
         if not self._could_be_deleted(task):
             remedy = recovery.TAINT_NODE
+        elif self._cache.evictor.pause:
+            remedy = recovery.DELETION_PAUSED
         elif self.is_large_outage:
             remedy = recovery.OUTAGE_TOO_LARGE
         elif (has_opted_in := self._has_opted_in(task)) is False:
@@ -208,18 +211,15 @@ class StrandedPods:
         return True if self._cache.options.force_delete == "batch" and is_batch(task) else None
 
     def _delete(self, task: Task, node: Node) -> None:
-        outbox = self._cache.outbox
         text = f"pod {task.name} is force-deleted, because node {node.name} is down; it may still run there"
         disrupted = Condition(keys.DISRUPTION_TARGET, "True", keys.REASON_NODE_LOST, text)
         queue = task.job.queue_name if task.job is not None else ""
         reason = f"{FORCE_DELETE}: node {node.name} is down"
         entry = Evicted(self._cache.clock(), task.key, task.job_key, queue, reason, beneficiary="", to_queue="")
-        number = outbox.number(self._deleted, (_subject(task), task.name, text, entry))
-        outbox.send(Evict(number, task.namespace, task.name, task.uid, (disrupted,), text, lost_node=node.name))
-        self._cache.evictor.sent += 1
+        message = Evict(0, task.namespace, task.name, task.uid, (disrupted,), text, lost_node=node.name)
+        self._cache.evictor.force_delete(message, partial(self._deleted, _subject(task), task.name, text, entry))
 
-    def _deleted(self, subject: tuple[Reference, str, str, Evicted], wrote: Wrote) -> None:
-        about, pod, text, entry = subject
+    def _deleted(self, about: Reference, pod: str, text: str, entry: Evicted, wrote: Wrote) -> None:
         if not wrote.ok:
             self._warn(about, keys.REASON_EVICTION_REFUSED, f"pod {pod} was not force-deleted: {wrote.reason}")
         elif wrote.status == 200:  # otherwise it was gone already

@@ -5,6 +5,9 @@ when that is done. The
 task has the assumed status Releasing until the pod's deletion is seen or the eviction has failed for good. In the
 latter case it gets the status that its pod shows, the conditions are removed, and it is not tried again for a while
 (`evictions`).
+
+Every eviction and force deletion of the scheduler leaves through this class, which sends none while evictions are
+paused (`model.eviction_pause`). A feature that ends pods therefore commits a statement, or calls `force_delete`.
 """
 
 from __future__ import annotations
@@ -53,7 +56,8 @@ _FOR_ITS_GANG = "releasing the nodes of a gang that is below its minimum"
 
 
 class Evictor:
-    """Sends evictions; `sent` and `failed` count them since start, `ledger` remembers them."""
+    """Sends evictions; `sent` and `failed` count them since start, `ledger` remembers them. `pause` is a sentence
+    while evictions are paused, and otherwise empty."""
 
     def __init__(
         self,
@@ -74,13 +78,29 @@ class Evictor:
         self._component = component
         self.sent = 0
         self.failed = 0
+        self.pause = ""
         self.ledger = EvictionLedger()
         self.overtaken = OvertakenJobs(cluster_state)
         self.partings = Partings(outbox, cluster_state, steady)
 
+    def set_pause(self, pause: str) -> None:
+        """Begin or end the pause. Evictions that were committed before it are completed, so that no gang is left in
+        part."""
+        if pause != self.pause:
+            log.warning("%s", pause or "evictions and force deletions are resumed")
+            self.pause = pause
+
+    def force_delete(self, message: Evict, when_done: Callable[[Wrote], None]) -> None:
+        """Number and send the force deletion of a pod, unless evictions are paused."""
+        if not self.pause:
+            message.no = self._outbox.number(lambda _, wrote: when_done(wrote), None)
+            self._outbox.send(message)
+            self.sent += 1
+
     def evict(self, task: Task, reason: str, beneficiary: str = "", lost: str = "") -> None:
         """Send the eviction of a task, which is Releasing in the cluster state already. `lost` is the work that its job
         loses, such as `3.0 GPU-hours`."""
+        assert not self.pause, "Statement.commit undoes evictions during a pause"
         winner = self._cluster_state.jobs.get(beneficiary)
         whom = _for_whom(task, winner) + (f"; the evicted job loses {lost} of work" if lost else "")
         message = f"Pod is evicted, because of {reason}{whom}"

@@ -11,16 +11,17 @@ _TITLES = ("NAME", "QUEUE", "AGE", "PODS", "STAGE", "WHY")
 
 def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
     """A table, and how many more there are. A wide one has the stage of each reason."""
-    stranded = ["", *answer["stranded"]] if answer.get("stranded") else []
+    footer = ["", *answer["stranded"]] if answer.get("stranded") else []
+    footer += ["", f"Warning: {answer['evictionsPaused']}"] if answer.get("evictionsPaused") else []
     if not answer["count"]:
-        return ["Nothing waits.", *stranded]
+        return ["Nothing waits.", *footer]
     cells = [_TITLES, *map(_cells, answer["first"])]
     if not wide:
         cells = [(*each[:-2], each[-1]) for each in cells]
     widths = [max(map(len, column)) for column in zip(*cells, strict=True)][:-1]
     shown = ["  ".join([*map(str.ljust, each, widths), each[-1]]) for each in cells]
     more = answer["count"] - len(answer["first"])
-    return shown + ([f"and {more:,} more, younger or in namespaces that you may not see"] if more else []) + stranded
+    return shown + ([f"and {more:,} more, younger or in namespaces that you may not see"] if more else []) + footer
 
 
 def _cells(each: dict[str, Any]) -> tuple[str, ...]:

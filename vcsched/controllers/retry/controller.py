@@ -36,6 +36,7 @@ log = logging.getLogger(__name__)
 
 _SILENT_ENDS = (keys.REASON_NODE_LOST, "DeletionByPodGC", "DeletionByTaintManager")
 _BATCH = 32
+_PAUSED_S = 5.0  # between looks at whether evictions are still paused
 _EVENTS = {
     EXCUSED: "The failure uses no retry, because another pod of the gang was disrupted",
     RESTARTED: "The gang restarts without using a retry, because its pods cannot go on together after a disruption",
@@ -91,11 +92,11 @@ class RetryController:
         if found := verdicts.next_verdicts(ranks, nodes):
             await self._send(key, [self._write(key, *each) for each in found[:_BATCH]])
         elif stale := [rank for rank in ranks if rank.verdict == RESTARTED and not (rank.failed or rank.deleting)]:
-            await self._send(key, [self._delete(key, rank) for rank in stale[:_BATCH]])
+            await self._send(key, [self._evict(key, stale[:_BATCH])], again=False)
         elif any(rank.awaits_verdict for rank in ranks):
             self._work.add(key, POLL_S)
 
-    async def _send(self, key: str, requests: list[Awaitable[None]]) -> None:
+    async def _send(self, key: str, requests: list[Awaitable[None]], *, again: bool = True) -> None:
         for error in await asyncio.gather(*requests, return_exceptions=True):
             if isinstance(error, ApiError) and error.status == 403:  # the next change of a pod tries again
                 if not self._has_warned:
@@ -106,7 +107,8 @@ class RetryController:
                 return
             if error is not None:
                 raise error
-        self._work.add(key)
+        if again:
+            self._work.add(key)
 
     async def _write(self, key: str, rank: Rank, verdict: Verdict) -> None:
         earlier = earlier_ignored(rank.ignored, rank.verdict.status)
@@ -125,10 +127,15 @@ class RetryController:
             pod = {"metadata": {"namespace": namespace, "name": rank.name, "uid": rank.uid}}
             self._cluster.record(kinds.POD, pod, Note(verdict.reason, _EVENTS[verdict], NORMAL))
 
-    async def _delete(self, key: str, rank: Rank) -> None:
-        meta = {"namespace": key.partition("/")[0], "name": rank.name, "uid": rank.uid}
-        await self._cluster.delete(kinds.POD, {"metadata": meta})
-        rank.deleting = True
+    async def _evict(self, key: str, ranks: list[Rank]) -> None:
+        namespace = key.partition("/")[0]
+        pods = [{"metadata": {"namespace": namespace, "name": rank.name, "uid": rank.uid}} for rank in ranks]
+        if not await self._cluster.evict(pods):
+            self._work.add(key, _PAUSED_S)
+            return
+        for rank in ranks:
+            rank.deleting = True
+        self._work.add(key)
 
 
 def _ignored_failures(earlier: int, verdict: Verdict) -> int:

@@ -74,6 +74,7 @@ def overview(cache: SchedulerCache, scheduler: Scheduler, _: Mapping[str, Any]) 
         "total": _totals(cluster_state, shown),
         "unavailable": round(unavailable(cluster_state, shown[0]) / 1000, 1),
         "waiting": sum(waits.values()),
+        "evictionsPaused": cache.evictor.pause,
         "why": [list(pair) for pair in why.most_common()],
         "queues": {
             "name": [queue.name for queue in queues],

@@ -11,7 +11,7 @@ from vcsched.daemon.questions.autoscaling import scaling_warnings
 from vcsched.daemon.questions.domains import domain_of
 from vcsched.daemon.questions.podless import needed_pods, podless_job
 from vcsched.daemon.questions.protections import protections
-from vcsched.daemon.questions.queue import usage
+from vcsched.daemon.questions.queue import pause_warnings, usage
 from vcsched.daemon.questions.schema import AboutPodGroup, Against, Examined, Gang, Reservation
 from vcsched.daemon.questions.states import progress_of, state_of, trouble_of
 from vcsched.daemon.questions.waiting import job_age, obstacle, reason
@@ -64,7 +64,8 @@ def podgroup(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any
         if job.queue is not None
         else None,
         batch_job=_batch_job(job),
-        warnings=device_warnings(cache.cluster_state, job)
+        warnings=pause_warnings(cache)
+        + device_warnings(cache.cluster_state, job)
         + _mixed_types(cache, job)
         + scaling_warnings(cache, scheduler, job),
         domain=domain_of(scheduler, job),

@@ -49,7 +49,8 @@ def queue(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) 
         waiting=listed(cache, scheduler, waiting_of(cache, jobs.values()), SHOWN, args.get("hidden", ())),
         queue_usage=usage(cache, scheduler, found, args.get("hidden", ())) if found is not None else None,
         protection_limit_seconds=protection_limit(cache, found),
-        warnings=ignored_settings(cache.cluster_state, with_named_parents(found, cache.cluster_state.queues)),
+        warnings=pause_warnings(cache)
+        + ignored_settings(cache.cluster_state, with_named_parents(found, cache.cluster_state.queues)),
     )
 
 
@@ -57,6 +58,11 @@ def protection_limit(cache: SchedulerCache, queue: Queue | None) -> float | None
     """Return the seconds of the protection limit that is in force in a queue; None if there is none."""
     limit_s = protection_limit_s(queue, cache.cluster_state.queues)
     return limit_s if limit_s < math.inf else None
+
+
+def pause_warnings(cache: SchedulerCache) -> list[str]:
+    """Return a warning while evictions are paused."""
+    return [cache.evictor.pause] if cache.evictor.pause else []
 
 
 def ignored_settings(state: ClusterState, queues: Collection[Queue]) -> list[str]:

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 from vcsched.columns.space import PODS
 from vcsched.daemon.questions.board import resources_shown, types_of, unavailable
 from vcsched.daemon.questions.history import history
-from vcsched.daemon.questions.queue import bounds, deserved_of, ignored_settings, protection_limit
+from vcsched.daemon.questions.queue import bounds, deserved_of, ignored_settings, pause_warnings, protection_limit
 from vcsched.daemon.questions.schema import Queues, Share, TypeShares
 from vcsched.daemon.questions.states import jobs_by_queue
 from vcsched.daemon.questions.waiting import all_waiting
@@ -44,7 +44,8 @@ def queues(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any])
         ignored=ignored_fields(scheduler),
         unavailable=whole.unavailable,
         types=types,
-        warnings=sorted(ignored_settings(cache.cluster_state, cache.cluster_state.queues.values())),
+        warnings=pause_warnings(cache)
+        + sorted(ignored_settings(cache.cluster_state, cache.cluster_state.queues.values())),
         autoscaled=cache.autoscaler.is_on,
     )
 

@@ -223,6 +223,7 @@ class AllWaiting(Versioned):
     count: int
     first: list[Waiting]
     stranded: list[str] = []  # a sentence for each running job with a pod on a node that is not ready
+    evictions_paused: str = ""  # a sentence while they are
 
 
 class AboutQueue(Versioned):

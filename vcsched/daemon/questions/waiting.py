@@ -40,7 +40,7 @@ def waiting(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]
     seen = [job for job in cache.stranded.jobs() if namespace in ("", job.namespace) and job.namespace not in hidden]
     running = _oldest(cache, [job for job in seen if not job.is_waiting()], MOST)
     stranded = [f"{called(job)}: {cache.stranded.why(cache.stranded.of(job)[0]).sentence}" for job in running]
-    return AllWaiting(answer.count + len(flaws), [*unread[:MOST], *answer.first], stranded)
+    return AllWaiting(answer.count + len(flaws), [*unread[:MOST], *answer.first], stranded, cache.evictor.pause)
 
 
 def all_waiting(cache: SchedulerCache) -> list[Job]:

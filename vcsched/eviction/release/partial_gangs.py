@@ -84,6 +84,8 @@ class PartialGangs:
             del self._gangs[job]
             job.release_note = None
         elif not job.whole_with and gang.since + self.limit_s <= ssn.steady and _has_too_few(job):
+            if ssn.cache.evictor.pause:  # it keeps its nodes, so it must not be treated as released
+                return
             gang.times += 1
             gang.since = ssn.steady + self.limit_s * min(_MOST_PAUSES, gang.times)
             _evict(ssn, job, RELEASE)
@@ -109,7 +111,7 @@ class PartialGangs:
         job.release_note = None
         if len(survivors) == len(stranded) or job.awaits_stage or state_of(ssn.cache, job) in STOPPED:
             return False
-        if cause := exemption(ssn, job, survivors):
+        if cause := ssn.cache.evictor.pause or exemption(ssn, job, survivors):
             job.release_note = recovery.NOT_RELEASED(cause=cause)
             return False
         tolerated = [_replaced_by(ssn.cache, task) for task in stranded]

@@ -51,7 +51,10 @@ def is_critical(task: Task) -> bool:
 
 
 def is_refused(ssn: Session, task: Task) -> bool:
-    """Return whether the API server recently refused to evict this pod. If so, wake up when it may be asked again."""
+    """Return whether the API server recently refused to evict this pod. If so, wake up when it may be asked again.
+    A pause of evictions refuses all pods."""
+    if ssn.cache.evictor.pause:
+        return True
     until = ssn.cache.evictor.ledger.refused_until(task)
     if until <= ssn.steady:
         return False

@@ -23,6 +23,7 @@ OPTED_OUT: Final = (
 IS_TAINTED: Final = "the node is marked out of service, so Kubernetes ends the pod"
 TOLERATES_TAINT: Final = "the node is marked out of service, but the pod tolerates that taint: delete the pod"
 WILL_DELETE: Final = "the scheduler force-deletes the pod if the node does not return"
+DELETION_PAUSED: Final = f"no pod is force-deleted while evictions are paused; {TAINT_NODE}"
 OUTAGE_TOO_LARGE: Final = f"no pod is force-deleted while so many nodes are down; {TAINT_NODE}"
 
 RELEASED: Final = Message(codes.INCOMPLETE, "the gang has released its nodes, and its pods are not replaced yet")

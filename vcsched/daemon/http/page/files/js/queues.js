@@ -20,6 +20,7 @@ export async function queues({ path, again }) {
   };
   return html`
     <h1>${headline(all)}</h1>
+    ${all.evictionsPaused ? html`<p class="bad" role="alert">Warning: ${all.evictionsPaused}</p>` : ""}
     <div class="two">
       <section aria-label="Queues">
         <div class="tools">

@@ -1,0 +1,22 @@
+"""The pause of all evictions and force deletions.
+
+It is an annotation on the Queue `root`, which always exists, belongs to no Helm release, and is the same for all
+replicas and shards. `Evictor` enforces it in the scheduler, and `Cluster.evict` in the controllers.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from vcsched.kube.keys import EVICTIONS_PAUSED
+
+LONGEST_NOTE = 200
+
+
+def pause_of(root_annotations: Mapping[str, str]) -> str:
+    """Return a sentence about the pause, with the administrator's note; "" if evictions are not paused."""
+    note = root_annotations.get(EVICTIONS_PAUSED, "false").strip()
+    if note.lower() == "false":
+        return ""
+    sentence = "an administrator has paused all evictions and force deletions"
+    return sentence if note.lower() in ("", "true") else f"{sentence} ({note[:LONGEST_NOTE]})"

@@ -20,6 +20,7 @@ from tests.kube.http.secure import (
     certificate_of,
     client_of,
     echoing,
+    issue,
     kubeconfig,
     plugin,
 )
@@ -170,3 +171,26 @@ async def test_the_official_client_gets_our_context_and_proxy(
         assert [json.loads(reply)[key] for key in ("token", "proxy")] == ["Bearer first", tunnel]
         with pytest.raises(LoginError, match="uses `as`"):
             api_client(context="second")
+
+
+async def test_a_rotated_ca_file_reaches_both_stacks_and_a_broken_one_changes_nothing(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
+) -> None:
+    monkeypatch.setattr(login_module, "REFRESH_S", 0.01)
+    (ca := tmp_path / "ca").write_text(issue("old", ca=True).pem)
+    async with echoing(tmp_path) as echo:
+        cluster = {"server": echo.cluster["server"], "certificate-authority": str(ca)}
+        async with client_of(kubeconfig(tmp_path / "config", cluster, {"token": "t"})) as client:
+            for ask in (by_request, by_watch):
+                with pytest.raises(ApiError):
+                    await ask(client)
+            refreshing = asyncio.create_task(client.login.keep_fresh())
+
+            ca.write_text(ROOT.pem)
+            await until(lambda: client.login.authority == ROOT.pem.encode())
+            caplog.clear()
+            ca.write_text("half a file")
+            await until(lambda: "the old CA stays" in caplog.text)
+
+            assert [(await ask(client))["token"] for ask in (by_request, by_watch)] == ["Bearer t"] * 2
+            refreshing.cancel()

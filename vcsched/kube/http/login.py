@@ -1,6 +1,7 @@
 """Login: every setting of the connection to the API server, decided once and used by both HTTP stacks.
 
-The rules are client-go's. Server, trust, proxy and impersonation are fixed at the start; only the credential changes.
+The rules are client-go's. Server, proxy and impersonation are fixed at the start. The credential changes, and so does
+the trust if it comes from a file.
 `--master` overrides the server of the kubeconfig (spec 02 §1.2). Nothing here is logged or dumped, since it holds
 secrets.
 """
@@ -42,7 +43,8 @@ class Login:
 
     `server` has no trailing slash. `authority` has the trusted certificates as PEM, empty for the system's.
     `server_name` replaces the host name in certificate checks. `tls` is the same trust and the client certificate for
-    Python's `ssl`, None without TLS; it is replaced when the certificate changes, which tells both stacks to reconnect.
+    Python's `ssl`, None without TLS; it is replaced when either changes, which tells both stacks to reconnect.
+    `authority_file` is where `authority` came from, if from a file.
     """
 
     server: str
@@ -53,9 +55,10 @@ class Login:
     proxy: str | None = field(default=None, repr=False)
     impersonation: tuple[tuple[str, str], ...] = ()
     fetch: Callable[[], Credential] = field(default=Credential, repr=False)
+    authority_file: str = ""
 
     def __post_init__(self) -> None:
-        self.tls = self._context(self.credential)
+        self.tls = self._context(self.credential, self.authority)
         self._renewing = asyncio.Lock()
         self._failure = 0.0, ""  # until when it is remembered, and its text
 
@@ -115,7 +118,7 @@ class Login:
                 raise LoginError(self._failure[1]) from error
 
     async def keep_fresh(self) -> None:
-        """Renew the credential before it expires, until cancelled."""
+        """Renew the credential before it expires, and follow a rotation of the CA, until cancelled."""
         while True:
             await asyncio.sleep(REFRESH_S)
             try:
@@ -123,12 +126,27 @@ class Login:
                     await self.renew(self.credential)
             except LoginError as error:
                 log.warning("credentials could not be refreshed, the old ones stay in use: %s", error)
+            try:
+                await self._reload_authority()
+            except LoginError as error:
+                log.warning("%s could not be read again, the old CA stays in use: %s", self.authority_file, error)
+
+    async def _reload_authority(self) -> None:
+        if not self.authority_file:
+            return
+        async with self._renewing:
+            authority = await asyncio.to_thread(kubeconfig.read_bytes, self.authority_file)
+            if authority and authority != self.authority:  # an empty file would mean the system's trust
+                self.tls = await asyncio.to_thread(self._context, self.credential, authority)
+                self.authority = authority
+                log.info("the CA in %s has changed, and applies to new connections", self.authority_file)
 
     def _fetched(self) -> tuple[Credential, ssl.SSLContext | None]:
         new, old = self.fetch(), self.credential
-        return new, self.tls if (new.certificate, new.key) == (old.certificate, old.key) else self._context(new)
+        is_same = (new.certificate, new.key) == (old.certificate, old.key)
+        return new, self.tls if is_same else self._context(new, self.authority)
 
-    def _context(self, credential: Credential) -> ssl.SSLContext | None:
+    def _context(self, credential: Credential, authority: bytes) -> ssl.SSLContext | None:
         """Make a TLS context that trusts as Go does: an intermediate CA is an anchor, and no extension is demanded."""
         if not any(url.startswith("https") for url in (self.server, self.proxy or "")):
             return None
@@ -137,8 +155,8 @@ class Login:
         try:
             if not self.verify:
                 context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-            elif self.authority:
-                context.load_verify_locations(cadata=self.authority.decode("ascii", "ignore"))
+            elif authority:
+                context.load_verify_locations(cadata=authority.decode("ascii", "ignore"))
             else:
                 context.load_default_certs()
         except (OSError, ValueError) as error:
@@ -178,6 +196,7 @@ def _login(paths: str, master: str, context: str) -> Login:
         proxy,
         impersonation,
         partial(_fetch_again, paths, start),
+        path,
     )
 
 

@@ -99,20 +99,25 @@ def succeeds(helm):
     assert helm.returncode == 0, said
 
 
-def test_an_upgrade_with_a_misspelt_plugin_fails_names_it_and_changes_nothing(release, tmp_path):
+@pytest.mark.parametrize(
+    ("right", "wrong", "said"),
+    [("binpack", "binpak", "unknown plugin"), ("enablePreemptable", "enablePreemtable", "plugin gang:")],
+)
+def test_an_upgrade_with_a_misspelt_name_fails_names_it_and_changes_nothing(release, tmp_path, right, wrong, said):
     alone = {"controller_enable": False, "crds_enable": False}
+    succeeds(release.helm("uninstall", NAME, "--ignore-not-found"))
     succeeds(release.apply(**alone))
 
-    helm = release.apply(**alone, scheduler_config_override=CONFIGURATION.replace("binpack", "binpak"))
+    helm = release.apply(**alone, scheduler_config_override=CONFIGURATION.replace(right, wrong))
     release.pass_image_check("scheduler", helm)
     pod = release.hook("check-conf", helm)
     (tmp_path / "conf").write_text(pod["metadata"]["annotations"]["volcano-scheduler.conf"])
     release.run(pod, [*pod["spec"]["containers"][0]["command"][:-1], tmp_path / "conf"])
 
-    assert re.search(r"unknown plugin \W+binpak", helm.communicate()[0])
+    assert re.search(rf"{said} \W+{wrong}", helm.communicate()[0])
     assert helm.returncode == 1
     in_force = release.plane.request("GET", f"/api/v1/namespaces/{NAME}/configmaps/{NAME}-scheduler-configmap")
-    assert "binpak" not in json.dumps(in_force)
+    assert wrong not in json.dumps(in_force)
 
 
 def test_the_webhook_is_required_only_once_it_is_served_and_goes_with_the_release(release):

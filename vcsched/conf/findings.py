@@ -11,7 +11,8 @@ class Finding(NamedTuple):
     """A message about a place in a text; lines and columns count from 1.
 
     `refuses` tells whether the whole text is refused because of it; other errors affect only the part they name.
-    `unknown`: it is about a name that neither we nor Volcano know.
+    `unknown`: it is about a name that neither we nor Volcano know. `ignored`: it is about a misspelt key or an unusable
+    value, without which the text is put in force.
     """
 
     line: int
@@ -20,6 +21,7 @@ class Finding(NamedTuple):
     message: str
     refuses: bool = False
     unknown: bool = False
+    ignored: bool = False
 
     def __str__(self) -> str:
         return f"{self.line}:{self.column} {self.severity} {self.message}"

@@ -78,6 +78,10 @@ rules:
     resources: [queues]
     resourceNames: [root]
     verbs: [get]
+  # retry: in a namespace that is being deleted, a failed pod loses the finalizer that would keep it for ever.
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [patch]
   # retry, podgroup
   - apiGroups: [""]
     resources: [pods/status]
@@ -144,7 +148,7 @@ rules:
   - apiGroups: [""]
     resources: [resourcequotas, limitranges]
     verbs: [list, watch]
-  # job, podgroup, webhook: the default queue of a namespace
+  # job, podgroup, retry, webhook: the default queue of a namespace, and whether it is being deleted
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [get]

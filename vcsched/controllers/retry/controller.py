@@ -23,6 +23,7 @@ from vcsched.controllers.objects import NORMAL, Note, Obj, seconds, timestamp
 from vcsched.controllers.pod_status import REJECTED, TIME_LIMIT, WatchedPod, cause_of
 from vcsched.controllers.pods import FAILED, SUCCEEDED, Pods
 from vcsched.controllers.retry import verdicts
+from vcsched.controllers.retry.deleted_namespaces import DeletedNamespaces
 from vcsched.controllers.retry.verdicts import EXCUSED, NONE, RESTARTED, SURVIVOR, Rank, Verdict
 from vcsched.controllers.settings import Settings
 from vcsched.controllers.workqueue import WorkQueue
@@ -52,17 +53,19 @@ class RetryController:
         self._heartbeats = Heartbeats(cluster)
         self._gangs: dict[str, dict[str, Rank]] = {}  # by key and pod uid
         self._has_warned = False
+        self._deleted_namespaces = DeletedNamespaces(cluster)
         self._work = WorkQueue("retry", self._reconcile)
         pods.on_judged, pods.on_listed = self._pod_seen, self._pods_listed
 
     async def run(self) -> None:
-        await self._work.run(self._settings.workers)
+        await asyncio.gather(self._work.run(self._settings.workers), self._deleted_namespaces.run())
 
     def _pod_seen(self, pod: WatchedPod, exists: bool) -> None:
         meta, annotations = pod.metadata, pod.metadata.annotations or {}
         job = next((owner.uid for owner in meta.owner_references if owner.controller), "")
         if not job or keys.INDEX_FAILURES not in annotations:  # without limits per index, a verdict would come too late
             return
+        self._deleted_namespaces.pod_seen(pod, exists)
         is_gang = (parse_int(annotations.get(keys.GROUP_MIN_MEMBER, "")) or 0) > 1
         key, rank = f"{meta.namespace}/{job if is_gang else meta.uid}", _rank(pod)
         ranks = self._gangs.setdefault(key, {})
@@ -78,6 +81,7 @@ class RetryController:
         self._work.add(key)
 
     def _pods_listed(self, listed: Container[str]) -> None:
+        self._deleted_namespaces.pods_listed(listed)
         for key, ranks in self._gangs.items():
             for uid in [uid for uid, rank in ranks.items() if f"{key.partition('/')[0]}/{rank.name}" not in listed]:
                 del ranks[uid]

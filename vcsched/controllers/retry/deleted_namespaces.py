@@ -1,0 +1,70 @@
+"""Lets a namespace finish its deletion although it has a Job with `backoffLimitPerIndex`, as `submit` makes them.
+
+Kubernetes keeps the finalizer of such a Job's deleted pod until the pod is replaced. In a namespace that is being
+deleted no pod can be created, and the Job is deleted only after all pods. So the finalizer is removed here.
+"""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Container
+
+from vcsched.controllers import kinds
+from vcsched.controllers.cluster import Cluster, encode
+from vcsched.controllers.objects import at
+from vcsched.controllers.pod_status import WatchedPod
+from vcsched.controllers.pods import FAILED
+from vcsched.controllers.workqueue import WorkQueue
+from vcsched.kube import keys
+from vcsched.kube.http.client import STRATEGIC_PATCH
+from vcsched.kube.http.errors import ApiError
+
+log = logging.getLogger(__name__)
+
+LOOK_S = 30.0
+"""The interval at which a namespace is read again while it has such pods."""
+
+
+class DeletedNamespaces:
+    """Follows the pods that are deleted and have failed, and wait only for the Job controller."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self._cluster = cluster
+        self._held: dict[str, dict[str, str]] = {}  # namespace -> pod name -> uid
+        self._work = WorkQueue("deleted-namespaces", self._reconcile)
+
+    async def run(self) -> None:
+        await self._work.run(1)
+
+    def pod_seen(self, pod: WatchedPod, exists: bool) -> None:
+        meta = pod.metadata
+        if exists and meta.deletion_timestamp and pod.status.phase == FAILED and keys.JOB_TRACKING in meta.finalizers:
+            self._work.add(meta.namespace, LOOK_S if meta.namespace in self._held else 0.0)
+            self._held.setdefault(meta.namespace, {})[meta.name] = meta.uid
+        else:
+            self._held.get(meta.namespace, {}).pop(meta.name, None)
+
+    def pods_listed(self, listed: Container[str]) -> None:
+        for namespace, pods in self._held.items():
+            for name in [name for name in pods if f"{namespace}/{name}" not in listed]:
+                del pods[name]
+
+    async def _reconcile(self, namespace: str) -> None:
+        pods = self._held.get(namespace)
+        if not pods:
+            self._held.pop(namespace, None)
+            return
+        if at(await self._cluster.get(kinds.NAMESPACE, namespace), "metadata", "deletionTimestamp"):
+            for name, uid in list(pods.items()):
+                await self._release(namespace, name, uid)
+        self._work.add(namespace, LOOK_S)
+
+    async def _release(self, namespace: str, name: str, uid: str) -> None:
+        patch = {"metadata": {"uid": uid, "$deleteFromPrimitiveList/finalizers": [keys.JOB_TRACKING]}}
+        try:
+            await self._cluster.client.patch(kinds.POD.path(namespace, name), encode(patch), STRATEGIC_PATCH)
+        except ApiError as error:
+            if error.status != 404:
+                raise
+        else:
+            log.info("pod %s/%s has lost its Job's finalizer, because its namespace is being deleted", namespace, name)

@@ -33,6 +33,7 @@ custom:
   controller_replicas: 2
   leader_elect_enable: true
   priority_class_name: system-cluster-critical
+  logging_format: ~ # of all components: text (the default) or json
 
   scheduler_name: ~ # a name or a list of names; default: volcano
   scheduler_config_override: ~ # scheduler.conf, as text or a map; default: deploy/volcano-scheduler.conf

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import io
+import json
 import logging
 import re
 from collections.abc import Iterator
@@ -93,3 +94,16 @@ def test_strangers_forge_no_line() -> None:
     lines = stream.getvalue().splitlines()
     assert [line[0] for line in lines if re.match(r"[IWEF]\d{4} ", line)] == ["W", "E"]
     assert "\x1b" not in stream.getvalue()
+
+
+def test_json_has_one_object_a_line_with_the_keys_of_kubernetes() -> None:
+    stream, log = io.StringIO(), logging.getLogger("x")
+    set_up(3, stream, "json")
+
+    log.log(level_of(3), "pod %s", 'a"\nb')
+    log.error("failed", exc_info=ValueError("why"))
+
+    info, error = map(json.loads, stream.getvalue().splitlines())
+    assert (info["msg"], info["v"], info["caller"].partition(":")[0]) == ('pod a"\nb', 3, "test_klog.py")
+    assert info["ts"] > 1e12
+    assert (error["err"], error["level"], "v" in error) == ("ValueError: why", "error", False)

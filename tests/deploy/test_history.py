@@ -33,7 +33,10 @@ def test_a_named_class_gives_a_claim_and_a_database_secret_none():
     objects = chart(custom={"history_storage_class": "ssd", "history_database_secret": "db"})
 
     assert CLAIM not in objects
-    assert container(objects[HISTORY])["env"][0]["valueFrom"] == {"secretKeyRef": {"name": "db", "key": "uri"}}
+    assert "--database-file=/database/uri" in container(objects[HISTORY])["args"]
+    assert {"name": "database", "mountPath": "/database"} in container(objects[HISTORY])["volumeMounts"]
+    secret = {"secretName": "db", "items": [{"key": "uri", "path": "uri"}]}
+    assert {"name": "database", "secret": secret} in objects[HISTORY]["spec"]["template"]["spec"]["volumes"]
 
 
 @pytest.mark.parametrize("custom", [{}, {"history_storage_class": "ssd"}, {"history_database_secret": "db"}])

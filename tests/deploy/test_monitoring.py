@@ -22,11 +22,15 @@ from vcsched.simulator.world import World
 TARGET = {"namespace": "volcano-system", "job": "vcsched-scheduler-service"}
 SESSIONS = "volcano_e2e_scheduling_latency_milliseconds"
 
+RESTARTS = {"process_start_time_seconds": ("1x20 2x20", "0+1x40")}
+MEMORY = {"vcsched_memory_bytes": ("90x10 70x30", "90x40"), "vcsched_memory_limit_bytes": ("100x40",) * 2}
+
 # alert -> series -> (values in a healthy cluster, values that fire it), one a minute
 SERIES = {
     "VcschedSchedulerDown": {"up": ("1x40", "0x40")},
     "VcschedNotScheduling": {f"{SESSIONS}_count": ("0+60x40", "7x40")},
-    "VcschedSchedulerRestarting": {"process_start_time_seconds": ("1x20 2x20", "0+1x40")},
+    "VcschedSchedulerRestarting": RESTARTS,
+    "VcschedSchedulerMemoryNearLimit": MEMORY,
     "VcschedConfigurationRefused": {"vcsched_configuration_valid": ("1x40", "0x40")},
     "VcschedSlowSessions": {f"{SESSIONS}_count": ("0+6x40",) * 2, f"{SESSIONS}_sum": ("0+600x40", "0+54000x40")},
     "VcschedApiErrors": {
@@ -40,8 +44,18 @@ SERIES = {
     "VcschedObjectsRefused": {"vcsched_refused_objects": ("0x40", "1x40")},
     "VcschedGangWaitingLong": {"vcsched_longest_wait_seconds": ("0+60x40", "3000+60x40")},
     "VcschedControllersDown": {"up": ("1x40", "0x40")},
+    "VcschedControllersNotLeading": {
+        'vcsched_controllers_leader pod="a"': ("0x40",) * 2,
+        'vcsched_controllers_leader pod="b"': ("1x40", "0x40"),
+    },
+    "VcschedControllersLackCrd": {"vcsched_controllers_waiting": ("1x10 0x30", "1x40")},
+    "VcschedControllersRestarting": RESTARTS,
+    "VcschedControllersMemoryNearLimit": MEMORY,
     "VcschedHistoryNotRecording": {"vcsched_history_recorded_timestamp_seconds": ("0+60x40", "60x40")},
     "VcschedHistoryOnTemporaryStorage": {"vcsched_history_temporary_storage": ("1x20 0x20", "1x40")},
+    "VcschedHistoryVolumeFilling": {"vcsched_history_volume_used_ratio": ("0.8x40", "0.9x40")},
+    "VcschedHistoryRestarting": RESTARTS,
+    "VcschedHistoryMemoryNearLimit": MEMORY,
 }
 
 

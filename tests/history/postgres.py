@@ -36,6 +36,16 @@ class Postgres:
         self._process.send_signal(signal.SIGINT)
         self._process.wait()
 
+    def set_password(self, password):
+        """Have the user `rotated` need this password, and end its connections; returns its URL."""
+        Path(self._folder, "pg_hba.conf").write_text("local all rotated scram-sha-256\nlocal all all trust\n")
+        with psycopg.connect(self.url, autocommit=True) as db:
+            exists = db.execute("SELECT 1 FROM pg_roles WHERE rolname = 'rotated'").fetchone()
+            db.execute(f"{'ALTER' if exists else 'CREATE'} USER rotated SUPERUSER PASSWORD '{password}'")
+            db.execute("SELECT pg_reload_conf()")
+            db.execute("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'rotated'")
+        return self.url.replace(f"test:{PASSWORD}", f"rotated:{password}")
+
     def emptied(self):
         """Drop all tables; returns the URL."""
         with psycopg.connect(self.url) as db:

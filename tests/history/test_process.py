@@ -6,6 +6,7 @@ import resource
 import time
 from contextlib import closing
 
+import psutil
 import psycopg
 import pytest
 
@@ -166,3 +167,29 @@ def test_recording_resumes_after_a_failover_has_left_its_connections_read_only(s
             db.execute("ALTER DATABASE postgres RESET default_transaction_read_only")
 
         wait(lambda: db.execute("SELECT count(*) FROM jobs").fetchone(), (3,))  # a question could open a connection
+
+
+@pytest.mark.parametrize("url", ["postgresql"], indirect=True)
+def test_recording_resumes_when_the_file_has_the_rotated_password(server, url, postgres, tmp_path):
+    (uri := tmp_path / "uri").write_text(postgres.set_password("first"))
+    kubeconfig = server.write_kubeconfig(tmp_path / "kubeconfig")
+    with closing(History(kubeconfig, tmp_path, "", f"--database-file={uri}", "--logging-format=json")) as history:
+        history.start()
+        rotated = postgres.set_password("second")
+        server.create(World().pod("new", node="n", cpu=1))
+        wait(lambda: fetch(f"{history.url}/readyz"), (503, "not ready: the database is unavailable\n"))
+
+        uri.write_text(rotated)
+
+        wait(lambda: fetch(f"{history.url}/readyz")[0], 200)
+        wait(lambda: states(history), [("new", "Running")])
+        assert "error" in {json.loads(line)["level"] for line in history.log.read_text().splitlines()}
+
+
+@SQLITE_ONLY
+def test_the_metrics_say_how_full_the_volume_is(history, tmp_path):
+    metrics = dict(line.rsplit(" ", 1) for line in fetch(history.metrics_url)[1].splitlines())
+
+    used = float(metrics["vcsched_history_volume_used_ratio"])
+
+    assert 100 * used == pytest.approx(psutil.disk_usage(str(tmp_path)).percent, abs=1)

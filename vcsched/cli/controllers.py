@@ -21,6 +21,9 @@ from vcsched.controllers.settings import (
 from vcsched.kube.settings import LeaseSettings
 
 _FILE = click.Path(exists=True, dir_okay=False)
+LOGGING_FORMAT = click.option(
+    "--logging-format", type=click.Choice(["text", "json"]), default="text", help="Format of the log."
+)
 
 
 def _controllers(_: click.Context, __: click.Parameter, text: str) -> frozenset[str]:
@@ -113,6 +116,7 @@ def _switch(name: str, default: bool, text: str) -> Callable[[Callable[..., None
 @_switch("--enable-root-queue-protection", True, "The webhook refuses changes to the resources of queue root.")
 @_switch("--enable-queue-allocated-pods-check", False, "The webhook refuses to delete a queue that has pods.")
 @click.option("-v", "--v", "verbosity", default="2", metavar="LEVEL", help="Log level; 4 and more for debugging.")
+@LOGGING_FORMAT
 def controllers(**flags: Any) -> None:  # fmt: skip
     """Run the controllers of vcjobs, queues, PodGroups, HyperNodes, CronJobs and JobFlows."""
     level = flags["verbosity"].removeprefix("=")  # Go's -v=4
@@ -123,7 +127,7 @@ def controllers(**flags: Any) -> None:  # fmt: skip
     from vcsched.controllers import app  # kopf takes a while to import, which --help need not wait for
     from vcsched.daemon import klog
 
-    klog.set_up(int(level))
+    klog.set_up(int(level), logging_format=flags["logging_format"])
     sys.exit(app.main(settings, debug=int(level) >= 5))
 
 

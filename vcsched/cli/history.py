@@ -8,7 +8,7 @@ from typing import Any
 
 import click
 
-from vcsched.cli.controllers import parse_address
+from vcsched.cli.controllers import LOGGING_FORMAT, parse_address
 from vcsched.history.settings import Settings
 from vcsched.kube.workloads import described
 from vcsched.kube.workloads.kinds import GROUPS, OWNERS
@@ -23,9 +23,15 @@ def _names(_: click.Context, __: click.Parameter, texts: tuple[str, ...]) -> tup
     "--database",
     envvar="VCSCHED_HISTORY_DATABASE",
     show_envvar=True,
-    required=True,
+    default="",
     metavar="URL",
     help="sqlite:///PATH or postgresql://USER:PASSWORD@HOST/DATABASE.",
+)
+@click.option(
+    "--database-file",
+    default="",
+    metavar="PATH",
+    help="A file with that URL, in its place. It is read again for each connection, so the password may be rotated.",
 )
 @click.option("--temporary-storage", is_flag=True, help="Warn users that the database is lost with this pod.")
 @click.option(
@@ -51,8 +57,11 @@ def _names(_: click.Context, __: click.Parameter, texts: tuple[str, ...]) -> tup
 @click.option("--default-queue", default="default", help="Queue of jobs that name none, as for the scheduler.")
 @click.option("--gangs-from", multiple=True, callback=_names, help="Sources of gangs, as for the scheduler.")
 @click.option("--workload-kinds", default="", help="Further kinds of workloads, as for the scheduler.")
-def history(kubeconfig: str, **flags: Any) -> None:
+@LOGGING_FORMAT
+def history(kubeconfig: str, logging_format: str, **flags: Any) -> None:
     """Run the process that records job history. `vcsched jobs --all` and `vcsched usage` read it."""
+    if not (flags["database"] or flags["database_file"]):
+        raise click.UsageError("give --database or --database-file")
     if not {GROUPS, OWNERS}.issuperset(flags["gangs_from"]):
         raise click.BadParameter(f"write {GROUPS}, {OWNERS} or both", param_hint="--gangs-from")
     try:
@@ -65,5 +74,5 @@ def history(kubeconfig: str, **flags: Any) -> None:
     from vcsched.daemon import klog
     from vcsched.history import app  # --help need not wait for the database libraries
 
-    klog.set_up(2)
+    klog.set_up(2, logging_format=logging_format)
     sys.exit(app.main(settings))

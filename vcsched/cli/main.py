@@ -43,6 +43,7 @@ _COMMANDS = {
     "replay": "Replay a history under one or more configurations.",
     "migrate": "Report what changes on a move from Volcano, Kueue, KAI or YuniKorn, and write the queues.",
     "check-conf": "Check a scheduler configuration and report errors with their positions.",
+    "bug-report": "Collect versions, configuration, logs, metrics and a dump in one archive.",
     "examples": "List the example manifests, or print one.",
     "completion": "Print the completion script for a shell.",
 }

@@ -32,13 +32,13 @@ def run(flags: tuple[str, ...]) -> None:
 def start(command: str, arguments: Sequence[str]) -> int:
     """Read the flags, set up the log, run; the exit code."""
     options, shown = read_options(command, arguments)
-    verbosity = klog.set_up(options.v)
+    verbosity = klog.set_up(options.v, logging_format=options.logging_format)
     log_flags(shown)
     os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # numpy would start an unused, spinning thread for each core
     gc.disable()  # imports leave hardly any garbage
     from vcsched.daemon import io_process
 
-    io = io_process.launch()  # before any thread, and before the modules that only sessions need
+    io = io_process.launch(options.logging_format)  # before any thread, and before the modules of sessions
     from vcsched.daemon import app
 
     gc.freeze()

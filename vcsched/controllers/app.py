@@ -1,6 +1,7 @@
 """The controllers process: start-up checks, the lease, the endpoints, and shutdown.
 
-Every replica watches and serves the webhook. Only the holder of the lease builds the controllers and writes.
+Every replica watches and serves the webhook. Only the holder of the lease builds the controllers and writes. A
+controller whose CRD is missing waits for it, and the others run meanwhile.
 """
 
 from __future__ import annotations
@@ -45,6 +46,9 @@ from vcsched.kube.serving import Scrapers, tls_context
 log = logging.getLogger(__name__)
 
 _RETRY_S = 2.0
+_MISSING = (
+    "the CRD %s is missing, so these wait: %s; kubectl apply -k deploy/first, or switch them off with --controllers"
+)
 
 
 class Controller(Protocol):
@@ -92,6 +96,8 @@ class App:
         self._election = Election(self._client, settings.lease) if settings.lease else None
         needed = [resource for name in sorted(settings.controllers) for resource in _CONTROLLERS[name][1]]
         self._cluster.stores = {resource: Store() for resource in needed + [kinds.QUEUE] * bool(settings.webhook)}
+        self._watched: set[Resource] = set()
+        self._missing: set[Resource] = set()
         self._ready = False
         self._writers: list[asyncio.Task[None]] = []
         self._others: list[asyncio.Task[None]] = []
@@ -117,13 +123,12 @@ class App:
         return self._status
 
     async def _start(self) -> None:
-        settings, cluster = self._settings, self._cluster
+        settings = self._settings
         await self._serve()
         if settings.controllers:
             await self._refuse_volcano()
-        for resource in cluster.stores:
-            await self._patiently(resource, self._client.get, resource.path(), {"limit": 1})
-            self._spawn(StoreWatch(cluster, resource).run(), self._writers)
+        for resource in self._cluster.stores:
+            await self._patiently(resource, self._watch_if_served, resource)
         if settings.webhook is not None:
             await self._start_webhook(settings.webhook)
         self._ready = True
@@ -132,7 +137,8 @@ class App:
         await self._ended.wait()
 
     async def _start_webhook(self, files: WebhookSettings) -> None:
-        await self._patiently(kinds.QUEUE, self._cluster.refresh, kinds.QUEUE)
+        while not await self._patiently(kinds.QUEUE, self._fill, kinds.QUEUE):
+            await asyncio.sleep(_RETRY_S)
         server = Server(self._client.login)
         try:
             Webhook(self._cluster, self._settings, files).register(server.registry, server.settings)
@@ -143,28 +149,66 @@ class App:
         self._handle_signals()  # kopf has installed its own
 
     async def _lead(self) -> None:
-        settings, cluster = self._settings, self._cluster
         if self._election is not None:
             await self._election.acquire()
             self._spawn(self._hold(self._election), self._writers)
         await self._refuse_volcano()
-        for resource in cluster.stores:
-            await self._patiently(resource, cluster.refresh, resource)
-        pods = Pods(settings.scheduler_names)
-        controllers = [_CONTROLLERS[name][0](cluster, pods, settings) for name in sorted(settings.controllers)]
         suspected = asyncio.Event()
-        pods.on_volcano = suspected.set
-        reflection = Reflection(self._client, pods)
-        self._spawn(reflection.run(), self._writers)
-        await reflection.synced.wait()
-        for work in (cluster.send_events(), *(controller.run() for controller in controllers)):
-            self._spawn(work, self._writers)
-        metrics.LEADER.set(1)
-        log.info("controllers started: %s", ", ".join(sorted(settings.controllers)))
+        self._spawn(self._cluster.send_events(), self._writers)
+        self._spawn(self._start_all(suspected), self._writers)
         while await suspected.wait():
             suspected.clear()
             await self._refuse_volcano()
             await asyncio.sleep(_RETRY_S)
+
+    async def _start_all(self, suspected: asyncio.Event) -> None:
+        """Start each controller as soon as the kinds that it reads are served."""
+        waiting, unfilled = sorted(self._settings.controllers), list(self._cluster.stores)
+        while True:
+            unfilled = [each for each in unfilled if not await self._patiently(each, self._fill, each)]
+            if names := [name for name in waiting if not set(unfilled).intersection(_CONTROLLERS[name][1])]:
+                await self._start_together(names, suspected)
+                waiting = [name for name in waiting if name not in names]
+            for name in self._settings.controllers:
+                metrics.WAITING.labels(name).set(name in waiting)
+            await (asyncio.sleep(_RETRY_S) if waiting else self._ended.wait())
+
+    async def _start_together(self, names: list[str], suspected: asyncio.Event) -> None:
+        """Start controllers with a watch of pods of their own, since they must see its first list."""
+        pods = Pods(self._settings.scheduler_names)
+        controllers = [_CONTROLLERS[name][0](self._cluster, pods, self._settings) for name in names]
+        pods.on_volcano = suspected.set
+        reflection = Reflection(self._client, pods)
+        self._spawn(reflection.run(), self._writers)
+        await reflection.synced.wait()
+        for controller in controllers:
+            self._spawn(controller.run(), self._writers)
+        metrics.LEADER.set(1)
+        log.info("controllers started: %s", ", ".join(names))
+
+    async def _fill(self, resource: Resource) -> bool:
+        """Bring the store of a kind up to date; False if the kind is not served."""
+        if not await self._watch_if_served(resource):
+            return False
+        await self._cluster.refresh(resource)
+        return True
+
+    async def _watch_if_served(self, resource: Resource) -> bool:
+        """Return whether the API server has a kind, and if so, see to it that it is watched."""
+        try:
+            await self._client.get(resource.path(), {"limit": 1})
+        except ApiError as error:
+            if error.status != 404:
+                raise
+            if resource not in self._missing:
+                self._missing.add(resource)
+                names = [name for name in sorted(self._settings.controllers) if resource in _CONTROLLERS[name][1]]
+                log.warning(_MISSING, resource.full_name, ", ".join(names) or "the webhook")
+            return False
+        if resource not in self._watched:
+            self._watched.add(resource)
+            self._spawn(StoreWatch(self._cluster, resource).run(), self._writers)
+        return True
 
     async def _hold(self, election: Election) -> None:
         await election.hold()
@@ -179,16 +223,13 @@ class App:
             )
 
     async def _patiently(self, resource: Resource, call: Callable[..., Awaitable[Any]], *arguments: Any) -> Any:
-        """Repeat a request until it succeeds. CRDs and roles may arrive after the pod that needs them."""
+        """Repeat a request until it succeeds. A role may arrive after the pod that needs it."""
         logged = ""
         while True:
             try:
                 return await call(*arguments)
             except ApiError as error:
-                advice = {
-                    403: "apply deploy/controllers/rbac.yaml",
-                    404: "kubectl apply -k deploy/first, or switch off what needs it with --controllers",
-                }.get(error.status, "retrying")
+                advice = "apply deploy/controllers/rbac.yaml" if error.status == 403 else "retrying"
                 text = f"cannot list {resource.full_name}: {error}; {advice}"
                 if text != logged:
                     log.warning("%s", logged := text)

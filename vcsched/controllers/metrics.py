@@ -4,8 +4,11 @@ from __future__ import annotations
 
 from prometheus_client import CollectorRegistry, Counter, Gauge, Histogram, ProcessCollector
 
+from vcsched.metrics.memory import MemoryCollector
+
 REGISTRY = CollectorRegistry()
 ProcessCollector(registry=REGISTRY)
+REGISTRY.register(MemoryCollector())
 
 
 def _gauge(name: str, text: str, *labels: str) -> Gauge:
@@ -13,6 +16,7 @@ def _gauge(name: str, text: str, *labels: str) -> Gauge:
 
 
 LEADER = _gauge("vcsched_controllers_leader", "1 while this replica runs the controllers.")
+WAITING = _gauge("vcsched_controllers_waiting", "1 while a controller waits for a missing CRD.", "controller")
 QUEUE_DEPTH = _gauge("vcsched_controllers_queue_depth", "Objects that wait for a worker.", "controller")
 ERRORS = Counter("vcsched_controllers_errors", "Failed reconciliations.", ["controller"], registry=REGISTRY)
 

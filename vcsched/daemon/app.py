@@ -23,7 +23,7 @@ from vcsched.daemon.http.asker import Asker
 from vcsched.daemon.http.history import HistoryProxy
 from vcsched.daemon.http.log_level import LogLevelSocket
 from vcsched.daemon.http.page.routes import page_routes
-from vcsched.daemon.http.questions import question_routes
+from vcsched.daemon.http.questions import dump_route, question_routes
 from vcsched.daemon.http.routes import health_routes, metrics_routes
 from vcsched.daemon.http.server import Server, serve, server_tls
 from vcsched.daemon.options.flags import doubts
@@ -136,6 +136,8 @@ async def _serve_all(
     )
     ask = _ask(options, scheduling, asker)
     questions = {**question_routes(ask, asker.see), **history.routes()}
+    if options.cache_dumper:
+        questions["/dump"] = dump_route(ask)
 
     def page() -> access.Routes:
         return {**page_routes(ask, asker.see, asker.shown.news), **history.routes("/api")}

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import gc
 import sys
+from functools import partial
 
 from vcsched.daemon import klog
 from vcsched.daemon.gcpolicy import YOUNG
@@ -16,18 +17,20 @@ from vcsched.kube.process import child
 from vcsched.kube.process.launch import Launched, fork, spawn
 
 
-def launch() -> Launched:
+def launch(logging_format: str = "text") -> Launched:
     """Start the process. A fork need not import its modules again, but the system libraries of macOS forbid one."""
-    return fork(main) if sys.platform == "linux" else spawn(__name__)
+    if sys.platform == "linux":
+        return fork(partial(main, logging_format=logging_format))
+    return spawn(__name__, logging_format)
 
 
-def main(control: int, data: int) -> None:
+def main(control: int, data: int, logging_format: str = "text") -> None:
     """Serve until the daemon stops this process or ends."""
-    klog.set_up(0)  # the level comes with the settings
+    klog.set_up(0, logging_format=logging_format)  # the level comes with the settings
     gc.set_threshold(YOUNG, 50, 1_000)
     gc.enable()  # the daemon forks with the collector off
     child.main(control, data)
 
 
 if __name__ == "__main__":
-    main(*map(int, sys.argv[1:]))
+    main(int(sys.argv[1]), int(sys.argv[2]), *sys.argv[3:])

@@ -4,11 +4,13 @@
 
 Python's logging does the work. Verbosity `-v N` shows what is logged at level `logging.INFO - n` for every n ≤ N, so
 any module can call `log.log(logging.INFO - 3, ...)` for klog's V(3) without importing this one. More than V(10) does
-not exist. A change of level (see `http.log_level`) takes effect at once.
+not exist. A change of level (see `http.log_level`) takes effect at once. With `--logging-format=json`, each record is
+one object with the keys of Kubernetes' components.
 """
 
 from __future__ import annotations
 
+import json
 import logging
 import re
 import sys
@@ -50,6 +52,26 @@ class KlogFormatter(logging.Formatter):
         if record.stack_info:
             text += "\n" + self.formatStack(record.stack_info)
         return text
+
+
+class JsonFormatter(logging.Formatter):
+    """One JSON object for a record. As in Kubernetes, `ts` is in milliseconds, and only errors lack `v`."""
+
+    def format(self, record: logging.LogRecord) -> str:
+        entry: dict[str, object] = {
+            "ts": round(record.created * 1000, 3),
+            "caller": f"{record.filename}:{record.lineno}",
+            "msg": record.getMessage(),
+            "level": "info" if record.levelno < logging.WARNING else record.levelname.lower(),
+            "pid": record.process,
+        }
+        if record.levelno < logging.ERROR:
+            entry["v"] = max(0, logging.INFO - record.levelno)
+        if record.exc_info:
+            entry["err"] = self.formatException(record.exc_info)
+        if record.stack_info:
+            entry["stacktrace"] = record.stack_info
+        return json.dumps(entry, separators=(",", ":"))
 
 
 def _message(record: logging.LogRecord) -> str:
@@ -104,10 +126,10 @@ class Verbosity:
             self.on_change(level)
 
 
-def set_up(verbosity: int, stream: TextIO | None = None) -> Verbosity:
-    """Send the log of the whole process to `stream` (stderr) in klog's format."""
+def set_up(verbosity: int, stream: TextIO | None = None, logging_format: str = "text") -> Verbosity:
+    """Send the log of the whole process to `stream` (stderr), in klog's format or as `json`."""
     handler = logging.StreamHandler(stream or sys.stderr)
-    handler.setFormatter(KlogFormatter())
+    handler.setFormatter(JsonFormatter() if logging_format == "json" else KlogFormatter())
     logging.getLogger().handlers[:] = [handler]
     logging.captureWarnings(True)
     for noisy in ("aiohttp", "asyncio", "kubernetes", "urllib3", "watchdog"):

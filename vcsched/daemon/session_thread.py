@@ -100,6 +100,7 @@ class SchedulingThread:
         settings = io_settings_of(options, member)
         self._elects = settings.lease is not None
         self.io = IOProcess(settings, self._lost_the_io_side, launched=io)
+        self.metrics.memory.helpers.append(self.io.pid)
         self.link: Link = self.io.link
         described.register(options.workload_kinds)
         self.cache = SchedulerCache(self.link, cache_options_of(options, member))

@@ -8,6 +8,7 @@ import signal
 import ssl
 from contextlib import AsyncExitStack, suppress
 from functools import partial
+from pathlib import Path
 
 import uvloop
 from aiohttp import web
@@ -18,7 +19,7 @@ from vcsched.history.access import Reader, is_local
 from vcsched.history.recording import Recording
 from vcsched.history.server import answer_routes
 from vcsched.history.settings import Address, Settings
-from vcsched.history.store.database import UnusableDatabaseError, engine_of
+from vcsched.history.store.database import UnusableDatabaseError, engine_of, engine_of_file, used_part_of_volume
 from vcsched.kube.http.client import Client
 from vcsched.kube.http.errors import LoginError
 from vcsched.kube.http.login import Login
@@ -40,7 +41,9 @@ def main(settings: Settings) -> int:
 
 
 async def _run(settings: Settings) -> None:
-    engine, login = engine_of(settings.database), Login.load(settings.kubeconfig, "")
+    engine = engine_of_file(Path(settings.database_file)) if settings.database_file else engine_of(settings.database)
+    metrics.VOLUME_USED.set_function(partial(used_part_of_volume, engine))
+    login = Login.load(settings.kubeconfig, "")
     client = Client(login, qps=50, burst=100)
     recording = Recording(engine, client, settings)
 

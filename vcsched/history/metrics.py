@@ -2,8 +2,11 @@
 
 from prometheus_client import CollectorRegistry, Counter, Gauge, ProcessCollector
 
+from vcsched.metrics.memory import MemoryCollector
+
 REGISTRY = CollectorRegistry()
 ProcessCollector(registry=REGISTRY)
+REGISTRY.register(MemoryCollector())
 
 RECORDED = Gauge(
     "vcsched_history_recorded_timestamp_seconds", "The time up to which the database is complete.", registry=REGISTRY
@@ -11,3 +14,6 @@ RECORDED = Gauge(
 TEMPORARY = Gauge("vcsched_history_temporary_storage", "1 if the database is lost with its pod.", registry=REGISTRY)
 UNWRITTEN = Gauge("vcsched_history_unwritten_rows", "Changes that wait for the database.", registry=REGISTRY)
 ERRORS = Counter("vcsched_history_database_errors", "Failed attempts to use the database.", registry=REGISTRY)
+VOLUME_USED = Gauge(
+    "vcsched_history_volume_used_ratio", "The used part of SQLite's volume; 0 with PostgreSQL.", registry=REGISTRY
+)

@@ -12,6 +12,7 @@ class Settings:
     """The last four say what a job is, and must be the scheduler's."""
 
     database: str = field(default="", repr=False)
+    database_file: str = ""
     temporary_storage: bool = False
     retention_days: int = 400
     kubeconfig: str = ""

@@ -20,6 +20,7 @@ from vcsched.metrics.cards import CardMetrics
 from vcsched.metrics.histograms import Histogram, buckets
 from vcsched.metrics.jobs import JobMetrics
 from vcsched.metrics.kinds import Family, PlainCounter, exposition
+from vcsched.metrics.memory import MemoryCollector
 from vcsched.metrics.namespaces import NamespaceMetrics
 from vcsched.metrics.queues import QueueMetrics
 from vcsched.metrics.requests import RequestMetrics
@@ -43,6 +44,8 @@ class Metrics:
         prometheus_client.ProcessCollector(registry=self.registry)
         prometheus_client.GCCollector(registry=self.registry)
         prometheus_client.PlatformCollector(registry=self.registry)
+        self.memory = MemoryCollector()
+        self.registry.register(self.memory)
         self._sessions()
         self._attempts()
         self._own()

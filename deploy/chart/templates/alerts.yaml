@@ -2,6 +2,7 @@
 {{- define "vcsched.alerts" -}}
 {{- $scheduler := printf "namespace=%q,job=%q" .Release.Namespace (include "vcsched.serviceName" (dict "root" . "ending" "scheduler-service")) }}
 {{- $controllers := printf "namespace=%q,job=%q" .Release.Namespace (include "vcsched.serviceName" (dict "root" . "ending" "controllers-service")) }}
+{{- $history := printf "namespace=%q,job=%q" .Release.Namespace (include "vcsched.serviceName" (dict "root" . "ending" "history-service")) }}
 {{- if and .Values.custom.scheduler_enable .Values.custom.scheduler_metrics_enable }}
 - alert: VcschedSchedulerDown
   expr: absent(up{ {{- $scheduler -}} } == 1)
@@ -18,6 +19,11 @@
   for: 1m
   severity: warning
   summary: Scheduler pod {{ "{{ $labels.pod }}" }} restarted more than twice in 30 minutes.
+- alert: VcschedSchedulerMemoryNearLimit
+  expr: vcsched_memory_bytes{ {{- $scheduler -}} } / vcsched_memory_limit_bytes{ {{- $scheduler -}} } > 0.8
+  for: 15m
+  severity: warning
+  summary: Scheduler pod {{ "{{ $labels.pod }}" }} uses more than 80 % of its memory limit.
 - alert: VcschedConfigurationRefused
   expr: min(vcsched_configuration_valid{ {{- $scheduler -}} }) == 0
   for: 5m
@@ -74,9 +80,28 @@
   for: 5m
   severity: critical
   summary: No replica of the controllers can be scraped.
+- alert: VcschedControllersNotLeading
+  expr: max(vcsched_controllers_leader{ {{- $controllers -}} }) == 0
+  for: 5m
+  severity: critical
+  summary: The controllers are up, but no replica runs them.
+- alert: VcschedControllersLackCrd
+  expr: max by (controller) (vcsched_controllers_waiting{ {{- $controllers -}} }) == 1
+  for: 15m
+  severity: warning
+  summary: Controller {{ "{{ $labels.controller }}" }} does not run, because a CRD is missing.
+- alert: VcschedControllersRestarting
+  expr: changes(process_start_time_seconds{ {{- $controllers -}} }[30m]) > 2
+  for: 1m
+  severity: warning
+  summary: Controllers pod {{ "{{ $labels.pod }}" }} restarted more than twice in 30 minutes.
+- alert: VcschedControllersMemoryNearLimit
+  expr: vcsched_memory_bytes{ {{- $controllers -}} } / vcsched_memory_limit_bytes{ {{- $controllers -}} } > 0.8
+  for: 15m
+  severity: warning
+  summary: Controllers pod {{ "{{ $labels.pod }}" }} uses more than 80 % of its memory limit.
 {{- end }}
 {{- if and (include "vcsched.hasHistory" .) .Values.custom.scheduler_metrics_enable }}
-{{- $history := printf "namespace=%q,job=%q" .Release.Namespace (include "vcsched.serviceName" (dict "root" . "ending" "history-service")) }}
 - alert: VcschedHistoryNotRecording
   expr: absent(time() - vcsched_history_recorded_timestamp_seconds{ {{- $history -}} } < 300)
   for: 5m
@@ -87,6 +112,21 @@
   for: 15m
   severity: warning
   summary: Job history is on temporary storage, and is erased when its pod is replaced.
+- alert: VcschedHistoryVolumeFilling
+  expr: max(vcsched_history_volume_used_ratio{ {{- $history -}} }) > 0.85
+  for: 15m
+  severity: warning
+  summary: The volume of the job history is more than 85 % full.
+- alert: VcschedHistoryRestarting
+  expr: changes(process_start_time_seconds{ {{- $history -}} }[30m]) > 2
+  for: 1m
+  severity: warning
+  summary: History pod {{ "{{ $labels.pod }}" }} restarted more than twice in 30 minutes.
+- alert: VcschedHistoryMemoryNearLimit
+  expr: vcsched_memory_bytes{ {{- $history -}} } / vcsched_memory_limit_bytes{ {{- $history -}} } > 0.8
+  for: 15m
+  severity: warning
+  summary: History pod {{ "{{ $labels.pod }}" }} uses more than 80 % of its memory limit.
 {{- end }}
 {{- end }}
 

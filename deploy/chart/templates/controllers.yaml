@@ -46,6 +46,9 @@ data:
             - --tls-cert-file=/tls/tls.crt
             - --tls-private-key-file=/tls/tls.key
             {{- end }}
+            {{- with $custom.logging_format }}
+            - --logging-format={{ . }}
+            {{- end }}
             {{- range $custom.controller_extra_args }}
             - {{ quote . }}
             {{- end }}

@@ -64,19 +64,24 @@ spec:
             {{- with $custom.scheduler_workload_kinds }}
             - {{ print "--workload-kinds=" (toJson .) | quote }}
             {{- end }}
+            {{- with $custom.logging_format }}
+            - --logging-format={{ . }}
+            {{- end }}
+            {{- if $custom.history_database_secret }} {{- /* a file follows its Secret, and a variable does not */}}
+            - --database-file=/database/uri
+            {{- else }}
           env:
-            - name: VCSCHED_HISTORY_DATABASE
-              {{- with $custom.history_database_secret }}
-              valueFrom: { secretKeyRef: { name: {{ quote . }}, key: uri } }
-              {{- else }}
-              value: sqlite:////data/history.db
-              {{- end }}
+            - { name: VCSCHED_HISTORY_DATABASE, value: "sqlite:////data/history.db" }
+            {{- end }}
           ports:
             {{- include "vcsched.metricsPorts" (dict "root" . "port" 8081) | trim | nindent 12 }}
             - { name: healthz, containerPort: 11252 }
           volumeMounts:
             - { name: {{ empty $claim | ternary "scratch" "data" }}, mountPath: /data }
             - { name: tmp, mountPath: /tmp }
+            {{- if $custom.history_database_secret }}
+            - { name: database, mountPath: /database }
+            {{- end }}
             {{- if (.Values.tls).secret }}
             - { name: certificate, mountPath: /certificate }
             {{- end }}
@@ -87,6 +92,9 @@ spec:
         - { name: scratch, emptyDir: {} }
         {{- end }}
         - { name: tmp, emptyDir: {} }
+        {{- with $custom.history_database_secret }}
+        - { name: database, secret: { secretName: {{ quote . }}, items: [{ key: uri, path: uri }] } }
+        {{- end }}
         {{- with (.Values.tls).secret }}
         - { name: certificate, secret: { secretName: {{ quote . }} } }
         {{- end }}

@@ -90,6 +90,9 @@ data:
             {{- end }}
             - --history-token-file=/history/token
             {{- end }}
+            {{- with $custom.logging_format }}
+            - --logging-format={{ . }}
+            {{- end }}
             - -v={{ int $custom.scheduler_log_level }}
             {{- range $custom.scheduler_extra_args }}
             - {{ quote . }}

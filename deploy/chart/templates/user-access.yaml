@@ -1,6 +1,12 @@
 {{- /* For users of `kubectl vcsched` with rights in one namespace. They reach the scheduler through the API server's
 proxy of a Service, and not by port-forward, which would show them every namespace. */}}
 {{- if and .Values.custom.scheduler_enable .Values.user_access.grants }}
+{{- /* Helm would fail halfway through an install. Without a cluster, as in `helm template`, lookup finds nothing. */}}
+{{- range .Values.user_access.grants }}
+{{- if and (ne .namespace $.Release.Namespace) (not (lookup "v1" "Namespace" "" .namespace)) (lookup "v1" "Namespace" "" "kube-system") }}
+{{- fail (printf "user_access.grants names the namespace %s, which does not exist; first run: kubectl create namespace %s" .namespace .namespace) }}
+{{- end }}
+{{- end }}
 {{- $user := dict "root" . "component" "user" }}
 {{- $name := print .Release.Name "-user" }}
 {{- $services := dict "vcsched-tls" (dict "name" "https" "port" 443 "targetPort" "https") }}

@@ -77,6 +77,7 @@ def test_without_flags_everything_has_the_reference_s_default() -> None:
         "leader_elect_resource_name": "volcano",
         "leader_elect_resource_namespace": "volcano-system",
         "v": 0,
+        "logging_format": "text",
         "seed": 0,
         "session_timeout": 120.0,
         "silent": (),

@@ -12,6 +12,7 @@ from __future__ import annotations
 import logging
 import os
 import tempfile
+import zlib
 from collections.abc import Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -42,6 +43,12 @@ def dump_json(cache: SchedulerCache, directory: str | os.PathLike[str]) -> Path:
         os.unlink(made)
         raise
     return path
+
+
+def dump_gzip(cache: SchedulerCache) -> bytes:
+    """Return the content of that file, compressed with gzip."""
+    packer = zlib.compressobj(1, wbits=31)
+    return b"".join([packer.compress(piece) for piece in _documents(cache)]) + packer.flush()
 
 
 def dump_log(cache: SchedulerCache) -> None:

@@ -59,7 +59,8 @@ def forwarded(login: Login, home: str, request: Request, lease: str = "volcano",
     refusals = []
     for pod in pods:
         if pod.get("status", {}).get("phase") == "Running":
-            status, body = _ask_pod(login, pod, request, port)
+            flag = "--page-address" if port else "--enable-healthz"
+            status, body = ask_pod(login, pod, request, port, flag)
             if status != 502 and not (status == 503 and body.startswith(STANDBY.encode())):
                 return status, body
             refusals.append((status, body))
@@ -79,10 +80,10 @@ def _replicas(cluster: Cluster, home: str, lease_name: str) -> list[Any]:
     return sorted(pods, key=lambda pod: pod["metadata"]["name"] != holder)
 
 
-def _ask_pod(login: Login, pod: Any, request: Request, port: int) -> Answer:
+def ask_pod(login: Login, pod: Any, request: Request, port: int, needs: str) -> Answer:
+    """Ask one pod by port-forward. If it cannot be reached, the status is 502, and the text says what it `needs`."""
     name, home = pod["metadata"]["name"], pod["metadata"]["namespace"]
     ports = (each for container in pod["spec"]["containers"] for each in container.get("ports") or ())
-    flag = "--page-address" if port else "--enable-healthz"
     port = port or next((each["containerPort"] for each in ports if each.get("name") == "healthz"), PORT)
     connection = http.client.HTTPConnection("127.0.0.1", port)
     try:
@@ -92,4 +93,4 @@ def _ask_pod(login: Login, pod: Any, request: Request, port: int) -> Answer:
             return reply.status, reply.read()
     except (OSError, http.client.HTTPException) as error:
         said = printable(" ".join(str(error).split()))
-        return 502, f"the scheduler {home}/{name} cannot be reached: {said}; it must run with {flag}".encode()
+        return 502, f"the scheduler {home}/{name} cannot be reached: {said}; it must run with {needs}".encode()

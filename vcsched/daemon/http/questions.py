@@ -161,6 +161,20 @@ def question_routes(ask: Ask, see: See) -> Mapping[str, Route]:
     return {f"/{work.__name__}": in_json(work) for work in (explain, helps, plan, queues, when, jobs, nodes, record)}
 
 
+def dump_route(ask: Ask) -> Route:
+    """`/dump`: the cluster state, compressed. Only for this machine, as no token's rights cover all that it shows."""
+
+    async def dump(asked: Asked) -> Reply:
+        try:
+            if asked.is_cross_origin or not asked.is_local:
+                raise Refused("a dump is given only through a port-forward; use `vcsched bug-report`", 403)
+            return Reply(await told(ask, "dump", {}), content_type="application/gzip")
+        except Refused as refused:
+            return refused.reply
+
+    return dump
+
+
 def _hint(kind: str, asked: Asked) -> str:
     """Return the end of the error for a pod or job that is unknown here, but may exist."""
     if kind == "pod":

@@ -98,6 +98,7 @@ class Options:
     leader_elect_resource_name: str
     leader_elect_resource_namespace: str
     v: int
+    logging_format: str = "text"
     seed: int
     session_timeout: float
     silent: tuple[str, ...] = field(compare=False)
@@ -193,6 +194,7 @@ FLAGS: tuple[Flag, ...] = (
     Flag("leader-elect-resource-name", STRING, "volcano", "name of the Lease"),
     Flag("leader-elect-resource-namespace", STRING, "volcano-system", "namespace of the Lease"),
     Flag("v", INT32, 0, "verbosity of the log", "v"),
+    Flag("logging-format", STRING, "text", "format of the log: text or json"),
     Flag("seed", INT, 0, "random seed for ties; the same input and seed give the same output"),
     Flag("session-timeout", DURATION, 120.0, "end the process when a session hangs for this long; 0: never"),
     # Of klog's other flags none changes anything: the log goes to stderr.
@@ -243,6 +245,9 @@ def read_options(command: str, arguments: Sequence[str]) -> tuple[Options, tuple
         sys.stderr.write("Flag --lock-object-namespace has been deprecated, use --leader-elect-resource-namespace\n")
     if options.force_delete not in ("annotated", "batch", "never"):
         sys.stderr.write(f'--force-delete is "{options.force_delete}"; write annotated, batch or never\n')
+        raise SystemExit(2)
+    if options.logging_format not in ("text", "json"):
+        sys.stderr.write(f'--logging-format is "{options.logging_format}"; write text or json\n')
         raise SystemExit(2)
     if options.node_autoscaling not in ("auto", "true", "false"):
         sys.stderr.write(f'--node-autoscaling is "{options.node_autoscaling}"; write auto, true or false\n')

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from vcsched.cache.dumper.dump import dump_gzip
 from vcsched.daemon.questions import board, node_map
 from vcsched.daemon.questions.capacity import capacity
 from vcsched.daemon.questions.explain import explain
@@ -22,7 +23,7 @@ OF_PAGES = frozenset(("overview", "nodes", "jobs"))
 SHOWN = OF_PAGES | {"namespaces", "queues", "waiting", "ahead", "capacity"}
 """These look at the whole cluster, and are asked again and again."""
 
-TRIED = frozenset(("helps", "plan", "when", "listing"))
+TRIED = frozenset(("helps", "plan", "when", "listing", "dump"))
 """These let sessions run in a copy of the process, and take a while."""
 
 
@@ -51,4 +52,5 @@ def answers(directory: str) -> Mapping[str, Answer]:
         "when": estimates.ask,
         "estimated": estimates.note,
         "record": recorder.begin,
+        "dump": tried(lambda cache, _scheduler, _args: dump_gzip(cache)),
     }

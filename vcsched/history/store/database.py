@@ -3,7 +3,11 @@
 from __future__ import annotations
 
 import re
+import shutil
 import sqlite3
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
 
 from alembic import command
 from alembic.config import Config
@@ -51,6 +55,31 @@ def engine_of(text: str) -> Engine:
     event.listen(engine, "connect", _set_up_sqlite)
     event.listen(engine, "begin", lambda connection: connection.exec_driver_sql("BEGIN"))
     return engine
+
+
+def engine_of_file(path: Path) -> Engine:
+    """Return the engine for the URL in a file. PostgreSQL's is read again for each new connection, so that a rotated
+    password needs no restart. Raises `OSError` and `UnusableDatabaseError`."""
+    engine = engine_of(path.read_text(errors="replace"))
+
+    def read_again(_dialect: object, _record: object, _args: object, params: dict[str, Any]) -> None:
+        with suppress(OSError, UnusableDatabaseError):  # the earlier URL stays
+            now = engine_of(path.read_text(errors="replace"))
+            if now.name == engine.name:
+                params.update(engine.dialect.create_connect_args(now.url)[1])
+
+    if engine.name == "postgresql":
+        event.listen(engine, "do_connect", read_again)
+    return engine
+
+
+def used_part_of_volume(engine: Engine) -> float:
+    """Return how much of the file system of an SQLite database is used, from 0 to 1; 0 for any other database."""
+    if engine.name == "sqlite":
+        with suppress(OSError, ZeroDivisionError):
+            _, used, free = shutil.disk_usage(Path(engine.url.database or "").parent)
+            return used / (used + free)
+    return 0.0
 
 
 def _url_of(text: str) -> URL:

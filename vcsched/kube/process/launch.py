@@ -26,12 +26,12 @@ class Launched(NamedTuple):
     data: socket.socket
 
 
-def spawn(module: str = "vcsched.kube.process.child") -> Launched:
-    """Run a module, with the file descriptors of the control and the data socket as its arguments."""
+def spawn(module: str = "vcsched.kube.process.child", *more: str) -> Launched:
+    """Run a module, with the file descriptors of the control and the data socket as its arguments before `more`."""
     (control, far_control), (data, far_data) = socket.socketpair(), socket.socketpair()
     with far_control, far_data:
         far = far_control.fileno(), far_data.fileno()
-        command = [sys.executable, "-m", module, *map(str, far)]
+        command = [sys.executable, "-m", module, *map(str, far), *more]
         process = subprocess.Popen(command, pass_fds=far, stdin=subprocess.DEVNULL, process_group=0)
     return Launched(process, control, data)
 

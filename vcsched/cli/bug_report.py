@@ -1,0 +1,163 @@
+"""`vcsched bug-report`: versions, configuration, logs, metrics and a dump of an installation, in one archive."""
+
+from __future__ import annotations
+
+import io
+import json
+import os
+import tarfile
+import time
+from collections.abc import Callable, Iterator
+from functools import partial
+from typing import Any
+
+import click
+
+from vcsched.built import built
+from vcsched.cli.client import leader
+from vcsched.cli.client.cluster import Cluster, connected, log_in
+from vcsched.cli.client.failover import Request
+from vcsched.cli.client.options import CLUSTER, SCHEDULER_NAMESPACE, checked_name, given
+from vcsched.cli.text.redaction import redacted, secrets_in
+from vcsched.kube.http.errors import ApiError, LoginError
+from vcsched.kube.http.login import Login
+from vcsched.kube.printable import printable
+from vcsched.kube.workloads.outline import Obj, at, items, mapping
+
+LOG_LINES = 20_000
+_WAIT_S = 90.0
+_OF_CONTAINERS = ("name", "image", "command", "args", "resources")
+_PROGRAMS = ("scheduler", "controllers", "history")
+
+Part = tuple[str, Callable[[], bytes]]
+"""The name of a file in the archive, and what fetches its content."""
+
+
+@click.command("bug-report", epilog="Example: vcsched bug-report --file report.tar.gz")
+@click.option("--file", "path", type=click.Path(dir_okay=False), help="Default: vcsched-report-TIME.tar.gz.")
+@click.option("--no-dump", is_flag=True, help="Leave out the cluster state, which names all jobs and nodes.")
+@SCHEDULER_NAMESPACE
+@CLUSTER
+def bug_report(path: str | None, no_dump: bool) -> None:
+    """Collect versions, configuration, logs, metrics and a dump of the cluster state in one archive.
+
+    It has no Secret and no environment variable. What cannot be collected is listed in missing.txt.
+    """
+    home = checked_name(given("scheduler_namespace") or "volcano-system", "namespace")
+    path = path or time.strftime("vcsched-report-%Y%m%d-%H%M%S.tar.gz")
+    if os.path.lexists(path):
+        raise click.UsageError(f"{printable(path)} exists; give another --file")
+    try:
+        login = log_in()
+    except LoginError as error:
+        raise click.ClickException(printable(f"{error}; check --kubeconfig and --context")) from None
+    with connected(login) as cluster:
+        pods = [pod for pod in items(cluster.request("GET", f"/api/v1/namespaces/{home}/pods"), "items") if _own(pod)]
+        if not pods:
+            raise click.ClickException(f"namespace {home} has no pod of vcsched; give --scheduler-namespace")
+        files, missing = _fetched(_texts(cluster, home, pods))
+    secrets = {each for name, data in files.items() if name.startswith("configuration/") for each in secrets_in(data)}
+    files = {name: redacted(data, secrets) for name, data in files.items()}
+    if not no_dump:
+        dump, failures = _fetched(iter([("dump.json.gz", partial(_dump, login, home))]))
+        files, missing = files | dump, missing + failures
+    _write(path, files | {"missing.txt": redacted("".join(missing).encode(), secrets)})
+    click.echo(f"wrote {printable(path)}; it names nodes, namespaces and jobs, so read it before you publish it")
+    if missing:
+        click.echo(f"Warning: missing.txt lists what could not be collected ({len(missing)})", err=True)
+
+
+def _own(pod: Obj) -> Obj | None:
+    """Return the container of a pod that runs the scheduler, the controllers or the history."""
+    containers, labels = items(pod, "spec.containers"), mapping(pod, "metadata.labels")
+    is_ours = labels.get("app.kubernetes.io/name") == "vcsched" or labels.get("app") == "volcano-scheduler"
+    return next((each for each in containers if each["name"] in _PROGRAMS), containers[0]) if is_ours else None
+
+
+def _fetched(parts: Iterator[Part]) -> tuple[dict[str, bytes], list[str]]:
+    """Return the content of each part by name, and a line for each that has failed."""
+    files, missing = {}, []
+    for name, fetch in parts:
+        click.echo(printable(f"collecting {name}"), err=True)
+        try:
+            files[name] = fetch()
+        except (ApiError, click.ClickException) as error:
+            missing.append(f"{name}: {' '.join(error.message.split())}\n")
+    return files, missing
+
+
+def _texts(cluster: Cluster, home: str, pods: list[Obj]) -> Iterator[Part]:
+    def get(path: str, **query: str | int) -> bytes:
+        return cluster.run(cluster.client.get(f"/api/v1/namespaces/{home}/{path}", query, _WAIT_S))
+
+    def configuration(name: str) -> bytes:
+        data = mapping(json.loads(get(f"configmaps/{name}")), "data")
+        return "".join(f"# {key}\n{text}\n" for key, text in data.items()).encode()
+
+    images = sorted({each["image"] for pod in pods for each in items(pod, "spec.containers")})
+    versions = {"command": str(built()), "images": images}
+    yield "versions.json", lambda: _json(versions | {"kubernetes": cluster.request("GET", "/version")})
+    yield "pods.json", lambda: _json([_outline(pod) for pod in pods])
+    yield "events.json", lambda: _json(items(json.loads(get("events")), "items"))
+    for name in sorted({name for pod in pods for name in _config_maps(pod)}):
+        yield f"configuration/{name}.yaml", partial(configuration, name)
+    for pod in pods:
+        name, container = pod["metadata"]["name"], _own(pod) or {}
+        log = partial(get, f"pods/{name}/log", container=container["name"], tailLines=LOG_LINES)
+        yield f"logs/{name}.log", log
+        if any(each.get("restartCount") for each in items(pod, "status.containerStatuses")):
+            yield f"logs/{name}.previous.log", partial(log, previous="true")
+        yield f"metrics/{name}.txt", partial(_metrics, cluster.client.login, pod, container)
+
+
+def _outline(pod: Obj) -> Obj:
+    """Return only fields that are known to hold no secret. Even an annotation can repeat the environment."""
+    containers = [{key: each[key] for key in _OF_CONTAINERS if key in each} for each in items(pod, "spec.containers")]
+    meta = {"name": at(pod, "metadata.name"), "created": at(pod, "metadata.creationTimestamp")}
+    return meta | {"node": at(pod, "spec.nodeName"), "containers": containers, "status": pod.get("status")}
+
+
+def _config_maps(pod: Obj) -> Iterator[str]:
+    """Yield the names of the ConfigMaps that configure a pod; not that of custom plugins, which is source code."""
+    for volume in items(pod, "spec.volumes"):
+        if volume["name"].endswith("config") and (name := at(volume, "configMap.name")):
+            yield name
+    for word in (_own(pod) or {}).get("args", ()):
+        if word.startswith("--configmap="):
+            yield word.partition("=")[2]
+
+
+def _metrics(login: Login, pod: Obj, container: Obj) -> bytes:
+    ports = (each["containerPort"] for each in container.get("ports", ()) if each.get("name") == "metrics")
+    port = next(ports, 8080 if at(pod, "metadata.labels.app") == "volcano-scheduler" else 8081)
+    return _body(leader.ask_pod(login, pod, Request("GET", "/metrics", None, _WAIT_S), port, "its metrics enabled"))
+
+
+def _dump(login: Login, home: str) -> bytes:
+    return _body(leader.forwarded(login, home, Request("GET", "/dump", None, _WAIT_S)))
+
+
+def _body(answer: tuple[int, bytes]) -> bytes:
+    status, body = answer
+    if status != 200:
+        raise click.ClickException(f"{body[:500].decode(errors='replace')} (status {status})")
+    return body
+
+
+def _json(value: Any) -> bytes:
+    return json.dumps(value, indent=2).encode() + b"\n"
+
+
+def _write(path: str, files: dict[str, bytes]) -> None:
+    """Write the archive so that only its owner can read it."""
+    try:
+        with (
+            open(path, "xb", opener=partial(os.open, mode=0o600)) as file,
+            tarfile.open(fileobj=file, mode="w:gz") as archive,
+        ):
+            for name, data in files.items():
+                entry = tarfile.TarInfo(f"vcsched-report/{name}")
+                entry.size, entry.mtime = len(data), int(time.time())
+                archive.addfile(entry, io.BytesIO(data))
+    except OSError as error:
+        raise click.ClickException(printable(f"cannot write {path}: {error.strerror}; give another --file")) from None

@@ -21,6 +21,7 @@ from vcsched.cli.client.options import CLUSTER, SCHEDULER_NAMESPACE, checked_nam
 from vcsched.cli.text.redaction import redacted, secrets_in
 from vcsched.kube.http.errors import ApiError, LoginError
 from vcsched.kube.http.login import Login
+from vcsched.kube.keys import APPLICATION
 from vcsched.kube.printable import printable
 from vcsched.kube.workloads.outline import Obj, at, items, mapping
 
@@ -70,7 +71,7 @@ def bug_report(path: str | None, no_dump: bool) -> None:
 def _own(pod: Obj) -> Obj | None:
     """Return the container of a pod that runs the scheduler, the controllers or the history."""
     containers, labels = items(pod, "spec.containers"), mapping(pod, "metadata.labels")
-    is_ours = labels.get("app.kubernetes.io/name") == "vcsched" or labels.get("app") == "volcano-scheduler"
+    is_ours = labels.get(APPLICATION) == "vcsched" or labels.get("app") == "volcano-scheduler"
     return next((each for each in containers if each["name"] in _PROGRAMS), containers[0]) if is_ours else None
 
 

@@ -163,6 +163,7 @@ JSON. It tells the scheduler the job's GPU types before the pods exist."""
 KEEP_BROKEN_GANG = "vcsched.io/keep-broken-gang"
 """Pod, owner or PodGroup annotation: `true` keeps the other pods of a gang that has lost some; `false` lets them be
 released also if they are Ready."""
+APPLICATION = "app.kubernetes.io/name"  # label that is `vcsched` on the pods of an installation
 JUDGE_FAILURES = "vcsched.io/judge-failures"
 """Pod annotation: With `true`, the controller `retry` decides which failures count. `submit` sets it."""
 USER = "vcsched.io/user"

@@ -95,6 +95,7 @@ _BUILT_IN: tuple[Resource, ...] = (
     Resource("networking.k8s.io", "v1", "NetworkPolicy", "networkpolicies", short=("netpol",)),
     Resource("node.k8s.io", "v1", "RuntimeClass", "runtimeclasses", False),
     Resource("policy", "v1", "PodDisruptionBudget", "poddisruptionbudgets", short=("pdb",), status=True),
+    Resource("flowcontrol.apiserver.k8s.io", "v1", "FlowSchema", "flowschemas", False, status=True),
     Resource(_RBAC, "v1", "ClusterRoleBinding", "clusterrolebindings", False),
     Resource(_RBAC, "v1", "ClusterRole", "clusterroles", False),
     Resource(_RBAC, "v1", "RoleBinding", "rolebindings"),

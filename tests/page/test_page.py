@@ -125,6 +125,17 @@ def test_the_page_says_what_the_scheduler_says(page: Page, address: str) -> None
     assert "16 GPUs are free, at most 4 on one node" in look(page, address, "nodes")
 
 
+def test_a_pause_of_evictions_is_shown_as_text_and_only_while_it_lasts(page: Page, address: str) -> None:
+    look(page, address, "queues")
+    expect(page.get_by_role("alert")).to_have_count(0)
+    paused = told(address, "queues") | {"evictionsPaused": "paused (<b>storage</b>)"}
+
+    page.route("**/api/queues*", lambda route: route.fulfill(json=paused))
+    page.reload()
+
+    expect(page.get_by_role("alert")).to_contain_text("paused (<b>storage</b>)")
+
+
 def test_a_job_is_found_by_its_own_name_and_shows_why_it_does_not_run(page: Page, tmp_path: Path) -> None:
     cluster, given = World(), operators.template() | {"metadata": {"annotations": {GROUP_MIN_MEMBER: "1"}}}
     cluster.nodes(1, cpu=1)

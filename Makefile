@@ -71,7 +71,7 @@ decisions: $(READY) ## Compare every write of the scheduler with a commit's, by 
 	@$(BIN)/python -m tests.decisions $(addprefix --baseline ,$(BASELINE)) $(ARGS)
 
 # GOGC lets the API server, etcd and kubectl collect garbage less often.
-e2e: $(READY) ## Run the tests on a real kube-apiserver and etcd, built once with Go
+e2e: $(READY) ## Run the tests on a real kube-apiserver and etcd, built once with Go (E2E_KUBERNETES=1.37)
 	$(BIN)/python -m tests.controlplane.build
 	GOGC=400 $(BIN)/pytest tests/e2e -m "controlplane and not fuzz and not scale" --timeout 600
 

@@ -6,6 +6,8 @@ cache outside the tree, so only the first run waits for the compiler. So are kub
 kube-controller-manager, and kubectl where the machine has none. This module does not start them (`launch.py`
 and `beside.py` do) and downloads no finished programs.
 
+`E2E_KUBERNETES`, such as 1.37, chooses the `go.mod` in the folder of that name instead.
+
     python -m tests.controlplane.build      # prints where each is
 """
 
@@ -64,6 +66,20 @@ def cache_folder() -> Path:
     return Path(base) / "vcsched" / "controlplane" / name
 
 
+def minor_version() -> int:
+    """The minor version of the Kubernetes that is pinned, which `KUBEBUILDER_ASSETS` may override."""
+    return int(_pinned(KUBERNETES).split(".")[1])
+
+
+def _module() -> Path:
+    """The folder of the `go.mod` for `E2E_KUBERNETES`."""
+    version = os.environ.get("E2E_KUBERNETES", "")
+    if not (HERE / version / "go.mod").is_file():
+        others = ", ".join(sorted(each.parent.name for each in HERE.glob("*/go.mod")))
+        raise NoControlPlaneError(f"E2E_KUBERNETES={version} is not pinned; write {others}, or unset it")
+    return HERE / version
+
+
 def _built(name: str, package: str) -> Path:
     """The program in the cache; of parallel test workers one builds and the others wait for it."""
     target = cache_folder() / name
@@ -77,9 +93,9 @@ def _built(name: str, package: str) -> Path:
 
 
 def _pinned(module: str) -> str:
-    found = re.search(rf"^\s*{re.escape(module)} (v\S+)", (HERE / "go.mod").read_text(), re.MULTILINE)
+    found = re.search(rf"^\s*{re.escape(module)} (v\S+)", (_module() / "go.mod").read_text(), re.MULTILINE)
     if found is None:
-        raise NoControlPlaneError(f"{HERE / 'go.mod'} requires no version of {module}")
+        raise NoControlPlaneError(f"{_module() / 'go.mod'} requires no version of {module}")
     return found.group(1)
 
 
@@ -95,7 +111,7 @@ def _build(package: str, target: Path) -> None:
     options = ["-trimpath", "-buildvcs=false", "-gcflags=all=-dwarf=false", "-ldflags", _ldflags()]
     done = subprocess.run(
         [go, "build", *options, "-o", str(half_done), package],
-        cwd=HERE,
+        cwd=_module(),
         # Without cgo it needs no C compiler and runs on any libc. The compiler collects garbage less often.
         env={"GOGC": "400", "GOMEMLIMIT": "2GiB", **os.environ, "CGO_ENABLED": "0"},
         stderr=subprocess.PIPE,
@@ -103,7 +119,7 @@ def _build(package: str, target: Path) -> None:
         check=False,
     )
     if done.returncode:
-        raise NoControlPlaneError(f"go build {package} failed in {HERE}:\n{done.stderr.strip()[-4000:]}")
+        raise NoControlPlaneError(f"go build {package} failed in {_module()}:\n{done.stderr.strip()[-4000:]}")
     half_done.rename(target)
 
 

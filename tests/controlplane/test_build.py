@@ -46,3 +46,12 @@ def test_built_programs_are_kept_by_version_outside_the_tree(tmp_path: Path, mon
         (kept / name).touch()
 
     assert build.programs() == kept
+
+
+def test_another_pinned_version_has_a_folder_of_its_own(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("E2E_KUBERNETES", "1.37")
+    assert (build.cache_folder().name, build.minor_version()) == ("kubernetes-v1.37.3-etcd-v3.7.0", 37)
+
+    monkeypatch.setenv("E2E_KUBERNETES", "1.2")
+    with pytest.raises(build.NoControlPlaneError, match=r"write 1\.37"):
+        build.cache_folder()

@@ -8,6 +8,7 @@ from contextlib import closing
 
 import pytest
 
+from tests.controlplane.build import minor_version
 from tests.controlplane.kubectl import install
 from tests.controlplane.launch import ControlPlane
 from tests.e2e.api import Api
@@ -22,19 +23,24 @@ from vcsched.kube import keys
 
 pytestmark = pytest.mark.controlplane
 
-GATES = "--feature-gates=GenericWorkload=true,GangScheduling=true,WorkloadAwarePreemption=true,TopologyAwareWorkloadScheduling=true"  # noqa: E501
-SERVED = (GATES, "--runtime-config=scheduling.k8s.io/v1alpha2=true")
+GATES = "--feature-gates=GenericWorkload=true,TopologyAwareWorkloadScheduling=true"
+if minor_version() == 36:
+    GATES += ",GangScheduling=true,WorkloadAwarePreemption=true"
+    VERSION, SCHEDULED, WHOLE = "v1alpha2", keys.OLD_GROUP_SCHEDULED, "PodGroup"
+else:
+    VERSION, SCHEDULED, WHOLE = "v1beta1", keys.GROUP_SCHEDULED, {"all": {}}
+SERVED = (GATES, f"--runtime-config=scheduling.k8s.io/{VERSION}=true")
 
 
 class Groups(Cluster):
     """A cluster with PodGroups of Kubernetes."""
 
     def path(self) -> str:
-        return f"apis/scheduling.k8s.io/v1alpha2/namespaces/{self.default_namespace}/podgroups"
+        return f"apis/scheduling.k8s.io/{VERSION}/namespaces/{self.default_namespace}/podgroups"
 
     def make_group(self, name, minimum, annotations=None, **spec):
         self.submit()
-        body = group("v1alpha2", name, minimum, **spec) | {"metadata": {"name": name, "annotations": annotations}}
+        body = group(VERSION, name, minimum, **spec) | {"metadata": {"name": name, "annotations": annotations}}
         self.api.call(self.api.request("POST", self.path(), body))
 
     def make_pods(self, name, count, first=0, **spec):
@@ -44,7 +50,7 @@ class Groups(Cluster):
             pod["metadata"] |= {"namespace": self.default_namespace, "labels": {keys.JOB_NAME: name}}
         return self.api.create(pods)
 
-    def said(self, name, kind=keys.OLD_GROUP_SCHEDULED):
+    def said(self, name, kind=SCHEDULED):
         status = self.api.call(self.api.request("GET", f"{self.path()}/{name}")).get("status", {})
         return next((each for each in status.get("conditions", ()) if each["type"] == kind), {})
 
@@ -124,7 +130,7 @@ def test_two_of_three_fit(cluster, minimum, bound):
 def test_u6_all_members_are_evicted_for_one_place(cluster):
     cluster.nodes(3, cpu=1)
     cluster.priority_class("high", 10)
-    cluster.make_group("g", 2, disruptionMode="PodGroup")
+    cluster.make_group("g", 2, disruptionMode=WHOLE)
     cluster.make_pods("g", 3)
     cluster.wait(lambda: [pod["status"]["phase"] for pod in cluster.pods()] == ["Running"] * 3)
     cluster.gang("urgent", cpu=1, priority_class="high", min_resources=None)
@@ -181,7 +187,7 @@ def test_u9_the_scheduler_goes_on_when_the_api_is_switched_off(plane, scheduler,
     cluster.wait(lambda: cluster.bound() == 2)
     plane.flags = ()
     plane.restart(0.0)
-    cluster.wait(lambda: "podgroups.scheduling.k8s.io v1alpha2 is not served" in scheduler.log)
+    cluster.wait(lambda: f"podgroups.scheduling.k8s.io {VERSION} is not served" in scheduler.log)
     cluster.gang("after", cpu=1)
     cluster.submit()
     cluster.wait(lambda: cluster.bound("after") == 1)

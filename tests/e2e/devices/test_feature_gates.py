@@ -7,6 +7,7 @@ from contextlib import closing
 
 import pytest
 
+from tests.controlplane.build import minor_version
 from tests.controlplane.kubectl import install
 from tests.controlplane.launch import ControlPlane
 from tests.e2e.api import Api
@@ -23,6 +24,8 @@ pytestmark = pytest.mark.controlplane
 VERSION = "resource.k8s.io/v1beta2"
 RULES = f"apis/{VERSION}/devicetaintrules"
 FLAGS = ("--feature-gates=DRADeviceTaintRules=true,DRAExtendedResource=false", f"--runtime-config={VERSION}=true")
+if minor_version() > 36:  # there, DRAExtendedResource can no longer be turned off
+    FLAGS += ("--emulated-version=1.36",)
 
 
 @pytest.fixture(scope="module")

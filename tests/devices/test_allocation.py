@@ -270,3 +270,44 @@ def test_a_device_plugin_is_not_overcommitted_on_a_node_that_also_has_devices_of
     world.run(2)
 
     assert world.bound("g") == bound
+
+
+def test_a_capacity_is_handed_out_in_fractional_steps(world):
+    policy = {"default": "100m", "validRange": {"min": "100m", "step": "100m", "max": "1"}}
+    fields = {"allowMultipleAllocations": True, "capacity": {"cores": {"value": "1", "requestPolicy": policy}}}
+    world.gpu_nodes(1, 1, fields=fields)
+    world.claim_template("some", capacity={"cores": "150m"})
+    world.gang("g", pods=6, min_member=1, devices={"gpu": "some"})
+    world.run()
+
+    assert world.bound("g") == 5
+    assert world.allocation("g-0")["devices"]["results"][0]["consumedCapacity"] == {"cores": "200m"}
+
+
+@pytest.mark.parametrize("owner", ["n", ""], ids=["of the node", "of the network"])
+def test_a_device_that_skips_node_operations_waits_for_a_kubelet_that_can(world, owner):
+    node = world.node("n", cpu=4)
+    world.device_class()
+    world.devices(owner)["spec"]["skipNodeOperations"] = ["*"]
+    world.claim_template("one")
+    world.gang("g", devices={"gpu": "one"})
+    world.run(2)
+    assert world.bound("g") == 0
+
+    node["status"]["declaredFeatures"] = ["DRAOptionalNodeOperations"]
+    world.upsert([node])
+    world.run()
+
+    assert world.allocation("g-0")["devices"]["results"][0]["skipNodeOperations"] == ["*"]
+    assert world.bound("g") == 1
+
+
+def test_devices_with_different_lists_do_not_count_as_matching(world):
+    for index, device in enumerate(world.gpu_nodes(1, 2)[0]["spec"]["devices"]):
+        device["attributes"]["roots"] = {"ints": [index]}
+    claim = world.resource_claim("pair", requests=[exactly("gpus", 2)])
+    claim["spec"]["devices"]["constraints"] = [{"matchAttribute": f"{DRIVER}/roots"}]
+    world.gang("g", devices=["pair"])
+    world.run()
+
+    assert world.bound("g") == 0

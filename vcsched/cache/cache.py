@@ -102,9 +102,7 @@ class SchedulerCache:
         self.steady = steady
         self.cluster_state = ClusterState()
         self.cluster_state.counters = PodCounters(self.cluster_state)
-        self.cluster_state.storage = Storage(
-            self.cluster_state, self.options.ignored_provisioners, scores_capacity=self.options.scores_capacity
-        )
+        self.cluster_state.storage = Storage(self.cluster_state, self.options.ignored_provisioners)
         self.shapes = Shapes(self.cluster_state)
         self._holdings = Holdings(self.cluster_state)
         self.usage: ResourceUsage = self._holdings

@@ -172,3 +172,23 @@ def test_no_node_takes_a_volume_of_a_declared_driver_that_is_installed_nowhere()
     world.session()
 
     assert f"without the CSI driver {PROVISIONER}" in world.why("web")
+
+
+@pytest.mark.parametrize("conf", [SHIPPED, SHIPPED + "compatibility: {ignoresMissingDrivers: true}\n"])
+@pytest.mark.parametrize("remedy", ["installed", "not required"])
+def test_a_node_without_a_csi_node_takes_no_volume_of_a_driver_that_prevents_it(conf: str, remedy: str) -> None:
+    world = SessionWorld(conf)
+    world.node("n", cpu=8)
+    world.storage_class()
+    world.volume("disk")
+    world.claim("data", volume="disk")
+    driver = {"apiVersion": "storage.k8s.io/v1", "kind": "CSIDriver", "metadata": {"name": PROVISIONER}, "spec": {}}
+    world.add(driver | {"spec": {"preventPodSchedulingIfMissing": True}})
+    world.gang("web", cpu=1, claims=["data"])
+    world.session(2)
+    assert f"without the CSI driver {PROVISIONER}" in world.why("web")
+
+    world.upsert([limit("n", 8) if remedy == "installed" else driver])
+    world.session()
+
+    assert world.bound("web") == 1

@@ -7,6 +7,8 @@ import pytest
 from tests.harness import SessionWorld
 from vcsched.cache.cache import SchedulerCache
 from vcsched.cache.options import CacheOptions
+from vcsched.daemon.options.flags import parse_options
+from vcsched.daemon.options.settings import cache_options_of, for_server, gates_of
 from vcsched.plugins.predicates.volume_score import DEFAULT, Point, score_of
 
 
@@ -40,6 +42,25 @@ def test_a_new_volume_is_made_where_most_storage_is_left() -> None:
     world.session()
 
     assert world.task("web-0").node_name == "n-1"
+
+
+def test_a_new_report_of_the_driver_counts_for_the_next_volume() -> None:
+    world = world_that_scores()
+    for name in ("first", "second"):
+        world.claim(name, storage_class="counted", size="1Gi")
+        world.gang(name, pods=1, cpu="1m", claims=[name])
+        world.session()
+        report = {"kind": "CSIStorageCapacity", "metadata": {"name": "a", "namespace": "default"}, "capacity": "1Gi"}
+        world.upsert([report | {"storageClassName": "counted", "nodeTopology": {"matchLabels": {"host": "y"}}}])
+
+    assert [world.task(f"{name}-0").node_name for name in ("first", "second")] == ["n-1", "n-0"]
+
+
+@pytest.mark.parametrize(("version", "scores"), [("v1.36.1", False), ("v1.37.3", True)])
+def test_the_score_is_on_by_default_from_kubernetes_1_37(version: str, scores: bool) -> None:
+    options, _ = parse_options([])
+
+    assert for_server(cache_options_of(options), gates_of(options, version)).scores_capacity is scores
 
 
 @pytest.mark.parametrize(("asked", "there", "score"), [(0, 10, 100), (5, 10, 50), (10, 10, 0), (20, 10, 0), (1, 0, 0)])

@@ -32,12 +32,18 @@ def host_network_in_user_namespace(spec):
     spec.update(hostNetwork=True, hostUsers=False)
 
 
+def post_quantum_certificate(spec):
+    sources = [{"configMap": {"name": "ca"}}, {"podCertificate": {"keyType": "MLDSA65"}}]
+    spec["volumes"] = [{"name": "identity", "projected": {"sources": sources}}]
+
+
 @pytest.mark.parametrize("is_on", [True, False])
 @pytest.mark.parametrize(
     ("use", "feature"),
     [
         (restarts_all, "RestartAllContainersOnContainerExits"),
         (host_network_in_user_namespace, "UserNamespacesHostNetworkSupport"),
+        (post_quantum_certificate, "PodCertificateMLDSA"),
     ],
 )
 def test_a_pod_needs_a_node_that_declares_its_features(use, feature, is_on):

@@ -11,6 +11,7 @@ import numpy as np
 
 from vcsched.cache.devices.offers import Offers, Parts
 from vcsched.kube.keys import IMPLICIT_DEVICE_PREFIX
+from vcsched.model.rules.declared_features import OPTIONAL_NODE_OPERATIONS
 from vcsched.model.rules.devices.pools import Pool
 from vcsched.model.rules.devices.requests import Class
 
@@ -197,7 +198,7 @@ class Inventory:
             return []
         self._space_version = state.space.version
         for name in self._outdated_nodes:
-            for pool in self._parts:
+            for pool in [*self._parts, *[each for each in self._at.get(name, ()) if each.skips and each.node_name]]:
                 self._link(pool, name)
         for pool in self._outdated_pools:
             self._read_pool(pool)
@@ -253,8 +254,8 @@ class Inventory:
     def _link(self, pool: Pool, name: str) -> None:
         """Record which devices of a pool a node reaches."""
         devices: Sequence[Device] = pool.devices
+        node = self._cluster_state.nodes_by_name.get(name)
         if not pool.node_name:
-            node = self._cluster_state.nodes_by_name.get(name)
             reached = tuple([scope for scope in pool.scopes if node is not None and scope.includes(node.labels, name)])
             if not reached:
                 if name in self._nodes_of.get(pool, ()):
@@ -265,6 +266,8 @@ class Inventory:
             if reached not in parts:
                 parts[reached] = [device for device in devices if device.scope in reached]
             devices = parts[reached]
+        if pool.skips and (node is None or OPTIONAL_NODE_OPERATIONS not in node.obj.status.declared_features):
+            devices = [device for device in devices if not device.skipped]
         self._at.setdefault(name, {})[pool] = devices
         self._nodes_of.setdefault(pool, set()).add(name)
 

@@ -59,10 +59,19 @@ def upsert_driver(cache: SchedulerCache, obj: CSIDriver) -> None:
     storage.offers.driver_came(obj)
     if storage.topologies.declared(obj.metadata.name):
         _tell(cache, [user for claim in storage.claims.values() for user in claim.users])
+    _require_driver(cache, obj.metadata.name, is_required=obj.spec.prevent_pod_scheduling_if_missing)
 
 
 def delete_driver(cache: SchedulerCache, key: str, uid: str) -> None:
     cache.cluster_state.storage.offers.driver_gone(key)
+    _require_driver(cache, key, is_required=False)
+
+
+def _require_driver(cache: SchedulerCache, name: str, *, is_required: bool) -> None:
+    state = cache.cluster_state
+    if state.storage.topologies.require(name, is_required=is_required):
+        cache.accounting.touch_nodes([node.row for node in state.nodes_by_name.values()])
+        _tell(cache, [user for claim in state.storage.claims.values() for user in claim.users])
 
 
 def upsert_capacity(cache: SchedulerCache, obj: CSIStorageCapacity) -> str:

@@ -101,7 +101,7 @@ class HeldVolumes(HeldResource):
         self.state.storage.settle()
 
     def simulate(self) -> None:
-        self._is_simulated = True
+        self._is_simulated = self.cache.cluster_state.storage.topologies.is_simulated = True
 
 
 def _with_claim(pod: Pod, old: str, new: str) -> Pod:

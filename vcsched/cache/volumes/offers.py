@@ -24,6 +24,9 @@ WAITS = "WaitForFirstConsumer"
 _MAKES_NONE = ("", NO_PROVISIONER)
 _UNCOUNTED = "no storage is counted there until it changes"
 
+_Label = tuple[str, str] | None
+_Index = dict[_Label, list[str]]
+
 
 class Left(NamedTuple):
     """How large a volume can still be made for the nodes that `rule` means, and how much storage there is."""
@@ -42,6 +45,7 @@ class Offers:
         self._clock = clock
         self._counting: set[str] = set()  # drivers
         self._left: dict[str, dict[str, Left]] = {}  # by class and key
+        self._indexes: dict[str, _Index] = {}
         self._stale: set[str] = set()  # classes
 
     def class_came(self, obj: StorageClass) -> None:
@@ -49,6 +53,7 @@ class Offers:
         self._stale.add(obj.metadata.name)
 
     def class_gone(self, name: str) -> bool:
+        self._indexes.pop(name, None)
         self._stale.add(name)
         return self.classes.pop(name, None) is not None
 
@@ -80,12 +85,14 @@ class Offers:
             return f"{field}: {error}; {_UNCOUNTED}"
         left = Left(obj.storage_class_name, compile_label_selector(obj.node_topology), most, capacity)
         self._left.setdefault(left.class_name, {})[key] = left
+        self._indexes.pop(left.class_name, None)
         self._stale.add(left.class_name)
         return ""
 
     def capacity_gone(self, key: str) -> None:
         for name, known in self._left.items():
             if known.pop(key, None) is not None:
+                self._indexes.pop(name, None)
                 self._stale.add(name)
                 return
 
@@ -109,11 +116,30 @@ class Offers:
 
     def capacity(self, wish: Wish, labels: Labels) -> int | None:
         """The storage from which a node would get the volume; None where none is counted."""
-        made_by = self.classes.get(wish.class_name)
-        if made_by is None or made_by.provisioner not in self._counting:
+        if not self.counts(wish.class_name):
             return None
-        known = sorted(self._left.get(wish.class_name, {}).items())
-        return next((left.capacity for _, left in known if left.most >= wish.size and left.rule.matches(labels)), None)
+        known, index = self._left.get(wish.class_name, {}), self._index(wish.class_name)
+        for key in sorted([key for label in [None, *labels.items()] for key in index.get(label, ())]):
+            if known[key].most >= wish.size and known[key].rule.matches(labels):
+                return known[key].capacity
+        return None
+
+    def counts(self, class_name: str) -> bool:
+        """Return whether the driver of a class reports its storage."""
+        made_by = self.classes.get(class_name)
+        return made_by is not None and made_by.provisioner in self._counting
+
+    def _index(self, class_name: str) -> _Index:
+        """Return the keys of a class's reports by a label that their nodes must have, or by None. Cached by class
+        until a report comes or goes."""
+        if class_name not in self._indexes:
+            index = self._indexes[class_name] = {}
+            for key, left in self._left.get(class_name, {}).items():
+                part = next((part for part in left.rule.requirements or () if part.operator == IN), None)
+                labels: list[_Label] = [None] if part is None else [(part.key, value) for value in part.values]
+                for label in labels:
+                    index.setdefault(label, []).append(key)
+        return self._indexes[class_name]
 
     def _places(self, wish: Wish) -> Places:
         values: dict[str, set[str]] = {}

@@ -40,10 +40,7 @@ PATIENCE_S = 600.0
 class Storage:
     """Claims by "namespace/name", volumes by name, free ones also by class in `pools`."""
 
-    def __init__(
-        self, cluster_state: ClusterState, ignored_provisioners: Iterable[str] = (), *, scores_capacity: bool = False
-    ) -> None:
-        self.scores_capacity = scores_capacity
+    def __init__(self, cluster_state: ClusterState, ignored_provisioners: Iterable[str] = ()) -> None:
         self.claims: dict[str, Claim] = {}
         self.volumes: dict[str, Volume] = {}
         self.pools: dict[str, Pool] = {}

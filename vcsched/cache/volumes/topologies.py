@@ -24,7 +24,8 @@ if TYPE_CHECKING:
 
 class Topologies:
     """By node and driver. `partial` has the drivers that some CSINode has lacked, although another one lists
-    them or they have a CSIDriver."""
+    them or they have a CSIDriver, and those that have ever been `required`, which means that their CSIDriver has
+    `preventPodSchedulingIfMissing`."""
 
     def __init__(self, nodes: Mapping[str, Node], reading: Reading) -> None:
         self._nodes = nodes
@@ -33,6 +34,8 @@ class Topologies:
         self._listed: Counter[str] = Counter()  # by driver, how many CSINodes list it
         self._declared: set[str] = set()  # by a CSIDriver; the provisioner of a class need not be a CSI driver
         self.partial: set[str] = set()
+        self.required: set[str] = set()
+        self.is_simulated = False  # invented nodes have no CSINode, and would get their drivers
 
     def came(self, obj: CSINode) -> bool:
         """Take in what the drivers of a node say. Returns whether a driver has become `partial`."""
@@ -46,6 +49,14 @@ class Topologies:
         self._declared.add(driver)
         return self._find_partial()
 
+    def require(self, driver: str, *, is_required: bool) -> bool:
+        """Set whether a node without a CSINode lacks a driver. Returns whether that has changed."""
+        if is_required == (driver in self.required):
+            return False
+        self.required ^= {driver}
+        self.partial.add(driver)
+        return True
+
     def _find_partial(self) -> bool:
         drivers = self._declared.union(self._listed) - self.partial
         new = {driver for driver in drivers if self._listed[driver] < len(self._keys)}
@@ -56,8 +67,10 @@ class Topologies:
         self._listed -= Counter(self._keys.pop(name, {}).keys())
 
     def lacks(self, name: str, driver: str) -> bool:
-        """Return whether a node's CSINode lacks a driver. Nothing is known of a node without a CSINode."""
-        return name in self._keys and driver not in self._keys[name]
+        """Return whether a node's CSINode lacks a driver. A node without a CSINode lacks only the `required` ones."""
+        if name in self._keys:
+            return driver not in self._keys[name]
+        return driver in self.required and not self.is_simulated
 
     def around(self, name: str, driver: str) -> Reach | None:
         """The reach of a volume that is made for a node; None if no other node is known to be in it."""

@@ -1,7 +1,7 @@
-"""Kubernetes' feature gates: which are on by default, from which minor version (as of 1.36).
+"""Kubernetes' feature gates: which are on by default, from which minor version (as of 1.38.0-rc.0).
 
 Kubernetes lists gates by version; this table has the version of each gate. A gate that was on for a while and is off
-in 1.36 counts as off. The names are needed to tell a Kubernetes gate from a misspelt one.
+in 1.38 counts as off. The names are needed to tell a Kubernetes gate from a misspelt one.
 """
 
 from collections.abc import Mapping
@@ -103,29 +103,54 @@ _ON_FROM: Mapping[int, str] = {
         StaleControllerConsistencyReplicaSet StaleControllerConsistencyStatefulSet StrictIPCIDRValidation
         UnknownVersionInteroperabilityProxy WatchCacheInitializationPostStartHook
     """,
+    37: """
+        AllowUnsafeMalformedObjectDeletion ClusterTrustBundle ClusterTrustBundleProjection
+        ConcurrentWatchObjectDecode DRADeviceTaintRules DRAFractionalCapacityRange EtcdRangeStream
+        ExcludeAdmissionWebhookVirtualResources HPAGeneration HPAOptimizedSelectorStore HPAScaleToZero
+        HugepageAwareEviction KubeletInUserNamespace ManifestBasedAdmissionControlConfig
+        MaxUnavailableStatefulSet MemoryQoS NFTablesNetlink NativeHistograms
+        NodeControllerLeaseCircuitBreaker PersistentVolumeClaimUnusedSinceTime PodCertificateRequest
+        PodLevelResourcesFixDefaulting PodLevelResourcesFixKubeletQOSClass PodsAPI SELinuxMount
+        StaleControllerConsistencyHPA StorageCapacityScoring StorageVersionMigrator VolumeLimitScaling
+        WatchListCompression WebhookRoundTripLoadBalancing
+    """,
+    38: """
+        AllocatorPoolBufferCap AtomicWriteVolumeUserFields CRIListStreaming CertificateSigningRequestMLDSA
+        ConsistentGetFromCache ContainerStopSignals DRAListTypeAttributes DRANodeAllocatableResources
+        DRAOptionalNodeOperations DefaultPodSysctls EmptyDirVolumeMode GRPCContainerProbeTLS
+        H2CContainerProbe InPlacePodVerticalScalingMemoryBackedVolumes
+        InPlacePodVerticalScalingSchedulerPreemption KubeProxyNFTablesLocalhostNodePorts OpenAPIV2LazyBuild
+        PodCertificateMLDSA PodLevelResourcesFixInitContainerLimits SchedulerPreQueueingHints
+        ServiceAccountTokenMLDSA ShardedListAndWatch StatefulSetRecreateStrategy WatchCacheStallResume
+        WatchFromStorageWithoutPrevKV WindowsCPUAndMemoryAffinity
+    """,
 }
 _OFF = """
-    APIServingWithRoutine AllAlpha AllBeta AllowDNSOnlyNodeCSR
+    APIServerWebhookAuthenticationToken APIServingWithRoutine AllAlpha AllBeta AllowDNSOnlyNodeCSR
     AllowInsecureKubeletCertificateSigningRequests AllowOverwriteTerminationGracePeriodSeconds
-    AllowUnsafeMalformedObjectDeletion CBORServingAndStorage CPUManagerPolicyAlphaOptions
-    CRIListStreaming CSIVolumeHealth ChangeContainerStatusOnKubeletRestart
+    CBORServingAndStorage CPUManagerPolicyAlphaOptions CSIControllerGetNodeInfo CSIGlobalMountReconstruction
+    CSIVolumeHealth CgroupNamespacesSupport CgroupOptions ChangeContainerStatusOnKubeletRestart
     CloudControllerManagerWatchBasedRoutesReconciliation CloudControllerManagerWebhook
-    ClusterTrustBundle ClusterTrustBundleProjection ConcurrentWatchObjectDecode ContainerStopSignals
+    CloudNodeAdditionalLabelsReconciliation CompositePodGroup ConditionalAuthorization
+    ConsistentListFromCacheSkipTimeoutFallback ContainerScopedProbes
     ControllerManagerReleaseLeaderElectionLockOnExit CoordinatedLeaderElection
-    CrossNamespaceVolumeDataSource DRADeviceTaintRules DRAListTypeAttributes DRANodeAllocatableResources
-    DRAResourcePoolStatus DRAWorkloadResourceClaims DeclarativeValidationTakeover EventedPLEG
-    GangScheduling GenericWorkload GitRepoVolumeDriver HPAScaleToZero ImageVolumeWithDigest
-    InPlacePodVerticalScalingExclusiveCPUs InPlacePodVerticalScalingExclusiveMemory KMSv1
-    KubeletInUserNamespace KubeletRegistrationGetOnExistsOnly
-    LocalStorageCapacityIsolationFSQuotaMonitoring ManifestBasedAdmissionControlConfig
-    MaxUnavailableStatefulSet MemoryQoS MutablePVNodeAffinity PersistentVolumeClaimUnusedSinceTime
-    PodAndContainerStatsFromCRI PodCertificateRequest PodLevelResourceManagers PodLogsQuerySplitStreams
-    PodsAPI QOSReserved ReduceDefaultCrashLoopBackOffDecay RuntimeClassInImageCriApi SELinuxMount
-    SchedulerAsyncAPICalls SeparateCacheWatchRPC ShardedListAndWatch StorageCapacityScoring
-    StorageVersionAPI StorageVersionMigrator TaintTolerationComparisonOperators
+    CrossNamespaceVolumeDataSource DRADerivedAttributes DRADeviceCompatibilityGroups
+    DRAExtendedResourceCapacity DRAPartitionableDevicesType DRAPreemption DRAResourcePoolStatus
+    DRASharedConsumableCapacity DRAWorkloadResourceClaims DeclarativeValidationTakeover DynamicContainers
+    DynamicNodeLocalEphemeralVolumes EventedPLEG EvictionRequestAPI GangScheduling GenericWorkload
+    GitRepoVolumeDriver ImageVolumeWithDigest InPlaceNodeResourceResize
+    InPlacePodVerticalScalingExclusiveCPUs InPlacePodVerticalScalingExclusiveMemory
+    InterPodAffinityHostnameFastPath KMSv1 KubeAPIServerWorkloadsTrust KubeServingCertificatesSigner
+    KubeletAllocatedPodsEndpoint KubeletRegistrationGetOnExistsOnly LeaderElectionRecovery
+    LocalStorageCapacityIsolationFSQuotaMonitoring LoggingAlphaOptions ManagedFieldsOptOut
+    MutablePVNodeAffinity NetworkIsolatedPods NodeLifecycleConditions NodeMemoryReservationPolicy
+    PerPodPIDLimit PodAndContainerStatsFromCRI PodFailurePolicyName PodGroupPreemptionPolicy
+    PodLevelResourceManagers PodLogsQuerySplitStreams QOSReserved ReduceDefaultCrashLoopBackOffDecay
+    RequestCostAggregation RuntimeClassInImageCriApi SchedulerAsyncAPICalls SecurityProfileOCI
+    SeparateCacheWatchRPC StorageVersionAPI TaintTolerationComparisonOperators
     TopologyAwareWorkloadScheduling TopologyManagerPolicyAlphaOptions UserNamespacesHostNetworkSupport
-    VolumeLimitScaling WindowsCPUAndMemoryAffinity WindowsHostNetwork WorkloadAwarePreemption
-    WorkloadWithJob
+    VolumeBindMountOptions WindowsHostNetwork WorkloadAwarePreemption WorkloadControlledSwap
+    WorkloadWithDeployment WorkloadWithJob
 """
 
 ON_FROM_MINOR: Mapping[str, int | None] = MappingProxyType(

@@ -97,7 +97,6 @@ def cache_options_of(options: Options, member: Member | None = None) -> CacheOpt
         gangs_from=gangs_from(options, member),
         shard=f"{member.base}-{member.ordinal} of {member.count}" if member is not None else "",
         ignored_provisioners=options.ignored_provisioners,
-        scores_capacity=gates.is_on("StorageCapacityScoring"),
         force_delete=options.force_delete,
         node_autoscaling=options.node_autoscaling,
         node_wait_s=options.node_wait,
@@ -118,7 +117,11 @@ def _request_scheduler(options: Options, member: Member | None) -> str:
 
 def for_server(options: CacheOptions, gates: FeatureGates) -> CacheOptions:
     """Add to the cache's options those whose defaults depend on the server's version."""
-    return replace(options, checks_declared_features=gates.is_on("NodeDeclaredFeatures"))
+    return replace(
+        options,
+        checks_declared_features=gates.is_on("NodeDeclaredFeatures"),
+        scores_capacity=gates.is_on("StorageCapacityScoring"),
+    )
 
 
 def sampling_of(options: Options) -> SamplingFlags:

@@ -17,7 +17,7 @@ from vcsched.kube.objects.base import Object, Quantities, Quantity, Wire, part
 
 
 class DeviceAttribute(Wire, frozen=True, kw_only=True):
-    """One of the fields is set."""
+    """One of the fields is set, or none if the value is a list."""
 
     integer: int | None = msgspec.field(default=None, name="int")
     boolean: bool | None = msgspec.field(default=None, name="bool")
@@ -92,6 +92,7 @@ class ResourceSliceSpec(Wire, frozen=True, kw_only=True):
     per_device_node_selection: bool = False
     devices: tuple[SliceDevice, ...] = ()
     shared_counters: tuple[CounterSet, ...] = ()
+    skip_node_operations: tuple[str, ...] = ()
 
 
 class ResourceSlice(Object, frozen=True, kw_only=True):

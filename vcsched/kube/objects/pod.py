@@ -73,6 +73,18 @@ class Disk(Wire, frozen=True, kw_only=True):
     read_only: bool = False
 
 
+class PodCertificate(Wire, frozen=True, kw_only=True):
+    key_type: str = ""
+
+
+class Projection(Wire, frozen=True, kw_only=True):
+    pod_certificate: PodCertificate | None = None
+
+
+class Projected(Wire, frozen=True, kw_only=True):
+    sources: tuple[Projection, ...] = ()
+
+
 class Volume(Wire, frozen=True, kw_only=True):
     name: str = ""
     persistent_volume_claim: ClaimVolume | None = None
@@ -84,6 +96,7 @@ class Volume(Wire, frozen=True, kw_only=True):
     portworx_volume: Disk | None = None
     iscsi: Disk | None = None
     rbd: Disk | None = None
+    projected: Projected | None = None
 
 
 class PodResourceClaim(Wire, frozen=True, kw_only=True):

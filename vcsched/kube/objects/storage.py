@@ -131,6 +131,7 @@ class StorageClass(Object, frozen=True, kw_only=True):
 
 class DriverSpec(Wire, frozen=True, kw_only=True):
     storage_capacity: bool = False
+    prevent_pod_scheduling_if_missing: bool = False
 
 
 class CSIDriver(Object, frozen=True, kw_only=True):

@@ -1,6 +1,7 @@
 """Node declared features: what a pod needs a kubelet to list in its node's `status.declaredFeatures`.
 
-These are the features that kube-scheduler 1.36 infers from the spec of a new pod (spec 06 §11 no. 28).
+These are the features that kube-scheduler 1.38 infers from the spec of a new pod (spec 06 §11 no. 28), without the
+alpha features that came after 1.36.
 """
 
 from __future__ import annotations
@@ -12,13 +13,26 @@ if TYPE_CHECKING:
 
 RESTART_ALL = "RestartAllContainersOnContainerExits"
 HOST_NETWORK_IN_USER_NAMESPACE = "UserNamespacesHostNetworkSupport"
+POST_QUANTUM_CERTIFICATE = "PodCertificateMLDSA"
+OPTIONAL_NODE_OPERATIONS = "DRAOptionalNodeOperations"
+"""Needed by a device with `skipNodeOperations`, and not by a pod."""
 
 
 def required_features(spec: PodSpec) -> tuple[str, ...]:
     """Return the features that a node must declare to run the pod."""
-    found = (HOST_NETWORK_IN_USER_NAMESPACE,) if spec.host_network and spec.host_users is False else ()
+    found: tuple[str, ...] = (HOST_NETWORK_IN_USER_NAMESPACE,) if spec.host_network and spec.host_users is False else ()
+    if spec.volumes and _has_post_quantum_certificate(spec):
+        found += (POST_QUANTUM_CERTIFICATE,)
     for container in spec.containers + spec.init_containers:
         for rule in container.restart_policy_rules:
             if rule.action == "RestartAllContainers":
                 return (*found, RESTART_ALL)
     return found
+
+
+def _has_post_quantum_certificate(spec: PodSpec) -> bool:
+    for volume in spec.volumes:
+        for source in () if volume.projected is None else volume.projected.sources:
+            if source.pod_certificate is not None and source.pod_certificate.key_type.startswith("MLDSA"):
+                return True
+    return False

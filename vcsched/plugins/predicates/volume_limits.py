@@ -27,7 +27,8 @@ class VolumeLimitsFilter:
         ssn.predicate.add(plugin, vector=self.refuse, reads="room", applies=self.applies)
         ssn.predicate.add(plugin, vector=self.refuse_shared, reads="room", applies=self.has_shared)
         self._topologies = ssn.cluster.storage.topologies
-        if self._topologies.partial and not ssn.compat.ignores_missing_drivers:
+        self._only_required = ssn.compat.ignores_missing_drivers
+        if self._topologies.required if self._only_required else self._topologies.partial:
             ssn.predicate.add(plugin, vector=self.refuse_without_driver, reads="room", applies=self.has_drivers)
 
     def has_drivers(self, ask: Ask) -> bool:
@@ -39,6 +40,8 @@ class VolumeLimitsFilter:
         need = ask.shape.need
         assert need is not None
         for driver in need.drivers:
+            if self._only_required and driver not in self._topologies.required:
+                continue
             lacks = [node is not None and self._topologies.lacks(node.name, driver) for node in nodes.objects()]
             mask = lacks[0] if isinstance(nodes, OneNode) else np.array(lacks, dtype=np.bool_)
             verdict.fail(mask, f"node(s) without the CSI driver {driver}", UNRESOLVABLE)

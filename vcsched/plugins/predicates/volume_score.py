@@ -51,12 +51,14 @@ class VolumeScore:
 
     def register(self, plugin: Plugin, ssn: Session) -> None:
         self._storage = ssn.cluster.storage
-        if self._storage.scores_capacity:
+        if ssn.options.scores_capacity:
             ssn.batch_node_order.add(plugin, vector=self.score, applies=self.applies)
 
     def applies(self, ask: Ask) -> bool:
-        need = ask.shape.need
-        return need is not None and bool(need.wishes)
+        """Return whether nodes can differ: a class of the pod's new volumes has free ones, or counts its storage."""
+        need, storage = ask.shape.need, self._storage
+        names = [] if need is None else [wish.class_name for wish in need.wishes]
+        return any(name in storage.pools or storage.offers.counts(name) for name in names)
 
     def score(self, ask: Ask, nodes: Nodes) -> FloatArray:
         return np.array(

@@ -8,8 +8,9 @@ from __future__ import annotations
 from collections import Counter
 from typing import TYPE_CHECKING, NamedTuple
 
+from vcsched.kube.objects.devices import DeviceAttribute
 from vcsched.model.amounts.quantity import QuantityError
-from vcsched.model.rules.devices.amounts import ONE, amount
+from vcsched.model.rules.devices.amounts import amount
 from vcsched.model.rules.node_affinity import required_rule
 
 if TYPE_CHECKING:
@@ -17,7 +18,6 @@ if TYPE_CHECKING:
 
     from vcsched.kube.objects import NodeSelector
     from vcsched.kube.objects.devices import (
-        DeviceAttribute,
         DeviceCapacity,
         ResourceSliceSpec,
         SliceDevice,
@@ -32,6 +32,7 @@ Share = tuple[tuple[str, int], ...]
 """What one allocation consumes of the capacities of a device that allows several, sorted by name."""
 
 INCOMPLETE = "is being updated"
+_UNREAD = DeviceAttribute()
 
 
 class Scope(NamedTuple):
@@ -47,11 +48,13 @@ class Scope(NamedTuple):
 
 class Device:
     """One device of a pool. `counters` is what it takes of the pool's shared counters while it is allocated.
-    `taints` are those of its slice and of DeviceTaintRules."""
+    `taints` are those of its slice and of DeviceTaintRules. `skipped` are the calls to its driver that the kubelet
+    must leave out."""
 
-    __slots__ = ("__weakref__", "counters", "driver", "name", "obj", "pool", "scope", "taints")
+    __slots__ = ("__weakref__", "counters", "driver", "name", "obj", "pool", "scope", "skipped", "taints")
 
-    def __init__(self, pool: Pool, obj: SliceDevice, scope: Scope) -> None:
+    def __init__(self, pool: Pool, obj: SliceDevice, scope: Scope, skipped: tuple[str, ...] = ()) -> None:
+        self.skipped = skipped
         self.pool = pool
         self.obj = obj
         self.name = obj.name
@@ -68,9 +71,12 @@ class Device:
             consumed(capacity, 1)
 
     def attribute(self, name: str) -> DeviceAttribute | None:
-        """Return an attribute by its qualified name. Names in the driver's own domain may be published without it."""
+        """Return an attribute by its qualified name. Names in the driver's own domain may be published without it.
+        A list counts as absent: it is not read, so all lists would seem equal."""
         domain, _, identifier = name.partition("/")
-        return self.obj.attributes.get(name) or (self.obj.attributes.get(identifier) if domain == self.driver else None)
+        attributes = self.obj.attributes
+        found = attributes.get(name) or (attributes.get(identifier) if domain == self.driver else None)
+        return None if found == _UNREAD else found
 
     def share_for(self, requests: Mapping[str, int]) -> Share | None:
         """Return what a request consumes of each capacity, or None if the device could never serve it."""
@@ -94,7 +100,7 @@ def consumed(capacity: DeviceCapacity, asked: int | None) -> int | None:
         return amount(capacity.value if policy is None or policy.default is None else policy.default)
     if policy is not None and (valid := policy.valid_range) is not None:
         least = amount(valid.min or 0)
-        step = -(-amount(valid.step or 0) // ONE) * ONE
+        step = amount(valid.step or 0)
         if asked <= least:
             asked = least
         elif step > 0:
@@ -134,11 +140,12 @@ class Pool:
     """The devices of one driver and pool name, in the order in which they are allocated.
 
     `flaw` says why none can be allocated now, or is "". `node_name` is set if only that one node can use them.
+    `skips` says that some have `skipped` calls.
     """
 
     __slots__ = (
-        "by_name", "counters", "devices", "driver", "flaw", "has_conditions", "name", "node_name", "scopes", "slices",
-        "usage",
+        "by_name", "counters", "devices", "driver", "flaw", "has_conditions", "name", "node_name", "scopes", "skips",
+        "slices", "usage",
     )  # fmt: skip
 
     def __init__(self, driver: str, name: str) -> None:
@@ -166,6 +173,7 @@ class Pool:
             self.flaw = f"is invalid: {error}"
         self.by_name = {device.name: device for device in self.devices}
         self.has_conditions = any(device.obj.binding_conditions for device in self.devices)
+        self.skips = any(device.skipped for device in self.devices)
         self.node_name = next(iter(self.scopes)).node_name if len(self.scopes) == 1 else ""
         if current and len(current) != current[0].pool.resource_slice_count:
             self.flaw = INCOMPLETE
@@ -194,7 +202,7 @@ class Pool:
             scope = _scope(obj) if spec.per_device_node_selection else of_slice
             if scope is not None:
                 self.scopes.add(scope)
-                self.devices.append(Device(self, obj, scope))
+                self.devices.append(Device(self, obj, scope, spec.skip_node_operations))
 
     def _inconsistency(self, current: list[ResourceSliceSpec]) -> str:
         if len(self.by_name) < len(self.devices):

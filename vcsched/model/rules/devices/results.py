@@ -55,6 +55,8 @@ def _result(pick: Pick) -> Raw:
     if device.obj.binding_conditions:
         result["bindingConditions"] = list(device.obj.binding_conditions)
         result["bindingFailureConditions"] = list(device.obj.binding_failure_conditions)
+    if device.skipped:
+        result["skipNodeOperations"] = list(device.skipped)
     if share is not None:
         result["shareID"] = str(uuid.uuid4())
         result["consumedCapacity"] = {name: amounts.text(taken) for name, taken in share}

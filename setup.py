@@ -63,6 +63,7 @@ EXCLUDED = {
     "columns/table.py": "is the base class of those tables",
     "framework/scheduler.py": "is only an alias",
     "metrics/kinds.py": "subclasses the classes of prometheus_client",
+    "metrics/memory.py": "does so, too",
     "model/amounts/quantity.py": "returns ints as floats, and the conversion would lose digits",
 }
 """Modules that match `COMPILED` and stay interpreted, with the reason."""

@@ -22,6 +22,8 @@ def test_an_io_process_that_ends_while_the_parts_are_made_leaves_the_daemon_not_
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     class Stillborn:
+        pid = 0
+
         def __init__(self, settings: object, on_lost: Callable[[str], None], *, launched: object) -> None:
             self.link, self.read = Link(), None
             on_lost("the I/O process has ended, with exit code 1")
@@ -41,6 +43,8 @@ def test_a_configuration_that_cannot_be_watched_ends_the_daemon(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
     class Idle:
+        pid = 0
+
         def __init__(self, settings: object, on_lost: object, *, launched: object) -> None:
             self.link, self.read = Link(), None
 
@@ -76,6 +80,8 @@ def test_before_its_start_is_over(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, leader_elect: str, lacking: list[str]
 ) -> None:
     class Silent:
+        pid = 0
+
         def __init__(self, settings: object, on_lost: object, *, launched: object) -> None:
             self.link, self.read = Link(), None
 

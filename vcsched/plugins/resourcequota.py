@@ -18,7 +18,6 @@ from collections.abc import Mapping
 from fractions import Fraction
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from vcsched.cache.gangs.job_states import awaits_resume, owner_of
 from vcsched.framework.orders import job_less, job_queue
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin
 from vcsched.kube.keys import CPU, MEMORY
@@ -31,7 +30,7 @@ from vcsched.model.waiting import messages
 from vcsched.model.waiting.notes import Why
 from vcsched.model.waiting.words import named
 from vcsched.queues.demand import Needs
-from vcsched.shares.admitted import holds_minimum, lacks_pods
+from vcsched.shares.admitted import copies_of_minimum, holds_minimum, lacks_pods
 
 if TYPE_CHECKING:
     from vcsched.conf.arguments import Arguments
@@ -197,14 +196,11 @@ class QuotaAdmission(Plugin):
         if not lacks_pods(job) or not rules.applies(quota, _traits(job)):
             return {}
         staying = [task for task in job.tasks.values() if task.status not in TERMINATED and task.status != RELEASING]
-        missing = rules.add({}, rules.minimum_usage(minimum_of(job), job.min_available), self._copies(job))
+        missing = rules.add(
+            {}, rules.minimum_usage(minimum_of(job), job.min_available), copies_of_minimum(self._ssn, job)
+        )
         rules.add(missing, _usage(staying, quota), -1)
         return {name: amount for name in hard if (amount := missing.get(rules.charged_as(name), NONE)) > 0}
-
-    def _copies(self, job: Job) -> int:
-        """Return how often a job needs its minimum. The PodGroup of a deferred Job may state only one of its pods."""
-        owner = owner_of(self._ssn.cache, job) if awaits_resume(job) and job.min_available == 1 else None
-        return owner.size if owner and owner.summary and owner.summary.is_whole_gang else 1
 
 
 def _usage(tasks: list[Task], quota: ResourceQuota) -> Amounts:

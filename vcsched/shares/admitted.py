@@ -9,6 +9,7 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from vcsched.cache.gangs.job_states import awaits_resume, owner_of
 from vcsched.model import readiness
 from vcsched.model.waiting.hold import Hold
 
@@ -85,3 +86,9 @@ def holds_minimum(ssn: Session, job: Job) -> bool:
 def lacks_pods(job: Job) -> bool:
     """Return whether a job has too few pods for its `minMember`, or for the minimum of a role or sub-group."""
     return readiness.valid(job.counts) < job.min_available or not (job.roles_valid() and job.groups_reach("exists"))
+
+
+def copies_of_minimum(ssn: Session, job: Job) -> int:
+    """Return how often a job needs its minimum. The PodGroup of a deferred Job may state only one of its pods."""
+    owner = owner_of(ssn.cache, job) if awaits_resume(job) and job.min_available == 1 else None
+    return owner.size if owner and owner.summary and owner.summary.is_whole_gang else 1

@@ -64,7 +64,7 @@ class Gang(Plugin):
         for key, job in ssn.touched.items():
             if not ssn.compat.loss_starts_anew:
                 _look_at(job)
-            if len(job.tasks) > job.min_available:
+            if job.attached and len(job.tasks) > job.min_available:
                 self._larger[key] = job
             else:
                 self._larger.pop(key, None)

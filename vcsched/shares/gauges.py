@@ -56,8 +56,8 @@ class QueueGauges:
     ) -> None:
         fresh = {row for row, (_, uid) in queues.items() if self._owner.get(row) != uid}
         self._owner = {row: uid for row, (_, uid) in queues.items()}
-        for row in fresh:
-            self._overused.pop(queues[row][0], None)
+        unchanged = {name for row, (name, _) in queues.items() if row not in fresh}
+        self._overused = {name: each for name, each in self._overused.items() if name in unchanged}
         if numbers.weight is not None:
             for row in self._changed("weight", numbers.weight[None, :], fresh):
                 metrics.set_weight(queues[row][0], float(numbers.weight[row]))

@@ -190,6 +190,7 @@ class PodCounters:
         if self._round % SWEEP_EVERY:
             return
         self.topology.forget_counted()
+        self._pods.forget_unused_keys()
         self._needs.forget_wishes()
         since = self._round - SWEEP_EVERY
         self._relations = {match: each for match, each in self._relations.items() if each.used >= since}

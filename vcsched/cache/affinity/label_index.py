@@ -38,6 +38,8 @@ class SelectorIndex(Generic[T]):
             del drawers[place][thing]
             if not drawers[place]:
                 del drawers[place]
+        if selector.index_key is not None and not self._by_key.get(selector.index_key[0]):
+            self._by_key.pop(selector.index_key[0], None)
 
     def _places(self, selector: Selector) -> Iterator[tuple[dict[Any, _Drawer[T]], Any]]:
         """The index entries under which a selector belongs; none if it can match no pod."""
@@ -121,6 +123,10 @@ class PodIndex(Generic[L]):
                 if not alike:
                     del values[namespace, value]
         return pod
+
+    def forget_unused_keys(self) -> None:
+        """Stop indexing the label keys that no pod has."""
+        self._by_key = {key: values for key, values in self._by_key.items() if values}
 
     def find(self, selector: Selector) -> Iterable[L]:
         """The pods that a selector matches."""

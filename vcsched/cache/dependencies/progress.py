@@ -35,14 +35,22 @@ class ProgressStore:
         self._cache = cache
         self._known: dict[str, Progress] = {}
         self._sent: dict[str, str] = {}
+        self._owners: dict[Job, str] = {}  # `Origin.uid` of the jobs whose owner is watched
 
     def forget(self, namespace: str, uid: str) -> None:
         self._known.pop(scoped_uid(namespace, uid), None)
         self._sent.pop(uid, None)
 
+    def dropped(self, job: Job) -> None:
+        """Forget the progress of a job whose pods have outlasted their owner."""
+        if (uid := self._owners.pop(job, "")) and self._cache.derived.workloads.owner(job.namespace, uid) is None:
+            self.forget(job.namespace, uid)
+
     def load(self, job: Job, origin: Origin) -> Progress:
         """Return a job's progress. A record that is unreadable, or was copied from another job, is ignored."""
         key = scoped_uid(job.namespace, origin.uid)
+        if self._cache.derived.workloads.owner(job.namespace, origin.uid) is not None:
+            self._owners[job] = origin.uid
         if (progress := self._known.get(key)) is not None:
             return progress
         progress = self._known[key] = Progress(origin.uid)

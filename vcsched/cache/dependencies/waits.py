@@ -18,7 +18,7 @@ from vcsched.cache.writes.status_writer import reference_of
 from vcsched.kube.generated_groups import is_generated
 from vcsched.kube.keys import AFTER, REASON_DEPENDENCIES_MET, REASON_DEPENDENCY
 from vcsched.kube.link import Deleted, Event, Reference
-from vcsched.kube.objects import Pod, PodGroup, VolcanoJob, Workload
+from vcsched.kube.objects import Namespace, Pod, PodGroup, VolcanoJob, Workload
 from vcsched.kube.workloads import kinds
 from vcsched.kube.workloads.after import REPLACEMENT_S, Dependency, Progress, dependencies_in
 from vcsched.kube.workloads.outline import FieldError
@@ -86,6 +86,9 @@ class Dependencies:
         namespace, _, name = message.key.partition("/")
         if namespace not in self.waiting:
             return
+        if message.kind is Namespace:
+            self._forget_namespace(namespace)
+            return
         self._progress.forget(namespace, message.uid)
         task = self._cache.cluster_state.tasks.get(message.uid)
         if task is not None and task.job is not None:
@@ -102,6 +105,13 @@ class Dependencies:
                 if len(self._departed) > _MOST_DEPARTED:
                     del self._departed[next(iter(self._departed))]
 
+    def _forget_namespace(self, namespace: str) -> None:
+        for job in [job for job in (*self.outcomes.names, *self._stale) if job.namespace == namespace]:
+            self._dropped(job)
+        for table in (self.waiting, self._cycles, self._faults, self._behind, self._suspended, self._behind_suspended):
+            table.pop(namespace, None)
+        self._untraced.discard(namespace)
+
     def _note(self, name: Name) -> None:
         self._stale.update(dict.fromkeys(self.outcomes.jobs(name)))
         if name in self._readers:
@@ -110,6 +120,7 @@ class Dependencies:
     def _dropped(self, job: Job) -> None:
         if job.namespace in self.waiting:
             self._stale.pop(job, None)
+            self._progress.dropped(job)
             self._changed.update(self.outcomes.index(job, set()))
             self._set_unmet(job, [])
             self._set_fault(job, None)

@@ -1,4 +1,4 @@
-"""Compaction: the rows of deleted nodes are reused, between sessions.
+"""Compaction: the rows of deleted nodes are reused, and the values that no node has are dropped, between sessions.
 
 Node rows are append-only, so that row order is first-seen order. In a cluster whose nodes change all day, the rows of
 deleted nodes would soon outnumber the others. Code that keeps row numbers over sessions must compare
@@ -16,13 +16,21 @@ if TYPE_CHECKING:
 
 FEWEST = 64  # with fewer tombstones it is not worth it
 SHARE = 0.25  # of all rows
+MOST_ABSENT = 64  # columns of labels that pods name and no node has
 
 
 def compact_if_due(cluster_state: ClusterState) -> None:
-    """Compact when a quarter of the rows are tombstones."""
-    dead = cluster_state.nodes.n - len(cluster_state.nodes_by_name)
-    if dead >= FEWEST and dead > SHARE * cluster_state.nodes.n:
+    """Compact when a quarter of the rows are tombstones, or most values of a column are outdated. Each rule is tried on
+    every value, and some differ for each node and time, as an autoscaler's taints do."""
+    rows, labels = cluster_state.nodes.n, cluster_state.label_columns
+    dead = rows - len(cluster_state.nodes_by_name)
+    values = max([len(each.values) for each in (*labels.values(), *cluster_state.attribute_columns.values())] + [0])
+    if (dead >= FEWEST and dead > SHARE * rows) or values > 2 * rows + FEWEST:
         compact(cluster_state)
+    elif len(absent := [key for key, column in labels.items() if len(column.values) == 1]) > MOST_ABSENT:
+        for key in absent:
+            del labels[key]
+        cluster_state.counters.nodes_changed()
 
 
 def compact(cluster_state: ClusterState) -> None:
@@ -30,8 +38,8 @@ def compact(cluster_state: ClusterState) -> None:
     living = [node for node in cluster_state.node_at if node is not None]
     rows = np.array([node.row for node in living], dtype=np.intp)
     cluster_state.nodes.keep_rows(rows)
-    for column in (*cluster_state.label_columns.values(), *cluster_state.attribute_columns.values()):
-        column.keep_rows(rows)
+    cluster_state.label_columns.clear()  # each is built again from the living nodes when it is next read
+    cluster_state.attribute_columns.clear()
     for row, node in enumerate(living):
         node.row = row
     cluster_state.node_at = list(living)

@@ -164,6 +164,8 @@ class Proportion(Plugin):
             np.maximum(bound, np.minimum(harmless, self.limit), out=bound)
 
     def close(self, ssn: Session) -> None:
+        if len(self._overused) > len(ssn.queues):
+            self._overused = {name: each for name, each in self._overused.items() if name in ssn.queues}
         overused = self._overused if ssn.compat.shares_are_limits else None
         self._gauges.leave(ssn, numbers_of(ssn, self._due, self._tolerance, overused, self.allowance))
 

@@ -28,7 +28,7 @@ _LIVE = ("pending", "running", "suspended")
     type=click.Choice([*_LIVE, "ended", "completed", "failed", "cancelled", "unknown"], case_sensitive=False),
     help="Only jobs in this state; running includes starting and failing, and ended the four after it.",
 )
-@click.option("--start/--no-start", default=True, help="Estimate when pending jobs start, which takes a few seconds.")
+@click.option("--start/--no-start", default=True, help="Show when pending jobs are expected to start.")
 @click.option("--all", "with_ended", is_flag=True, help="Also list ended and deleted jobs, from the job history.")
 @period_options()
 @click.option("--user", default="", help="Only the jobs of this user.")
@@ -77,7 +77,8 @@ def _lines(namespace: str, answer: dict[str, Any], wide: bool) -> list[str]:
     )  # fmt: skip
     more = answer["count"] - len(answer["jobs"])
     lines = table(titles, (_cells(job, wide) for job in answer["jobs"]))
-    return lines + ([f"and {more:,} more; narrow the list with -n, -q or -l"] if more else [])
+    lines += [f"and {more:,} more; narrow the list with -n, -q or -l"] if more else []
+    return lines + (["START is being estimated; ask again in a few seconds"] if answer.get("isEstimating") else [])
 
 
 def _reason(why: dict[str, str], wide: bool) -> str:

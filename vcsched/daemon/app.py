@@ -26,6 +26,7 @@ from vcsched.daemon.http.page.routes import page_routes
 from vcsched.daemon.http.questions import dump_route, question_routes
 from vcsched.daemon.http.routes import health_routes, metrics_routes
 from vcsched.daemon.http.server import Server, serve, server_tls
+from vcsched.daemon.http.starts import SharedStarts
 from vcsched.daemon.options.flags import doubts
 from vcsched.daemon.options.member import member_of
 from vcsched.daemon.options.settings import gates_of
@@ -165,7 +166,8 @@ def _ask(options: Options, scheduling: SchedulingThread, asker: Asker) -> Ask:
     """Return the function that answers questions, with what has to be read from Jobs and pods."""
     ask = with_containers(with_warnings(asker.ask, scheduling.io.read), scheduling.io.read)
     ask = with_vcjobs(ask, scheduling.io.read)
-    return ask if OWNERS in options.gangs_from else with_deadlines(ask, scheduling.io.read)
+    ask = ask if OWNERS in options.gangs_from else with_deadlines(ask, scheduling.io.read)
+    return SharedStarts(ask, lambda: len(scheduling.cache.cluster_state.tasks)).ask
 
 
 async def _serve_secure(

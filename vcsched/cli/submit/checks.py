@@ -63,7 +63,7 @@ def expected_start(wanted: Obj, planned: Obj) -> str:
     """Return a sentence about the start of a job that has just been created."""
     if planned["starts"]:
         return "expected start: " + ("as soon as other pods are evicted" if planned["evicts"] else "now")
-    query = {"namespace": wanted["namespace"], "selector": f"{keys.BATCH_JOB_NAME}={wanted['name']}", "start": "yes"}
+    query = {"namespace": wanted["namespace"], "selector": f"{keys.BATCH_JOB_NAME}={wanted['name']}", "start": "own"}
     give_up, row = time.monotonic() + PODS_S, planned
     with suppress(click.ClickException):  # the job exists, so the command must not fail
         while row is planned and time.monotonic() < give_up:

@@ -15,7 +15,7 @@ from vcsched.daemon.questions.waiting import namespaces, waiting
 from vcsched.daemon.recorder import Recorder
 from vcsched.daemon.trials.ahead import ahead
 from vcsched.daemon.trials.estimates import Estimates
-from vcsched.daemon.trials.listing import listing
+from vcsched.daemon.trials.listing import forecast, listing
 from vcsched.daemon.trials.outcome import what_helps
 from vcsched.daemon.trials.plan import plan
 
@@ -23,12 +23,14 @@ OF_PAGES = frozenset(("overview", "nodes", "jobs"))
 SHOWN = OF_PAGES | {"namespaces", "queues", "waiting", "ahead", "capacity"}
 """These look at the whole cluster, and are asked again and again."""
 
-TRIED = frozenset(("helps", "plan", "when", "listing", "dump"))
+TRIED = frozenset(("helps", "plan", "when", "listing", "starts", "dump"))
 """These let sessions run in a copy of the process, and take a while."""
 
 
 def takes_long(question: str, args: Mapping[str, Any]) -> bool:
     """Return whether a trial may take half a minute in a large cluster. Those of `jobs` and `plan -f` take seconds."""
+    if question == "starts":
+        return not args.get("is_quick")
     return bool(args.get("waiting")) if question == "listing" else "manifest" not in args
 
 
@@ -46,6 +48,7 @@ def answers(directory: str) -> Mapping[str, Answer]:
         "jobs": tried(board.jobs),
         "capacity": tried(capacity),
         "listing": tried(listing),
+        "starts": tried(forecast),
         "ahead": tried(ahead),
         "helps": tried(what_helps),
         "plan": tried(plan),

@@ -31,7 +31,7 @@ def with_deadlines(ask: Ask, read: Read) -> Ask:
     """Wrap `ask` so that questions about start times get the argument `deadlines`."""
 
     async def asking(question: str, args: Mapping[str, Any], *more: Any, **named: Any) -> Any:
-        if question == "when" or (question == "listing" and args.get("start")):
+        if question in ("when", "starts") or (question == "listing" and args.get("start")):
             args = {**args, "deadlines": await asyncio.to_thread(deadlines, read)}
         return await ask(question, args, *more, **named)
 

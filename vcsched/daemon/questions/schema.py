@@ -438,11 +438,12 @@ class ListedJob(Answer):
 
 
 class JobList(Versioned):
-    """`jobs`: how many match, and the first of them."""
+    """`jobs`: how many match, and the first of them. `isEstimating`: their starts are still being simulated."""
 
     resource: str
     count: int
     jobs: list[ListedJob]
+    is_estimating: bool = False
 
 
 class NodeGroup(Answer):

@@ -5,12 +5,13 @@ The order comes from the plugins of a session and the starts from simulated cour
 
 from __future__ import annotations
 
+import os
 import time
 from collections import defaultdict
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from vcsched.cache.gangs.job_states import owner_of
 from vcsched.daemon.questions.autoscaling import awaits_autoscaler, awaits_boot
@@ -58,6 +59,31 @@ CONFIRM_S = 0.5
 """CPU time for the course with stated ends only, where all that it can do is to show that a start is no guess."""
 
 
+class Start(NamedTuple):
+    """When a job is expected to start; None if it waits for nodes that are starting."""
+
+    in_seconds: int | None
+    is_guessed: bool = False
+    needs_autoscaler: bool = False
+
+
+class Forecast(NamedTuple):
+    """The result of a simulation: when it began on the monotonic clock, its CPU time, and the starts by job key."""
+
+    began: float
+    took_s: float
+    starts: dict[str, Start]
+
+
+def forecast(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> Forecast:
+    """Return the expected starts of the pending jobs of all namespaces. The CPU time is that of this branch."""
+    began = time.monotonic()
+    add_deferred_pods(cache, scheduler, "")
+    pending = [job for job in cache.cluster_state.jobs.values() if _is_listed(cache, job, PENDING)]
+    starts = _estimate(SimulatedCluster(cache, scheduler), pending, args.get("deadlines", {}), 0.0)
+    return Forecast(began, sum(os.times()[:4]), {job.key: start for job, start in starts.items()})
+
+
 def listing(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> JobList | None:
     """The jobs that match `namespace`, `queue`, `selector` and `state`: pending ones first, by queue and position.
     None if there are none and the queue does not exist. With `waiting`, they are the jobs that `explain` lists."""
@@ -90,9 +116,9 @@ def listing(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]
         if not row.nodes:
             _add_from_workload(cache, job, vcjobs.get(job.key), row)
     if args.get("start"):
-        waiting = [job for job in rows if job in pending and job.tasks and (job.attached or job.awaited)]
-        open_rows = {job: rows[job] for job in waiting if not awaits_autoscaler(cache, scheduler, job)}
-        _estimate(cluster, open_rows, args.get("deadlines", {}), until if is_waiting else 0.0)
+        starts = _estimate(cluster, pending & rows.keys(), args.get("deadlines", {}), until if is_waiting else 0.0)
+        for job, start in starts.items():
+            rows[job].starts_in_seconds, rows[job].start_is_guessed, rows[job].needs_autoscaler = start
     flaws = unreadable(cache, namespace) if is_waiting and not queue and rule is None else []
     unread = [_unread_row(key, flaw) for key, flaw in flaws if key.partition("/")[0] not in hidden]
     return JobList(main, len(jobs) + len(unread), [*unread[:MOST], *rows.values()])
@@ -206,28 +232,29 @@ def _seconds_left(cache: SchedulerCache, tasks: list[Task]) -> int | None:
 
 
 def _estimate(
-    cluster: SimulatedCluster, rows: dict[Job, ListedJob], deadlines: Mapping[str, float], until: float
-) -> None:
-    """Fill in the expected starts, as long as they rest on known or learned run times, and mark the guessed ones."""
+    cluster: SimulatedCluster, pending: Iterable[Job], deadlines: Mapping[str, float], until: float
+) -> dict[Job, Start]:
+    """Return the expected starts, as long as they rest on known or learned run times."""
+    in_queues = [job for job in pending if job.tasks and (job.attached or job.awaited)]
+    waiting = {job for job in in_queues if not awaits_autoscaler(cluster.cache, cluster.scheduler, job)}
     has_learned = cluster.cache.cluster_state.lengths.seen >= ENOUGH
     certain: dict[str, tuple[int, bool]] = {}
-    if rows:
+    if waiting:
         with suppress(TookTooLongError):
             cpu_s = CONFIRM_S if has_learned else ESTIMATE_S
-            certain = Branch(partial(_certain_starts, cluster, set(rows), deadlines, cpu_s)).answer(COURSE_S)
-    future, waiting, booting = Future(cluster, 1.0, deadlines), set(rows), set(filter(awaits_boot, rows))
+            certain = Branch(partial(_certain_starts, cluster, waiting, deadlines, cpu_s)).answer(COURSE_S)
+    future, booting, starts = Future(cluster, 1.0, deadlines), set(filter(awaits_boot, waiting)), dict["Job", Start]()
     for passed, started in _starts(future, waiting, ESTIMATE_S, until):
         for job in started:
-            row = rows[job]
             if not passed and job in booting:
-                row.needs_autoscaler = True
+                starts[job] = Start(None, needs_autoscaler=True)
             elif future.has_guessed and job.key in certain and is_same_start(certain[job.key][0], passed):
-                row.starts_in_seconds, row.needs_autoscaler = certain[job.key]
+                starts[job] = Start(certain[job.key][0], needs_autoscaler=certain[job.key][1])
             elif has_learned or not future.has_guessed:
-                row.starts_in_seconds, row.start_is_guessed = passed, future.has_guessed
-                row.needs_autoscaler = cluster.has_bought_nodes()
+                starts[job] = Start(passed, future.has_guessed, cluster.has_bought_nodes())
         if future.has_guessed and not has_learned and not any(job.key in certain for job in waiting):
-            return
+            break
+    return starts
 
 
 def _certain_starts(

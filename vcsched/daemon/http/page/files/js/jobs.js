@@ -31,7 +31,7 @@ export async function jobs({ path, query, again }) {
       (job) => html`<a class="job" aria-current=${job.key === key ? "true" : nothing} href="#/jobs/${job.key}${tail(query)}">
         <b>${job.name}</b> <span class="soft">${job.key.split("/")[0]} · ${job.queue}</span>
         <span class="number">${asks(job, list.resource)}</span>
-        <small>${job.says}</small><small class="number">${age(job.age)}</small>
+        <small>${job.says}</small><small class="number">${age(job.age)}${start(job)}</small>
       </a>`,
     );
   return html`
@@ -157,6 +157,9 @@ function tell(told, again) {
       : ""}
   `;
 }
+
+const start = ({ startsInSeconds, startIsGuessed, needsAutoscaler }) =>
+  startsInSeconds ? ` · starts in ${startIsGuessed || needsAutoscaler ? "~" : ""}${age(startsInSeconds)}` : "";
 
 const ahead = ({ waiting, first, queues }) => html`<p class="ahead">
   ${waiting ? `Ahead of it in its queue: ${count(waiting, "job")}, first ${first}.` : "It is first in its queue."}

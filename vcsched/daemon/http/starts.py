@@ -1,0 +1,100 @@
+"""The expected starts in lists of jobs. One simulation serves all callers and the page, and none runs unasked.
+
+A simulation of a large cluster takes seconds. A list does not wait for it, and has the starts of the last one.
+With `start=own`, a list gets a simulation of its own, as `submit` needs for a job that no earlier one has.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import math
+import time
+from collections.abc import Callable, Mapping
+from typing import TYPE_CHECKING, Any
+
+import msgspec
+
+from vcsched.daemon.questions.states import PENDING
+from vcsched.daemon.trials.listing import Forecast, Start
+
+if TYPE_CHECKING:
+    from vcsched.daemon.questions.failure_policy import Ask
+
+log = logging.getLogger(__name__)
+
+RARELY = 10.0
+"""A simulation is repeated only after so many times the CPU time that it took."""
+OLDEST_S = 300.0
+"""The starts of an older simulation are not shown."""
+WAIT_S = 0.3
+"""How long a list waits for a new simulation, unless the last one took longer."""
+FEW_PODS, QUICK_S, QUICK_WAIT_S = 300, 1.0, 10.0
+"""With so few pods, and while a simulation takes so little CPU time, each list waits so long for a new one."""
+OVERDUE_S = 60.0
+"""A start that was expected so long ago is not shown."""
+
+
+class SharedStarts:
+    """Wraps `ask`, which answers the question `starts` with a `Forecast`. `pods` counts those of the cluster."""
+
+    def __init__(self, ask: Ask, pods: Callable[[], int], clock: Callable[[], float] = time.monotonic) -> None:
+        self._ask, self._pods, self._clock = ask, pods, clock
+        self._last = Forecast(-math.inf, 0.0, {})
+        self._running: asyncio.Task[None] | None = None
+
+    async def ask(self, question: str, args: Mapping[str, Any], *more: Any, **named: Any) -> Any:
+        """Return an answer, with the starts if it is the list of `jobs` or of the page."""
+        if question == "listing" and args.get("start", "") not in ("", "own") and not args.get("waiting"):
+            answer = await self._ask(question, {**args, "start": ""}, *more, **named)
+            return await self._with_starts(answer, is_page=False)
+        answer = await self._ask(question, args, *more, **named)
+        return await self._with_starts(answer, is_page=True) if question == "jobs" else answer
+
+    async def _with_starts(self, answer: Any, *, is_page: bool) -> Any:
+        """Return a copy of a list whose waiting jobs have their starts."""
+
+        def waits(row: Mapping[str, Any]) -> bool:
+            return bool(row["stage"] if is_page else row["state"] == PENDING)
+
+        key, age = ("key", "age") if is_page else ("podGroup", "ageSeconds")
+        if not isinstance(answer, dict) or not any(map(waits, answer["jobs"])):
+            return answer
+        await self._refresh(is_page=is_page)
+        passed_s, rows = self._clock() - self._last.began, []
+        starts = self._last.starts if passed_s <= OLDEST_S else {}
+        for row in answer["jobs"]:
+            start = starts.get(row[key]) if waits(row) else None
+            is_same_job = row[age] is None or row[age] + 2 >= passed_s  # a later one may have the same name
+            rows.append(row | _fields(start, int(passed_s)) if start is not None and is_same_job else row)
+        return answer | {"jobs": rows, "isEstimating": self._running is not None and passed_s > OLDEST_S}
+
+    async def _refresh(self, *, is_page: bool) -> None:
+        """Begin a simulation if one is due, and wait for it if that is brief. A page asks again at every change."""
+        last, wait_s = self._last, 0.0
+        is_quick = not is_page and self._pods() <= FEW_PODS and last.took_s < QUICK_S
+        if self._running is None and (is_quick or self._clock() - last.began >= min(RARELY * last.took_s, OLDEST_S)):
+            self._running = asyncio.create_task(self._simulate(is_quick))
+            wait_s = WAIT_S if last.took_s < WAIT_S else 0.0
+        if self._running is not None:
+            await asyncio.wait([self._running], timeout=QUICK_WAIT_S if is_quick else wait_s)
+
+    async def _simulate(self, is_quick: bool) -> None:
+        began = self._clock()
+        try:
+            self._last = msgspec.convert(await self._ask("starts", {"is_quick": is_quick}), Forecast)
+        except Exception as error:
+            log.warning("the starts of jobs could not be estimated: %s", error)
+            self._last = Forecast(began, self._clock() - began, {})
+        finally:
+            self._running = None
+
+
+def _fields(start: Start, passed_s: int) -> dict[str, Any]:
+    if start.in_seconds is not None and start.in_seconds + OVERDUE_S < passed_s:
+        return {}
+    return {
+        "startsInSeconds": None if start.in_seconds is None else max(0, start.in_seconds - passed_s),
+        "startIsGuessed": start.is_guessed,
+        "needsAutoscaler": start.needs_autoscaler,
+    }

@@ -15,7 +15,7 @@ from tests.soak.director import Director
 from tests.soak.real import Real
 from tests.soak.script import COMPLETE_WITHIN_S, Script, room_for
 from tests.soak.stage import Embedded, Stage
-from tests.soak.vitals import Vitals
+from tests.soak.vitals import COLUMNS, Vitals
 
 PART_GRACE_S = 3.0 * COMPLETE_WITHIN_S  # a new process begins to count again
 SETTLE_S = 5.0 + COMPLETE_WITHIN_S  # how long the scheduler may evict after the last change of the world
@@ -59,6 +59,7 @@ class Soak:
         self.api = Api(self.stage.server.admin)
         self.checker = Checker(PART_GRACE_S)
         self.director = Director(self.api, self.stage, self.checker)
+        self.began = time.monotonic()
         self.vitals = [Vitals(replica) for replica in self.stage.replicas]
         for cluster_state in (self.checker.nodes, self.checker.groups, self.checker.pods):
             self.api.spawn(cluster_state.follow(self.api))
@@ -137,4 +138,11 @@ def _report(one: Soak, failed: list[str], lost: list[str]) -> Report:
     for number, (replica, vitals) in enumerate(zip(replicas, one.vitals, strict=True)):
         ended = ", ".join(f"{times} × {code}" for code, times in replica.ended.items())
         seen[f"replica {number}"] = f"{vitals.summary()}; ended with {ended or 'the soak'}"
+    now = time.monotonic()
+    rows = [
+        f"\n  replica {number} {part:6}{row}"
+        for number, vitals in enumerate(one.vitals)
+        for part, row in vitals.memory_over(one.began, now).items()
+    ]
+    seen["memory"] = f"the most MiB in each {(now - one.began) / COLUMNS:.0f} s{''.join(rows)}"
     return Report(found, seen)

@@ -29,6 +29,7 @@ MEASURE_EVERY_S = 1.0
 LISTED = "all initial lists were processed"
 MOST_MEMORY = (1.1, 8.0)  # times what it was, and so many MiB
 MOST_DESCRIPTORS = 32
+COLUMNS = 10
 
 
 class Sample(NamedTuple):
@@ -48,6 +49,7 @@ class Vitals:
         self._since = (0.0, "")  # the thread's CPU when the count of ended sessions was last seen to change
         self._samples: defaultdict[str, list[Sample]] = defaultdict(list)
         self._measured_at = 0.0
+        self._memory: defaultdict[str, dict[float, float]] = defaultdict(dict)  # MiB by time, over all processes
         self._leads = False
 
     def look(self) -> None:
@@ -87,6 +89,15 @@ class Vitals:
             with contextlib.suppress(psutil.NoSuchProcess):
                 sample = Sample(process.memory_info().rss / 2**20, process.num_fds())
                 self._samples[part].append(sample)
+                self._memory[part][self._measured_at] = sample.memory_mib
+
+    def memory_over(self, began: float, ended: float) -> dict[str, str]:
+        """The most MiB of each part in each of `COLUMNS` equal periods; "-" where the replica did not lead."""
+        step_s, rows = (ended - began) / COLUMNS, {}
+        for part, by_time in self._memory.items():
+            periods = [[mib for at, mib in by_time.items() if (at - began) // step_s == n] for n in range(COLUMNS)]
+            rows[part] = "".join(f"{max(each):5.0f}" if each else "    -" for each in periods)
+        return rows
 
     def grown(self) -> list[str]:
         """What is not flat."""

@@ -20,6 +20,11 @@ def test_a_question_to_the_leader_needs_no_large_package() -> None:
 
 
 @pytest.mark.slow
+def test_the_controllers_load_kopf_only_for_the_webhook() -> None:
+    assert "kopf" not in imported_by("vcsched.cli.controllers, vcsched.controllers.app")
+
+
+@pytest.mark.slow
 def test_the_io_process_is_forked_with_what_watches_need_and_without_the_threads_of_numpy() -> None:
     imported = imported_by("vcsched.cli.run, vcsched.daemon.io_process")
     assert "vcsched.kube.http.streams" in imported

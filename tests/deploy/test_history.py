@@ -2,10 +2,12 @@
 
 import pytest
 import yaml
+from click.testing import CliRunner
 
-from tests.deploy.rendering import CHART, chart, rights
+from tests.deploy.rendering import CHART, RenderError, chart, rights
 from tests.deploy.test_chart import container
 from vcsched.cli.history import history
+from vcsched.kube.workloads import kinds
 
 pytestmark = pytest.mark.slow
 
@@ -19,6 +21,28 @@ def test_one_replica_is_recreated_and_only_reads_the_cluster():
     assert (spec["replicas"], spec["strategy"]) == (1, {"type": "Recreate"})
     assert own < rights(objects["ClusterRole/vcsched-scheduler"])
     assert {resource for _, resource, verb, _ in own if verb not in ("list", "watch")} == {"tokenreviews"}
+
+
+def test_the_history_may_delete_jobs_only_when_it_is_told_to():
+    objects = chart(custom={"history_delete_finished_after_days": 30, "history_volume_enable": True})
+
+    more = rights(objects["ClusterRole/vcsched-history"]) - rights(chart()["ClusterRole/vcsched-history"])
+    flags = history.make_context("history", [*container(objects[HISTORY])["args"], "--database=x"]).params
+
+    kept = (*kinds.STEPS, kinds.BY_NAME["raycluster"])  # none of these has a record with an end
+    ending = {(each.group, each.plural) for each in (*kinds.SOURCES, kinds.VCJOB) if each.reader and each not in kept}
+    expected = {(*each, verb) for each in ending for verb in ("get", "delete")} | {("", "events", "create")}
+    assert {each[:3] for each in more} == expected
+    assert flags["delete_finished_after_days"] == 30
+
+
+@pytest.mark.parametrize("more", [{}, {"history_volume_enable": True, "history_retention_days": 30}])
+def test_jobs_are_not_deleted_if_their_records_would_be_lost_first(more):
+    flags = ["--retention-days=30"] if more else ["--temporary-storage"]
+
+    with pytest.raises(RenderError, match="history_delete_finished_after_days"):
+        chart(custom={"history_delete_finished_after_days": 30, **more})
+    assert CliRunner().invoke(history, ["--database=x", "--delete-finished-after-days=30", *flags]).exit_code == 2
 
 
 def test_the_values_of_a_release_without_history_give_the_same_objects():

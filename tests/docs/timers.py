@@ -99,6 +99,14 @@ ROWS = {
         "cache.writes.claim_writes.STRANDED_S": "Time for which a pod keeps its DRA devices after a failed bind",
         "cache.writes.node_locks.ADMISSION_S": "Wait for a kubelet to admit a pod with a shared GPU",
     },
+    "[Finished jobs](../tasks/install.md#finished-jobs)": {
+        "kube.watch.ended_jobs.SHELVE_AFTER_S": "Time after which a finished job is compressed, and its series end",
+        "history.deletion.PASS_EVERY_S": "Time between two searches for finished jobs to delete",
+    },
+    "[Starts in `jobs`](job-commands.md)": {
+        "daemon.http.starts.RARELY": "A simulation is repeated after this many times its CPU time at the earliest",
+        "daemon.http.starts.OLDEST_S": "Age of a simulation after which its starts are not shown",
+    },
     "[Node failures](../tasks/node-failures.md)": {
         "cache.health.stranded.UNREACHABLE_S": "Least time for which a node is unreachable before a force deletion",
         "cache.health.stranded.KUEUE_OVERDUE_S": "Wait after the grace period of a pod with Kueue's annotation",

@@ -1,7 +1,9 @@
 """The history on a real API server, with the chart's role and flags."""
 
 import json
+import sqlite3
 import subprocess
+import time
 from contextlib import closing
 
 import pytest
@@ -15,8 +17,10 @@ from tests.e2e.controllers.process import wait
 from tests.e2e.evicting import ADMIT_ALL, runs
 from tests.history.process import History, fetch
 from tests.programs import program
+from tests.workloads.operators import template
 from vcsched.history.access import AUDIENCE
 from vcsched.kube.keys import TOKEN_HEADER
+from vcsched.simulator.storage.registry import stamp_of
 
 pytestmark = pytest.mark.controlplane
 
@@ -77,6 +81,36 @@ def test_a_reclaim_is_recorded_and_its_beneficiary_named_to_who_may_see_it(clust
     cluster.submit()
     cluster.wait(lambda: runs(cluster, "later") == 1)
     assert fetch(f"{scheduler.healthz}/history/jobs")[0] == 503
+
+
+def test_with_the_charts_rights_a_job_that_ended_long_ago_is_recorded_and_deleted(installed, kubectl, tmp_path):
+    def finish(name):
+        path, at = "/apis/batch/v1/namespaces/default/jobs", stamp_of(time.time())
+        spec = {"managedBy": "example.com/test", "template": template(restartPolicy="Never")}
+        job = installed.request("POST", path, {"metadata": {"name": name}, "spec": spec})
+        ends = [{"type": kind, "status": "True", "lastTransitionTime": at} for kind in ("FailureTarget", "Failed")]
+        installed.request("PUT", f"{path}/{name}/status", job | {"status": {"startTime": at, "conditions": ends}})
+
+    objects = chart(custom={"history_delete_finished_after_days": 7, "history_volume_enable": True})
+    kinds, role = ("ServiceAccount", "ClusterRole", "ClusterRoleBinding"), tmp_path / "role.yaml"
+    role.write_text(yaml.safe_dump_all(objects[f"{kind}/{NAME}"] for kind in kinds))
+    kubectl("apply", "-f", str(role))
+    finish("old")
+    finish("recent")
+    kubeconfig, flags = installed.service_account_kubeconfig(SYSTEM, NAME), container(objects[f"Deployment/{NAME}"])
+    try:
+        with closing(History(kubeconfig, tmp_path, f"sqlite:///{tmp_path}/history.db", *flags["args"])) as history:
+            history.start()
+            with closing(sqlite3.connect(tmp_path / "history.db", isolation_level=None)) as db:
+                wait(lambda: db.execute("SELECT count(*) FROM jobs WHERE name IN ('old', 'recent')").fetchone(), (2,))
+                history.kill()
+                db.execute("UPDATE jobs SET ended = ended - 8 * 86400 WHERE name = 'old'")
+            history.start()
+            wait(lambda: "job/old" in kubectl("-n", "default", "get", "events").stdout)
+        assert kubectl("-n", "default", "get", "jobs", "-o", "name").stdout.split() == ["job.batch/recent"]
+    finally:
+        kubectl("-n", "default", "delete", "jobs", "--all")
+        kubectl("delete", "-f", str(role))
 
 
 def test_the_claim_comes_with_a_default_class_and_outlasts_it_and_the_release(installed, kubectl, tmp_path):

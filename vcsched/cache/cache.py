@@ -26,6 +26,7 @@ from vcsched.cache.gangs.class_quotas import ClassQuotas
 from vcsched.cache.gangs.eviction_terms import EvictionTerms
 from vcsched.cache.gangs.groups import Groups
 from vcsched.cache.gangs.lingering import LingeringPods
+from vcsched.cache.gangs.shelf import Shelf
 from vcsched.cache.gangs.successors import Successors
 from vcsched.cache.gpu_types.charges import GpuTypes
 from vcsched.cache.handlers import HANDLERS, loads, pods, queues
@@ -112,6 +113,7 @@ class SchedulerCache:
         self.lingering = LingeringPods(self.accounting)
         self.forms = Forms(self.cluster_state.space, compares_tolerations=self.options.compares_tolerations)
         self.gone_jobs: list[Job] = []  # dropped since the last session, for metrics
+        self._shelf = Shelf(self._take, steady)
         self.successors = Successors(self)
         self.stranded = StrandedPods(self)
         self.groups = Groups(self.cluster_state, self.accounting, self.options.default_queue, self.gone_jobs)
@@ -174,9 +176,12 @@ class SchedulerCache:
     def drain(self) -> bool:
         """Take in everything that has arrived. True if the cluster state changed."""
         messages = self.link.drain()
-        changed = False
         if self.on_events is not None:
             self.on_events(messages)
+        return self._take(self._shelf.sift(messages, is_live=self.options.is_live))
+
+    def _take(self, messages: list[Inbound]) -> bool:
+        changed = False
         for message in messages:
             kind = type(message)
             if kind is Upsert:

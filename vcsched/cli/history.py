@@ -40,6 +40,12 @@ def _names(_: click.Context, __: click.Parameter, texts: tuple[str, ...]) -> tup
     default=Settings.retention_days,
     help="How long a job is kept after its end.",
 )
+@click.option(
+    "--delete-finished-after-days",
+    type=click.IntRange(0, 36500),
+    default=0,
+    help="Delete recorded jobs from the cluster, with their pods and logs, so long after their end; 0 for never.",
+)
 @click.option("--kubeconfig", default="", help="Default: $KUBECONFIG, the pod's account, or ~/.kube/config.")
 @click.option("--address", default="127.0.0.1:11252", callback=parse_address, help="Answers, /healthz and /readyz.")
 @click.option("--listen-address", default="", callback=parse_address, help="Serve /metrics, such as :8081.")
@@ -64,6 +70,13 @@ def history(kubeconfig: str, logging_format: str, **flags: Any) -> None:
         raise click.UsageError("give --database or --database-file")
     if not {GROUPS, OWNERS}.issuperset(flags["gangs_from"]):
         raise click.BadParameter(f"write {GROUPS}, {OWNERS} or both", param_hint="--gangs-from")
+    if (days := flags["delete_finished_after_days"]) and (
+        flags["temporary_storage"] or days >= flags["retention_days"]
+    ):
+        raise click.BadParameter(
+            "the record must outlast the job: write fewer days than --retention-days, and use no --temporary-storage",
+            param_hint="--delete-finished-after-days",
+        )
     try:
         described.register(flags["workload_kinds"])
     except ValueError as error:

@@ -19,8 +19,6 @@ from aiohttp import web
 from prometheus_client import CONTENT_TYPE_LATEST, generate_latest
 
 from vcsched.controllers import kinds, metrics, volcano
-from vcsched.controllers.admission.server import Server
-from vcsched.controllers.admission.webhook import Webhook
 from vcsched.controllers.cluster import Cluster
 from vcsched.controllers.cronjob import CronJobController
 from vcsched.controllers.gc import GarbageCollector
@@ -33,7 +31,7 @@ from vcsched.controllers.pods import Pods
 from vcsched.controllers.queue import QueueController
 from vcsched.controllers.retry.controller import RetryController
 from vcsched.controllers.settings import Address, Settings, WebhookSettings
-from vcsched.controllers.store import Store
+from vcsched.controllers.store import stores_for
 from vcsched.controllers.watches import Reflection, StoreWatch
 from vcsched.kube.http.client import Client
 from vcsched.kube.http.errors import ApiError, FencedError, LoginError
@@ -95,7 +93,7 @@ class App:
         self._cluster = Cluster(self._client)
         self._election = Election(self._client, settings.lease) if settings.lease else None
         needed = [resource for name in sorted(settings.controllers) for resource in _CONTROLLERS[name][1]]
-        self._cluster.stores = {resource: Store() for resource in needed + [kinds.QUEUE] * bool(settings.webhook)}
+        self._cluster.stores = stores_for(needed + [kinds.QUEUE] * bool(settings.webhook))
         self._watched: set[Resource] = set()
         self._missing: set[Resource] = set()
         self._ready = False
@@ -137,6 +135,9 @@ class App:
         await self._ended.wait()
 
     async def _start_webhook(self, files: WebhookSettings) -> None:
+        from vcsched.controllers.admission.server import Server  # these two load kopf, which takes 20 MB
+        from vcsched.controllers.admission.webhook import Webhook
+
         while not await self._patiently(kinds.QUEUE, self._fill, kinds.QUEUE):
             await asyncio.sleep(_RETRY_S)
         server = Server(self._client.login)

@@ -72,12 +72,11 @@ class Cluster:
     async def refresh(self, resource: Resource) -> None:
         """Bring a store in line with a complete list. What changes while the list is read is left as it is."""
         store = self.stores[resource]
-        unlisted = dict(store.objects)
+        unlisted = store.stored()
         async for obj in self.items(resource):
-            before = unlisted.pop(key_of(obj), None)
-            store.put(obj, force=before is not None and before is store.get(key_of(obj)))
-        for obj in unlisted.values():
-            store.remove(obj)
+            store.put(obj, force=store.still_has(key_of(obj), unlisted.pop(key_of(obj), None)))
+        for stored in unlisted.values():
+            store.remove(store.unpacked(stored))
 
     # ---------------------------------------------------------------- writing
 

@@ -197,7 +197,7 @@ class PodGroupController:
         self._outlines = {
             kinds.REPLICA_SET: Outlines(ReplicaSet),
             kinds.STATEFUL_SET: Outlines(StatefulSet),
-            kinds.BATCH_JOB: Outlines(Object),
+            kinds.BATCH_JOB: Outlines(Object, of_jobs=True),
         }
         for one in self._outlines.values():
             one.store.subscribe(self._owner_changed)

@@ -3,6 +3,8 @@
 A store is fed from three sides: the watch, the replies to our own writes, and complete lists. They overtake each
 other, so an object only replaces an older version of itself, and the UIDs of deleted objects are remembered for a
 while. A controller therefore always reads its own writes.
+
+Objects that have ended are kept compressed, since nobody may ever delete them.
 """
 
 from __future__ import annotations
@@ -10,8 +12,18 @@ from __future__ import annotations
 from collections import OrderedDict
 from collections.abc import Callable, Iterable
 
-from vcsched.controllers.objects import Obj, is_applied, key_of, uid_of
+import msgspec
+
+from vcsched.controllers import kinds
+from vcsched.controllers.objects import Obj, at, is_applied, key_of, uid_of
+from vcsched.kube.nesting import read_nested
+from vcsched.kube.objects.kinds import Resource
+from vcsched.kube.packing import Packer
 from vcsched.kube.watch.known import version_of
+from vcsched.kube.workloads.status import vcjob
+
+TOMBSTONES = 20_000
+_decode = msgspec.json.Decoder(Obj).decode
 
 Listener = Callable[[Obj | None, Obj | None], None]
 """Called with the old and the new object; None stands for "did not exist" and "is deleted"."""
@@ -20,9 +32,9 @@ Listener = Callable[[Obj | None, Obj | None], None]
 class Tombstones:
     """The UIDs of the most recently deleted objects."""
 
-    def __init__(self, size: int = 20_000) -> None:
+    def __init__(self, size: int = 0) -> None:
         self._uids: OrderedDict[str, None] = OrderedDict()
-        self._size = size
+        self._size = size or TOMBSTONES
 
     def add(self, uid: str) -> None:
         self._uids[uid] = None
@@ -34,26 +46,41 @@ class Tombstones:
 
 
 class Store:
-    """Objects by "namespace/name"."""
+    """Objects by "namespace/name". `objects` lacks those for which `has_ended` is true; `get` returns a copy of such
+    an object."""
 
-    def __init__(self) -> None:
+    def __init__(self, has_ended: Callable[[Obj], bool] | None = None) -> None:
         self.objects: dict[str, Obj] = {}
+        self._has_ended = has_ended
+        self._ended: dict[str, bytes] = {}
+        self._packer = Packer()
         self._listeners: list[Listener] = []
         self._deleted = Tombstones()
 
     def get(self, key: str) -> Obj | None:
-        return self.objects.get(key)
+        return self.objects.get(key) if key not in self._ended else self.unpacked(self._ended[key])
+
+    def stored(self) -> dict[str, Obj | bytes]:
+        """Return all objects by key, as they are stored."""
+        return {**self.objects, **self._ended}
+
+    def still_has(self, key: str, stored: Obj | bytes | None) -> bool:
+        """Return whether an object is as `stored` returned it."""
+        return stored is not None and stored is (self._ended.get(key) or self.objects.get(key))
+
+    def unpacked(self, stored: Obj | bytes) -> Obj:
+        return read_nested(_decode, self._packer.unpack(stored)[0]) if isinstance(stored, bytes) else stored
 
     def subscribe(self, listener: Listener) -> None:
         """Call the listener for every object that exists, and from now on for every change."""
         self._listeners.append(listener)
-        for obj in list(self.objects.values()):
-            listener(None, obj)
+        for key in [*self.objects, *self._ended]:
+            listener(None, self.get(key))
 
     def put(self, obj: Obj, *, force: bool = False) -> None:
         """Take a version of an object, unless a newer one is known. `force` accepts lower versions too."""
         key = key_of(obj)
-        old = self.objects.get(key)
+        old = self.get(key)
         if old is not None and _version(obj) == _version(old):
             return
         if not force and (uid_of(obj) in self._deleted or (old is not None and _version(obj) < _version(old))):
@@ -63,18 +90,33 @@ class Store:
             old = None
         if obj.get("status") or not is_applied(obj):
             obj["metadata"].pop("managedFields", None)
-        self.objects[key] = obj
+        if self._has_ended is not None and self._has_ended(obj):
+            self._ended[key] = self._packer.pack(msgspec.json.encode(obj))
+            self.objects.pop(key, None)
+        else:
+            self.objects[key] = obj
+            self._ended.pop(key, None)
         for listener in self._listeners:
             listener(old, obj)
 
     def remove(self, obj: Obj) -> None:
         """Take the deletion of an object. A newer object of the same name stays."""
         self._deleted.add(uid_of(obj))
-        old = self.objects.get(key_of(obj))
+        old = self.get(key := key_of(obj))
         if old is not None and uid_of(old) == uid_of(obj):
-            del self.objects[key_of(obj)]
+            self.objects.pop(key, None)
+            self._ended.pop(key, None)
             for listener in self._listeners:
                 listener(old, None)
+
+
+def stores_for(resources: Iterable[Resource]) -> dict[Resource, Store]:
+    """Return an empty store for each resource."""
+    ends: dict[Resource, Callable[[Obj], bool]] = {
+        kinds.POD_GROUP: lambda group: bool(at(group, "status", "phase") == "Completed"),
+        kinds.JOB: lambda job: vcjob(job).has_ended,
+    }
+    return {resource: Store(ends.get(resource)) for resource in resources}
 
 
 class Index:
@@ -86,11 +128,12 @@ class Index:
     def __init__(self, store: Store, value_of: Callable[[Obj], str], changed: Callable[[str], None] | None = None):
         self._value_of = value_of
         self._changed = changed
-        self._groups: dict[str, dict[str, Obj]] = {}
+        self._store = store
+        self._groups: dict[str, dict[str, None]] = {}  # keys by value
         store.subscribe(self._update)
 
     def get(self, value: str) -> list[Obj]:
-        return list(self._groups.get(value, {}).values())
+        return [obj for key in self._groups.get(value, ()) if (obj := self._store.get(key)) is not None]
 
     def __contains__(self, value: str) -> bool:
         return value in self._groups
@@ -102,7 +145,7 @@ class Index:
             if not self._groups[before]:
                 del self._groups[before]
         if new and after:
-            self._groups.setdefault(after, {})[key_of(new)] = new
+            self._groups.setdefault(after, {})[key_of(new)] = None
         if self._changed is not None:
             for value in {before, after} - {""}:
                 self._changed(value)

@@ -19,6 +19,7 @@ from vcsched.kube.objects import Object
 from vcsched.kube.objects.kinds import Resource
 from vcsched.kube.watch.known import Known
 from vcsched.kube.watch.reflector import Reflector
+from vcsched.kube.workloads.status import by_conditions
 
 log = logging.getLogger(__name__)
 
@@ -76,7 +77,7 @@ class StoreWatch(Known[Any]):
         return str(obj["metadata"]["resourceVersion"])
 
     def only(self, keys: Iterable[str]) -> None:
-        if self._store.objects.keys() - set(keys):
+        if self._store.stored().keys() - keys:
             self._in_doubt.set()
 
     def versions_restart(self) -> None:
@@ -107,23 +108,39 @@ class _Spec(TypedDict, total=False):
     suspend: bool | None
 
 
+class _Condition(TypedDict, total=False):
+    type: str
+    status: str
+
+
+class _Status(TypedDict, total=False):
+    conditions: list[_Condition] | None
+
+
 class _Outline(TypedDict, total=False):
     metadata: _Meta
     spec: _Spec
 
 
+class _JobOutline(_Outline, total=False):
+    status: _Status
+
+
 _OUTLINE: msgspec.json.Decoder[Any] = msgspec.json.Decoder(_Outline)
+_JOB_OUTLINE: msgspec.json.Decoder[Any] = msgspec.json.Decoder(_JobOutline)
 
 
 class Outlines(Known[Any]):
-    """Feeds a store with the names, labels, annotations, `spec.replicas` and `spec.suspend` of one kind."""
+    """Feeds a store with the names, labels, annotations, `spec.replicas` and `spec.suspend` of one kind. With
+    `of_jobs`, conditions are read too, so that the store knows which have ended."""
 
-    def __init__(self, kind: type[Object]) -> None:
+    def __init__(self, kind: type[Object], *, of_jobs: bool = False) -> None:
         super().__init__(kind, lambda _: None)
-        self.store = Store()
+        self.store = Store((lambda job: by_conditions(job).has_ended) if of_jobs else None)
+        self._outline = _JOB_OUTLINE if of_jobs else _OUTLINE
 
     def upsert(self, raw: msgspec.Raw | bytes) -> tuple[str, str]:
-        obj: Obj = _OUTLINE.decode(raw)
+        obj: Obj = self._outline.decode(raw)
         self.store.put(obj, force=True)  # the reflector is the only source, and delivers in order
         return key_of(obj), obj["metadata"]["resourceVersion"]
 
@@ -133,5 +150,6 @@ class Outlines(Known[Any]):
         return str(obj["metadata"]["resourceVersion"])
 
     def only(self, keys: Iterable[str]) -> None:
-        for key in self.store.objects.keys() - set(keys):
-            self.store.remove(self.store.objects[key])
+        stored = self.store.stored()
+        for key in stored.keys() - keys:
+            self.store.remove(self.store.unpacked(stored[key]))

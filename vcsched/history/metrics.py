@@ -13,6 +13,9 @@ RECORDED = Gauge(
 )
 TEMPORARY = Gauge("vcsched_history_temporary_storage", "1 if the database is lost with its pod.", registry=REGISTRY)
 UNWRITTEN = Gauge("vcsched_history_unwritten_rows", "Changes that wait for the database.", registry=REGISTRY)
+DELETED = Counter(
+    "vcsched_history_deleted_jobs", "Finished jobs that were deleted from the cluster.", registry=REGISTRY
+)
 ERRORS = Counter("vcsched_history_database_errors", "Failed attempts to use the database.", registry=REGISTRY)
 VOLUME_USED = Gauge(
     "vcsched_history_volume_used_ratio", "The used part of SQLite's volume; 0 with PostgreSQL.", registry=REGISTRY

@@ -10,7 +10,7 @@ import asyncio
 import logging
 import time
 from collections.abc import Callable
-from contextlib import aclosing
+from contextlib import aclosing, suppress
 from functools import partial
 from typing import TypeVar
 
@@ -19,20 +19,25 @@ from sqlalchemy.exc import SQLAlchemyError
 
 from vcsched.history import metrics
 from vcsched.history.answers import Gap
+from vcsched.history.collect.intake import Intake
 from vcsched.history.collect.observed import Observed
 from vcsched.history.collect.tracker import Tracker
 from vcsched.history.collect.watches import Watches
+from vcsched.history.deletion import PASS_EVERY_S, Deleter
 from vcsched.history.records import Batch
 from vcsched.history.settings import Settings
 from vcsched.history.store import writes
 from vcsched.history.store.database import described, migrate
 from vcsched.kube.http.client import Client
+from vcsched.kube.watch.ended_jobs import EndedJobs
 
 log = logging.getLogger(__name__)
 
 T = TypeVar("T")
 
 PERIOD_S = 0.5
+_LISTING_PERIOD_S = 0.02  # the objects of ended jobs are large until they are taken in
+_FEW_UNWRITTEN = 2_000  # with more, no jobs from before the lists are added
 IDLE_WRITE_S = 10.0
 EXPIRE_S = 600.0
 HANGING_S = 30.0
@@ -52,6 +57,7 @@ class Recording:
         self._settings = settings
         self._unwritten = Batch()
         self._observed: Observed | None = None  # None during a gap
+        self._intake: Intake | None = None  # likewise
         self._busy_since: float | None = None  # when the transaction in progress began
         self._outage: float | None = None  # since when the database fails
         metrics.TEMPORARY.set(settings.temporary_storage)
@@ -75,6 +81,8 @@ class Recording:
         async with asyncio.TaskGroup() as group:
             group.create_task(self._collect(tracker, seen))
             group.create_task(self._write())
+            if self._settings.delete_finished_after_days:
+                group.create_task(self._delete())
 
     async def _collect(self, tracker: Tracker, seen: float | None) -> None:
         cause = NOT_RUNNING
@@ -82,20 +90,52 @@ class Recording:
             self._note_gap(seen, None, cause)
             while self._is_full():
                 await asyncio.sleep(PERIOD_S)
+            intake = Intake(tracker, self._read)
             async with aclosing(Watches(self._client, self._settings)) as watches:
                 while not (watches.is_broken or self._is_full()):
-                    await asyncio.sleep(PERIOD_S)
+                    await asyncio.sleep(PERIOD_S if self._observed and not intake.unchecked else _LISTING_PERIOD_S)
                     now = time.time()
                     if self._observed is not None:
-                        self._unwritten.add(tracker.take(watches.link.drain(), now))
-                        self._unwritten.seen = seen = self._observed.until(now, has_heard=watches.take_heard())
-                    elif watches.is_listed and not watches.is_broken:
-                        self._unwritten.add(tracker.catch_up(watches.link.drain(), now, seen or now))
+                        has_heard = watches.take_heard()
+                        batch = await self._with_older(intake, await intake.take(watches.link.drain(), now), now)
+                        self._unwritten.add(batch)
+                        self._unwritten.seen = seen = self._observed.until(now, has_heard=has_heard)
+                        continue
+                    intake.gather(watches.link.drain())
+                    if watches.is_listed and not watches.is_broken:
+                        batch = await self._with_older(intake, await intake.catch_up(now, seen or now), now)
+                        self._unwritten.add(batch)
                         self._note_gap(seen, now, cause)
-                        self._observed, seen = Observed(now), now
+                        self._observed, self._intake, seen = Observed(now), intake, now
                         log.info("caught up with the cluster")
-            self._observed, cause = None, NO_API if watches.is_broken else NO_DATABASE
+            self._observed, self._intake, cause = None, None, NO_API if watches.is_broken else NO_DATABASE
             log.warning("a gap begins: %s", cause)
+
+    async def _with_older(self, intake: Intake, batch: Batch, now: float) -> Batch:
+        """Add some of the jobs that had ended before the lists, as fast as the database takes them."""
+        if intake.unchecked and self._outage is None and self._unwritten.size() < _FEW_UNWRITTEN:
+            batch.add(await intake.check_some(now))
+        return batch
+
+    async def _delete(self) -> None:
+        deleter = Deleter(self._client, self._read, self._ended_jobs, self._settings.delete_finished_after_days)
+        while True:
+            while self._ended_jobs() is None:
+                await asyncio.sleep(PERIOD_S)
+            await asyncio.sleep(4 * PERIOD_S)  # for the last records to be written
+            await deleter.delete_due(time.time())
+            await asyncio.sleep(PASS_EVERY_S)
+
+    def _ended_jobs(self) -> EndedJobs | None:
+        return self._intake.ended_jobs if self._intake is not None and not self._intake.unchecked else None
+
+    async def _read(self, work: Callable[[Engine], T]) -> T:
+        """Run a query in a thread until it succeeds. The writer reports an outage."""
+        while True:
+            with suppress(SQLAlchemyError):
+                return await asyncio.to_thread(work, self._engine)
+            metrics.ERRORS.inc()
+            await asyncio.sleep(2 * PERIOD_S)
 
     async def _write(self) -> None:
         write_at = expire_at = 0.0

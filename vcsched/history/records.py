@@ -20,7 +20,7 @@ LOST_NODE = (REASON_NODE_LOST, "DeletionByPodGC")
 
 
 class RunRecord(msgspec.Struct, kw_only=True):
-    """One pod's time on a node, by the pod's uid. It `is_tracked` while the pod exists.
+    """One pod's time on a node, by the pod's uid. It `is_tracked` until the pod is deleted or shelved.
 
     The pods of one eviction have the same time in `evicted`, and lose their work from `lost_since` on.
     """
@@ -86,8 +86,8 @@ class Progress(msgspec.Struct, kw_only=True, omit_defaults=True):
 
 
 class JobRecord(msgspec.Struct, kw_only=True):
-    """One job. It `is_tracked` while one of its objects exists. `resumed` is its first start after its last eviction,
-    and `notes` are the entries of its timeline that its runs do not tell."""
+    """One job. It `is_tracked` until its objects are deleted or shelved. `resumed` is its first start after its last
+    eviction, and `notes` are the entries of its timeline that its runs do not tell."""
 
     uid: str
     namespace: str

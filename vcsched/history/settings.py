@@ -9,7 +9,7 @@ Address = tuple[str, int]
 
 @dataclass(frozen=True)
 class Settings:
-    """The last four say what a job is, and must be the scheduler's."""
+    """The four from `scheduler_names` on say what a job is, and must be the scheduler's."""
 
     database: str = field(default="", repr=False)
     database_file: str = ""
@@ -25,3 +25,4 @@ class Settings:
     default_queue: str = "default"
     gangs_from: tuple[str, ...] = ()
     workload_kinds: str = ""
+    delete_finished_after_days: int = 0

@@ -1,4 +1,5 @@
-{{- /* The history lists and watches these of the scheduler's kinds, and reviews the tokens of the scheduler and of scrapers. */}}
+{{- /* The history lists and watches these of the scheduler's kinds, and reviews the tokens of the scheduler and of scrapers.
+It may delete jobs only if it is told to. */}}
 {{- if include "vcsched.hasHistory" . }}
 {{- $watched := "^/(pods|nodes|namespaces)$|^(apps|batch|batch.volcano.sh)/|volcano.sh/(podgroups|queues)$|/(priorityclasses|resourceclaims|resourceslices)$" }}
 {{- $watched = print $watched "|^(jobset|leaderworkerset).x-k8s.io/|(kubeflow.org|ray.io|sparkoperator.k8s.io|grove.io|knative.dev|devfile.io|argoproj.io|tekton.dev)/" }}
@@ -21,6 +22,18 @@
 {{- end }}
 {{- end }}
 {{- end }}
+{{- end }}
+{{- if .Values.custom.history_delete_finished_after_days }}
+{{- $ending := "^(batch|batch.volcano.sh)/jobs$|/(jobset|(pytorch|tf|xgboost|jax|paddle|mpi|train|ray)job|sparkapplication)s$" }}
+{{- range $rules }}
+{{- if regexMatch $ending (print (first .apiGroups) "/" (first .resources)) }}
+{{- $rules = append $rules (dict "apiGroups" .apiGroups "resources" .resources "verbs" (list "get" "delete")) }}
+{{- end }}
+{{- end }}
+{{- range .Values.custom.scheduler_workload_kinds }}
+{{- $rules = append $rules (dict "apiGroups" (list (dir .apiVersion)) "resources" (list .plural) "verbs" (list "get" "delete")) }}
+{{- end }}
+{{- $rules = append $rules (dict "apiGroups" (list "") "resources" (list "events") "verbs" (list "create")) }}
 {{- end }}
 {{ include "vcsched.rbac" (dict "root" . "component" "history" "rules" $rules) }}
 {{- end }}

@@ -52,6 +52,12 @@ spec:
             {{- if not (or $claim $custom.history_database_secret) }}
             - --temporary-storage
             {{- end }}
+            {{- with $custom.history_delete_finished_after_days }}
+            {{- if or (not (or $claim $custom.history_database_secret)) (ge (int .) (int ($custom.history_retention_days | default 400))) }}
+            {{- fail "custom.history_delete_finished_after_days: the record must outlast the job; give the history a volume or a database, and write fewer days than custom.history_retention_days" }}
+            {{- end }}
+            - --delete-finished-after-days={{ int . }}
+            {{- end }}
             {{- with $custom.history_retention_days }}
             - --retention-days={{ int . }}
             {{- end }}

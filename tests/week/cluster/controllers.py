@@ -11,7 +11,7 @@ from vcsched.controllers.job.controller import JobController
 from vcsched.controllers.podgroup import PodGroupController
 from vcsched.controllers.pods import Pods
 from vcsched.controllers.queue import QueueController
-from vcsched.controllers.store import Store
+from vcsched.controllers.store import stores_for
 from vcsched.controllers.watches import Reflection, StoreWatch
 
 
@@ -25,7 +25,7 @@ async def run_controllers(client, vcjobs=False):
     settings = _settings()
     cluster, pods = Cluster(client), Pods(settings.scheduler_names)
     resources = [kinds.QUEUE, kinds.POD_GROUP, kinds.COMMAND] + [kinds.JOB, kinds.PRIORITY_CLASS] * vcjobs
-    cluster.stores = {resource: Store() for resource in resources}
+    cluster.stores = stores_for(resources)
     watches = [*(StoreWatch(cluster, resource) for resource in cluster.stores), Reflection(client, pods)]
     controllers = [
         kind(cluster, pods, settings) for kind in [PodGroupController, QueueController] + [JobController] * vcjobs

@@ -44,6 +44,7 @@ from vcsched.controllers.objects import (
     key_of,
     name_of,
     owner_key,
+    seconds,
     uid_of,
 )
 from vcsched.controllers.pods import JobPod, Pods
@@ -53,7 +54,8 @@ from vcsched.controllers.workqueue import WorkQueue
 from vcsched.kube import keys
 from vcsched.kube.http.backoff import delay_s
 from vcsched.kube.http.errors import ApiError
-from vcsched.kube.workloads.status import BY_POLICY
+from vcsched.kube.watch.ended_jobs import SHELVE_AFTER_S
+from vcsched.kube.workloads.status import BY_POLICY, vcjob
 
 log = logging.getLogger(__name__)
 
@@ -120,10 +122,14 @@ class JobController:
     def _job_changed(self, old: Obj | None, new: Obj | None) -> None:
         self._work.add_changed(old, new)
         if old is not None and new is None:
-            self._memories.pop(key_of(old), None)
-            for gauge in metrics.JOB_PHASES.values():
-                with contextlib.suppress(KeyError):
-                    gauge.remove(key_of(old), at(old, "spec", "queue"))
+            self._forget(old)
+
+    def _forget(self, job: Obj) -> None:
+        """Drop the memory and the series of a job."""
+        self._memories.pop(key_of(job), None)
+        for gauge in metrics.JOB_PHASES.values():
+            with contextlib.suppress(KeyError):
+                gauge.remove(key_of(job), at(job, "spec", "queue"))
 
     def _pod_changed(self, key: str, departed: JobPod | None) -> None:
         memory = self._memories.get(key)
@@ -146,6 +152,14 @@ class JobController:
     # ---------------------------------------------------------------- one reconciliation
 
     async def _reconcile(self, key: str) -> None:
+        await self._advance(key)
+        if (obj := self._jobs.get(key)) is not None and (said := vcjob(obj)).has_ended:
+            if (wait_s := seconds(said.ended) + SHELVE_AFTER_S - time.time()) > 0:
+                self._work.add(key, wait_s)
+            else:
+                self._forget(obj)
+
+    async def _advance(self, key: str) -> None:
         command = await self._commands.next_for(key)
         obj = self._jobs.get(key)
         if obj is None or is_deleting(obj):

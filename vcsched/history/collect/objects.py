@@ -5,7 +5,7 @@ from __future__ import annotations
 from datetime import datetime
 from typing import Any
 
-from vcsched.kube.objects import Object, pod
+from vcsched.kube.objects import VolcanoJob, pod
 from vcsched.kube.objects.base import Wire, part
 from vcsched.kube.objects.workload import Summary
 from vcsched.kube.workloads.status import vcjob
@@ -49,10 +49,10 @@ class DetailedPod(pod.Pod, frozen=True, kw_only=True):
         return next((each for each in self.status.conditions if (each.type, each.status) == (kind, status)), None)
 
 
-class Vcjob(Object, frozen=True, kw_only=True):
+class Vcjob(VolcanoJob, frozen=True, kw_only=True):
     """A vcjob with its status. It is no `Workload`, since it has a PodGroup."""
 
-    status: dict[str, Any] | None = None
+    status: dict[str, Any] | None = None  # type: ignore[assignment]
 
     @property
     def summary(self) -> Summary:

@@ -1,9 +1,9 @@
-"""Turns watch events into changes of records. It keeps the jobs that still have objects, and does no I/O."""
+"""Turns watch events into changes of records. It keeps a job until it is deleted or shelved, and does no I/O."""
 
 from __future__ import annotations
 
 import logging
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Container, Sequence
 from copy import copy
 from itertools import islice
 from typing import Any
@@ -38,21 +38,60 @@ class Tracker:
     def __init__(self, settings: Settings, stored: Batch) -> None:
         self._settings = settings
         self._known = Catalogue(settings.gangs_from)
-        self._jobs = {_key(job): job for job in stored.jobs.values() if job is not None}
-        self._members: dict[str, dict[str, TrackedPod]] = {key: {} for key in self._jobs}
+        self._jobs: dict[str, JobRecord] = {}
+        self._members: dict[str, dict[str, TrackedPod]] = {}
         self._pods: dict[str, TrackedPod] = {}
         self._anchored: dict[str, set[str]] = {}  # jobs by the uids of their anchors
-        self._written = {key: _snapshot(job) for key, job in self._jobs.items()}
+        self._written = dict[str, JobRecord]()
         self._exported = stored.objects
         self._changed: set[str] = set()
         self._moves = Moves()
         self._batch = Batch()
-        for key, job in self._jobs.items():
-            for uid in job.progress.anchors:
-                self._anchored.setdefault(uid, set()).add(key)
+        self._load(stored)
+
+    def _load(self, stored: Batch) -> None:
+        for job in stored.jobs.values():
+            if job is not None and (key := _key(job)) not in self._jobs:
+                self._jobs[key], self._members[key], self._written[key] = job, {}, _snapshot(job)
+                for uid in job.progress.anchors:
+                    self._anchored.setdefault(uid, set()).add(key)
         for uid, run in stored.runs.items():
             if (owner := stored.jobs.get(run.job)) is not None:
-                self._pods[uid] = self._members[_key(owner)][uid] = TrackedPod(owner, run.role, run)
+                key = _key(owner)
+                self._pods[uid] = self._members[key][uid] = TrackedPod(self._jobs[key], run.role, run)
+
+    def uids(self) -> set[str]:
+        """Return the uids of the objects that records are kept for."""
+        return {*self._pods, *self._anchored}
+
+    def knows(self, obj: Object) -> bool:
+        """Return whether a record is kept for an object."""
+        return obj.metadata.uid in self._pods or obj.metadata.uid in self._anchored
+
+    def retire(self, shelved: Sequence[Object], now: float) -> Batch:
+        """Forget ended jobs whose objects still exist. Their records keep all that `resume` needs."""
+        uids = dict.fromkeys(obj.metadata.uid for obj in shelved)
+        keys = {_key(self._pods[uid].job) for uid in uids if uid in self._pods}
+        for key in keys.union(*(self._anchored.get(uid, ()) for uid in uids)):
+            job, members = self._jobs[key], self._members[key]
+            if job.state in ENDED and all(uid in uids for uid in (*members, *job.progress.anchors)):
+                self._batch.jobs[job.uid] = replace(job, is_tracked=False)
+                for uid in members:
+                    if (run := self._pods.pop(uid).run) is not None:
+                        self._batch.runs[uid] = replace(run, is_tracked=False)
+                self._forget(key)
+        return self.take([Deleted(type(obj), key_of(obj), obj.metadata.uid) for obj in shelved], now)
+
+    def resume(self, stored: Batch, existing: Container[str]) -> None:
+        """Go on with the records of retired jobs. `existing` has the uids of their objects, which are taken in next."""
+        stored.jobs = {uid: job for uid, job in stored.jobs.items() if job is not None and job.progress.key}
+        for job in filter(None, stored.jobs.values()):
+            job.progress.anchors = [uid for uid in job.progress.anchors if uid in existing]
+        for uid, run in stored.runs.items():
+            if run.job in stored.jobs:
+                run.is_tracked = True
+                self._batch.runs[uid] = copy(run)
+        self._load(stored)
 
     def catch_up(self, messages: Sequence[Inbound], now: float, gap: float) -> Batch:
         """Take in complete lists of all kinds. What they lack has ended unobserved, and counts until `gap` began."""

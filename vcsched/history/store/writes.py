@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from functools import cache
 from typing import Any
 
@@ -14,6 +14,7 @@ from vcsched.history.records import OPEN, Batch, JobRecord, RunRecord
 from vcsched.history.store.tables import coverage, gaps, jobs, namespaces, objects, runs
 
 EXPIRED_AT_ONCE = 2_000
+_UIDS_AT_ONCE = 500
 
 
 def write(engine: Engine, batch: Batch) -> None:
@@ -44,7 +45,7 @@ def _upsert(dialect: str, table: Table) -> Insert:
 
 
 def tracked(engine: Engine) -> Batch:
-    """Return the records whose objects existed at the last write."""
+    """Return the records whose objects were followed at the last write."""
     with engine.connect() as db:
 
         def records(table: Table, kind: type) -> dict[str, Any]:
@@ -57,6 +58,27 @@ def tracked(engine: Engine) -> Batch:
             objects={row.key: row.body for row in db.execute(select(objects))},
             seen=db.scalar(select(coverage.c.seen)),
         )
+
+
+def of_objects(engine: Engine, uids: Sequence[str]) -> Batch:
+    """Return the runs of the pods among some objects, with their jobs and the jobs that are named after the others."""
+    with engine.connect() as db:
+        found = _by_uid(db, runs, RunRecord, uids)
+        return Batch(jobs=_by_uid(db, jobs, JobRecord, [*{*uids, *(run.job for run in found.values())}]), runs=found)
+
+
+def _by_uid(db: Connection, table: Table, kind: type, uids: Sequence[str]) -> dict[str, Any]:
+    return {
+        row.uid: msgspec.convert(row, kind, from_attributes=True)
+        for first in range(0, len(uids), _UIDS_AT_ONCE)
+        for row in db.execute(select(table).where(table.c.uid.in_(uids[first : first + _UIDS_AT_ONCE])))
+    }
+
+
+def ends(engine: Engine, uids: Sequence[str]) -> dict[str, float]:
+    """Return when each of some hundred jobs has ended, if it has a record; `OPEN` if that has no end."""
+    with engine.connect() as db:
+        return {row.uid: row.ended for row in db.execute(select(jobs.c.uid, jobs.c.ended).where(jobs.c.uid.in_(uids)))}
 
 
 def expire(engine: Engine, before: float) -> bool:

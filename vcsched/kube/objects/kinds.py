@@ -123,6 +123,7 @@ KINDS: dict[type[Object], Resource] = {
 }
 
 _MANY = frozenset({PersistentVolumeClaim, PersistentVolume, VolumeAttachment, ResourceSlice, ResourceClaim, Workload})
+_WITH_PHASE = (Pod, PodGroup)
 
 OPTIONAL = frozenset({ResourceClaimTemplate, DeviceTaintRule, LimitRange, RuntimeClass})
 """Kinds that Volcano's role may not read and that pods are placed without, so that a missing right is no fault."""
@@ -133,8 +134,19 @@ OLDER_VERSIONS: dict[type[Object], tuple[str, ...]] = {DeviceTaintRule: ("v1beta
 
 def is_asked_for(obj: Object) -> bool:
     """Whether somebody may ask the I/O side what an object was. Of a pod that has a node nobody does. Most have
-    one, and there may be as many volumes and claims."""
-    return not obj.spec.node_name if isinstance(obj, Pod) else type(obj) not in _MANY
+    one, and there may be as many volumes, claims and ended jobs."""
+    if isinstance(obj, Pod):
+        return not obj.spec.node_name
+    if isinstance(obj, PodGroup):
+        return obj.status.phase != "Completed"
+    return type(obj) not in _MANY and not isinstance(obj, VolcanoJob)
+
+
+def is_settled(obj: Object) -> bool:
+    """Whether an object will probably not change before it is deleted, which may be never."""
+    if isinstance(obj, _WITH_PHASE):
+        return obj.status.phase in ("Succeeded", "Failed", "Completed")
+    return isinstance(obj, Workload) and obj.is_stopped
 
 
 _DECODERS: dict[type[Any], msgspec.json.Decoder[Any]] = {kind: msgspec.json.Decoder(kind) for kind in KINDS}

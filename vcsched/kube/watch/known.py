@@ -9,7 +9,9 @@ No I/O here; the reflector feeds it.
 
 from __future__ import annotations
 
+import struct
 from collections.abc import Callable, Iterable
+from contextlib import suppress
 from functools import partial
 from operator import attrgetter
 from typing import Generic, TypeVar
@@ -18,8 +20,8 @@ import msgspec
 
 from vcsched.kube.link import Deleted, Inbound, Unreadable, Upsert
 from vcsched.kube.objects import Object, ObjectMeta, decode, key_of
-from vcsched.kube.objects.kinds import is_asked_for
-from vcsched.kube.watch.uids import ShortUid, shortened, written_out
+from vcsched.kube.objects.kinds import is_asked_for, is_settled
+from vcsched.kube.watch.uids import ShortUid, digest, shortened, written_out
 from vcsched.kube.watch.unreadable import explain, meta_of, name_of, skeleton
 
 O = TypeVar("O", bound=Object)  # noqa: E741
@@ -27,6 +29,7 @@ O = TypeVar("O", bound=Object)  # noqa: E741
 
 _COUNTERS = ("resource_version", "generation")  # they also grow with changes of fields that are not read
 _encode = msgspec.msgpack.Encoder().encode
+_PACKED = struct.Struct("q16sqq")  # an `_Entry` in half the memory
 
 
 class _Entry(msgspec.Struct, Generic[O], gc=False):
@@ -50,7 +53,7 @@ class Known(Generic[O]):
         self._put = put
         self._keep = keep
         self.decode: Callable[[msgspec.Raw | bytes], O] = partial(decode, kind)
-        self._entries: dict[str, _Entry[O]] = {}
+        self._entries: dict[str, _Entry[O] | bytes] = {}
         self._body = tuple(name for name in kind.__struct_fields__ if name != "metadata")
         meta = type(kind().metadata)
         self._meta = attrgetter(*(name for name in meta.__struct_fields__ if name not in _COUNTERS))
@@ -60,7 +63,7 @@ class Known(Generic[O]):
 
     def get(self, key: str) -> O | None:
         """The object as the session thread was last told; None if unknown, refused, or if nobody asks."""
-        entry = self._entries.get(key)
+        entry = self._entry(key)
         return entry.last if entry and not isinstance(entry.last, int | str) else None
 
     def newest(self, key: str, uid: str, told: str) -> str:
@@ -69,7 +72,7 @@ class Known(Generic[O]):
         Newer than `told` if only fields moved that nobody reads; `told` itself when there is news that the
         decision did not take into account, so that the write conflicts, as it should.
         """
-        entry = self._entries.get(key)
+        entry = self._entry(key)
         decided = version_of(told)
         if entry is None or entry.uid != shortened(uid) or decided < entry.passed or decided >= entry.version:
             return told
@@ -88,13 +91,15 @@ class Known(Generic[O]):
             return key, meta.resource_version
         key = key_of(obj)
         self._take(key, obj)
+        if is_settled(obj):
+            self._pack(key)
         return key, obj.metadata.resource_version
 
     def remove(self, raw: msgspec.Raw | bytes) -> str:
         """Take the last state of a deleted object; returns its resourceVersion."""
         meta = meta_of(raw)
         key = name_of(meta)
-        entry = self._entries.get(key)
+        entry = self._entry(key)
         if entry is not None and (not meta.uid or entry.uid == shortened(meta.uid)):
             self._drop(key)
         return meta.resource_version
@@ -112,7 +117,7 @@ class Known(Generic[O]):
         now was deleted after the reply was made, or never seen by the watch; the watch will tell.
         """
         key = key_of(obj)
-        entry = self._entries.get(key)
+        entry = self._entry(key)
         version = version_of(obj.metadata.resource_version)
         if entry is None or entry.uid != shortened(obj.metadata.uid) or 0 < version < entry.version:
             return None
@@ -121,13 +126,26 @@ class Known(Generic[O]):
 
     def versions_restart(self) -> None:
         """Accept lower versions from now on, because the server was restored from a backup."""
-        for entry in self._entries.values():
+        for entry in filter(None, map(self._entry, list(self._entries))):
             entry.version = entry.passed = -1
 
     # ---------------------------------------------------------------- parts
 
-    def _take(self, key: str, obj: O) -> None:
+    def _entry(self, key: str) -> _Entry[O] | None:
         entry = self._entries.get(key)
+        if isinstance(entry, bytes):
+            last, uid, version, passed = _PACKED.unpack(entry)
+            entry = self._entries[key] = _Entry(last, int.from_bytes(uid), version, passed)
+        return entry
+
+    def _pack(self, key: str) -> None:
+        entry = self._entry(key)
+        if entry is not None and isinstance(entry.last, int) and isinstance(entry.uid, int):
+            with suppress(struct.error):  # a version beyond 64 bits
+                self._entries[key] = _PACKED.pack(entry.last, entry.uid.to_bytes(16), entry.version, entry.passed)
+
+    def _take(self, key: str, obj: O) -> None:
+        entry = self._entry(key)
         uid = shortened(obj.metadata.uid)
         version = version_of(obj.metadata.resource_version)
         if entry is not None and entry.uid == uid and 0 < version <= entry.version:
@@ -149,7 +167,9 @@ class Known(Generic[O]):
         self._put(Upsert(obj))
 
     def _drop(self, key: str) -> None:
-        self._put(Deleted(self.kind, key, written_out(self._entries.pop(key).uid)))
+        if (entry := self._entry(key)) is not None:
+            del self._entries[key]
+            self._put(Deleted(self.kind, key, written_out(entry.uid)))
 
     def _kept(self, obj: O) -> O | int:
         """What is remembered of an object."""
@@ -157,7 +177,7 @@ class Known(Generic[O]):
             return obj
         read = self._meta(obj.metadata), [getattr(obj, name) for name in self._body]
         try:
-            return hash(_encode(read))
+            return digest(_encode(read))
         except OverflowError:  # a number beyond 64 bits, for which the link refuses this one object
             return obj
 
@@ -173,7 +193,7 @@ class Known(Generic[O]):
 
     def _refuse(self, key: str, meta: ObjectMeta, raw: msgspec.Raw | bytes, error: msgspec.DecodeError) -> None:
         """Pass on why an object cannot be read, once per reason."""
-        entry = self._entries.get(key)
+        entry = self._entry(key)
         uid, version = shortened(meta.uid), version_of(meta.resource_version)
         if entry is not None and entry.uid == uid and 0 < version <= entry.version:
             return

@@ -12,6 +12,7 @@ from collections.abc import Callable
 
 from vcsched.kube.link import Deleted, Inbound, Unreadable, Upsert
 from vcsched.kube.objects import Pod, Workload
+from vcsched.kube.watch.uids import digest
 from vcsched.kube.workloads.references import Name, Ref, controller_of, group_of, has_podgroup, has_role, labelled_owner
 
 WAIT_S = 5.0
@@ -27,8 +28,8 @@ class OwnerGate:
     def __init__(self, put: Callable[[Inbound], None], expects: Callable[[str], bool]) -> None:
         self._put = put
         self._expects = expects
-        self._passed: dict[Name, str] = {}  # the uid of each workload
-        self._names: dict[str, Name] = {}  # by that uid
+        self._passed: dict[int, int] = {}  # the uid of each workload by its name, both as digests: ended ones stay
+        self._names: dict[int, int] = {}  # the reverse
         self._held: dict[Name, dict[str, Upsert]] = {}  # by the owner that they wait for, then by uid
         self._awaits: dict[str, Name] = {}  # by uid of what is held
 
@@ -47,8 +48,8 @@ class OwnerGate:
             return
         if isinstance(message, Deleted | Unreadable):
             self._forget(message.uid)
-            name = self._names.pop(message.uid, None)
-            if name is not None and self._passed.get(name) == message.uid:
+            name = self._names.pop(digest(message.uid), None)
+            if name is not None and self._passed.get(name) == digest(message.uid):
                 del self._passed[name]
         self._put(message)
 
@@ -61,7 +62,7 @@ class OwnerGate:
         meta = obj.metadata
         owner: Ref | None
         if isinstance(obj, Workload):
-            owner = controller_of(meta) if meta.uid not in self._names else None
+            owner = controller_of(meta) if digest(meta.uid) not in self._names else None
         elif obj.spec.node_name or obj.status.conditions or (has_podgroup(meta) and not has_role(meta)):
             return None
         else:
@@ -70,15 +71,16 @@ class OwnerGate:
             owner = labelled_owner(meta) or controller_of(meta)
         if owner is None:
             return None
-        uid = self._passed.get(owner.name)
-        is_there = uid is not None and owner.uid in ("", uid)
+        uid = self._passed.get(digest(owner.name))
+        is_there = uid is not None and (not owner.uid or digest(owner.uid) == uid)
         return None if is_there or not self._expects(owner.name[0]) else owner.name
 
     def _pass(self, message: Upsert) -> None:
         self._put(message)
         if type(obj := message.obj) is Workload:
             name = obj.source, obj.metadata.namespace, obj.metadata.name
-            self._passed[name], self._names[obj.metadata.uid] = obj.metadata.uid, name
+            short, uid = digest(name), digest(obj.metadata.uid)
+            self._passed[short], self._names[uid] = uid, short
             self._release(name)
 
     def _expire(self, owner: Name, held: dict[str, Upsert]) -> None:

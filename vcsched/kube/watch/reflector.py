@@ -179,7 +179,7 @@ class Reflector(Generic[O]):
             await self._pages(0)
 
     async def _pages(self, size: int) -> None:
-        keys: set[str] = set()
+        keys: list[str] = []
         params: dict[str, str | int] = {"limit": size} if size else {}
         first = True
         while True:
@@ -192,7 +192,7 @@ class Reflector(Generic[O]):
                 self.known.versions_restart()
             first = False
             upsert = self.known.upsert
-            keys.update([read_nested(upsert, item)[0] for item in page.items or ()])
+            keys += [read_nested(upsert, item)[0] for item in page.items or ()]
             if self._room is not None:
                 await self._room()
             if not page.metadata.continue_:

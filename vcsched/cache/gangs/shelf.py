@@ -1,0 +1,43 @@
+"""Keeps ended jobs out of the cluster state, once the daemon has switched that on (docs/design.md#ended-jobs)."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from vcsched.kube.link import Deleted, Inbound
+from vcsched.kube.objects import key_of
+from vcsched.kube.watch.ended_jobs import EndedJobs
+from vcsched.kube.watch.uids import digest
+
+
+class Shelf:
+    """The cache's side of `EndedJobs`. `take` puts messages into the cluster state."""
+
+    def __init__(self, take: Callable[[list[Inbound]], object], steady: Callable[[], float]) -> None:
+        self._take = take
+        self._steady = steady
+        self._jobs: EndedJobs | None = None
+
+    def open(self) -> None:
+        """Begin to shelve jobs. Call this before the first lists, and `listed` after them."""
+        self._jobs = EndedJobs(self._steady)
+
+    def listed(self) -> None:
+        """Take in the ended parts of the jobs that go on."""
+        if self._jobs is not None:
+            self._take(self._jobs.listed())
+
+    def sift(self, messages: list[Inbound], *, is_live: bool) -> list[Inbound]:
+        """Return the messages that the cluster state gets in place of these. A trial shelves nothing."""
+        if self._jobs is None:
+            return messages
+        shelved = self._jobs.shelve_due() if is_live else []
+        gone: list[Inbound] = [Deleted(type(obj), key_of(obj), obj.metadata.uid) for obj in shelved]
+        return gone + self._jobs.take(messages)
+
+    def recall(self, key: str) -> None:
+        """Bring a shelved job back, by the key of one of its objects or of its derived gang."""
+        namespace, _, name = key.partition("/")
+        name = name.split(":")[1] if ":" in name else name
+        if self._jobs is not None and (recalled := self._jobs.recall([digest(f"{namespace}/{name}")])):
+            self._take(recalled)

@@ -1,0 +1,84 @@
+"""Feeds the tracker with one round of watches. It forgets ended jobs, and reads their records again if needed."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Awaitable, Callable, Sequence
+from functools import partial
+from typing import Any
+
+from sqlalchemy import Engine
+
+from vcsched.history.collect.objects import DetailedPod, Vcjob
+from vcsched.history.collect.tracker import Tracker
+from vcsched.history.records import Batch
+from vcsched.history.store import writes
+from vcsched.kube.link import Inbound, Upsert
+from vcsched.kube.objects import Object, Workload
+from vcsched.kube.watch.ended_jobs import EndedJobs, name_of
+
+Read = Callable[[Callable[[Engine], Any]], Awaitable[Any]]
+"""Runs a function on the database, and returns its result."""
+
+NAMES_AT_ONCE = 600
+_SLICE_S = 0.25
+
+
+class Intake:
+    """`unchecked` has the names that the first lists have shelved, and whose jobs may lack a record: they ended during
+    a gap, or before the history was installed."""
+
+    def __init__(self, tracker: Tracker, read: Read, steady: Callable[[], float] = time.monotonic) -> None:
+        self.ended_jobs = EndedJobs(steady, tracker.uids())
+        self.unchecked: list[int] = []
+        self._tracker = tracker
+        self._read = read
+        self._listed: list[Inbound] = []
+        self._gap = 0.0
+
+    def gather(self, messages: Sequence[Inbound]) -> None:
+        """Take in a part of the first lists."""
+        self._listed += self.ended_jobs.take(messages)
+
+    async def catch_up(self, now: float, gap: float) -> Batch:
+        """Return the changes that follow from the complete lists. `gap` is when the cluster was last observed."""
+        messages, self._listed = self._listed + self.ended_jobs.listed(), []
+        self.unchecked, self._gap = self.ended_jobs.names(), gap
+        await self._resume(messages)  # one that had ended may run again
+        return self._tracker.catch_up(messages, now, gap)
+
+    async def take(self, messages: Sequence[Inbound], now: float) -> Batch:
+        """Return the changes that follow from events, and from the jobs that are shelved now."""
+        batch = self._tracker.retire(self.ended_jobs.shelve_due(), now)
+        passed, given = self.ended_jobs.take(messages), set(map(id, messages))
+        await self._resume([each for each in passed if id(each) not in given])
+        batch.add(self._tracker.take(passed, now))
+        return batch
+
+    async def check_some(self, now: float) -> Batch:
+        """Go on through `unchecked` for a moment, and return the records of the first jobs that had none."""
+        until, missing = time.monotonic() + _SLICE_S, list[Object]()
+        while self.unchecked and not missing and time.monotonic() < until:
+            names = self.unchecked[-NAMES_AT_ONCE:]
+            del self.unchecked[-NAMES_AT_ONCE:]
+            if owners := {obj.metadata.uid: obj for name in names for obj in self.ended_jobs.outermost(name)}:
+                recorded = await self._read(partial(writes.ends, uids=list(owners)))
+                missing = [obj for uid, obj in owners.items() if uid not in recorded]
+        await self._resume(messages := self.ended_jobs.recall(map(name_of, missing)))  # a Workflow's steps may have one
+        batch = self._tracker.take(messages, now, self._gap)
+        batch.add(self._tracker.retire([each for obj in missing for each in self.ended_jobs.shelve(obj)], now))
+        return batch
+
+    async def _resume(self, messages: Sequence[Inbound]) -> None:
+        """Give the tracker the records that it has forgotten of these objects."""
+        objects = [each.obj for each in messages if type(each) is Upsert]
+        uids = [obj.metadata.uid for obj in objects if _may_have_record(obj) and not self._tracker.knows(obj)]
+        if uids:
+            stored = await self._read(partial(writes.of_objects, uids=uids))
+            self._tracker.resume(stored, {obj.metadata.uid for obj in objects})
+
+
+def _may_have_record(obj: Object) -> bool:
+    if isinstance(obj, DetailedPod):
+        return obj.status.phase in ("Succeeded", "Failed")
+    return isinstance(obj, Vcjob) or (isinstance(obj, Workload) and obj.summary is not None)

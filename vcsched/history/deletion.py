@@ -1,0 +1,112 @@
+"""Deletes finished jobs some time after their end, if an administrator has asked for that.
+
+Only shelved jobs are candidates, so all their pods have ended and no job waits for them. Nothing is remembered between
+two passes: the database says that a job is recorded and when it ended, and the API server that it is still the same.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from collections.abc import Callable
+from functools import partial
+
+import msgspec
+
+from vcsched.history import metrics
+from vcsched.history.collect.intake import NAMES_AT_ONCE, Read
+from vcsched.history.collect.objects import Vcjob
+from vcsched.history.store import writes
+from vcsched.kube.http.client import Client
+from vcsched.kube.http.errors import ApiError
+from vcsched.kube.keys import REASON_DELETED_AFTER_END
+from vcsched.kube.link import Event, Reference
+from vcsched.kube.objects import KINDS, Object, VolcanoJob, Workload, key_of
+from vcsched.kube.objects.kinds import Resource
+from vcsched.kube.objects.workload import Summary
+from vcsched.kube.watch.ended_jobs import EndedJobs, name_of
+from vcsched.kube.workloads import kinds
+from vcsched.kube.workloads.references import controller_uid
+from vcsched.kube.write.events import Recorder
+
+log = logging.getLogger(__name__)
+
+PASS_EVERY_S = 3600.0
+PAUSE_S = 0.2
+"""After each deletion, since Kubernetes' garbage collector has to delete the job's pods and PodGroup, too."""
+
+
+class Deleter:
+    """`shelf` returns the ended jobs while the cluster is observed and all of them are checked, and otherwise None."""
+
+    def __init__(self, client: Client, read: Read, shelf: Callable[[], EndedJobs | None], after_days: int) -> None:
+        self._client = client
+        self._read = read
+        self._shelf = shelf
+        self._after_days = after_days
+        self._recorder = Recorder(client, "vcsched-history")
+
+    async def delete_due(self, now: float) -> None:
+        """Make one pass over the ended jobs. It stops when a gap begins."""
+        shelf, refused = self._shelf(), set[Resource]()
+        names = shelf.names() if shelf is not None else []
+        while shelf is not None and names:
+            owners = [obj for name in names[-NAMES_AT_ONCE:] for obj in shelf.outermost(name) if _is_free(obj)]
+            del names[-NAMES_AT_ONCE:]
+            ends = await self._read(partial(writes.ends, uids=[obj.metadata.uid for obj in owners]))
+            for obj in owners:
+                if self._shelf() is not shelf:
+                    return
+                is_due = ends.get(obj.metadata.uid, now) <= now - self._after_days * 86400
+                if is_due and (resource := _resource_of(obj)) not in refused and obj in shelf.outermost(name_of(obj)):
+                    try:
+                        await self._delete(resource, obj)
+                    except ApiError as error:
+                        if error.status == 403:
+                            refused.add(resource)
+                        if error.status not in (404, 409):
+                            log.warning("finished %s %s is not deleted: %s", resource.kind, key_of(obj), error)
+                    await asyncio.sleep(PAUSE_S)
+
+    async def _delete(self, resource: Resource, obj: Object) -> None:
+        """Delete an object with all that it owns, unless it has changed in a way that the watch has yet to show."""
+        meta = obj.metadata
+        raw = await self._client.get(path := resource.path(meta.namespace, meta.name))
+        try:
+            live = _read_like(obj, raw)
+        except msgspec.DecodeError:
+            return
+        if not _is_free(live) or _summary_of(live) != _summary_of(obj):
+            return
+        guard = {"uid": meta.uid, "resourceVersion": live.metadata.resource_version}
+        await self._client.delete(
+            path, msgspec.json.encode({"preconditions": guard, "propagationPolicy": "Background"})
+        )
+        metrics.DELETED.inc()
+        days = f"{self._after_days} day{'s' * (self._after_days > 1)}"
+        said = f"deleted because it ended more than {days} ago; `vcsched jobs --all` still lists it"
+        log.info("%s %s was %s", resource.kind, key_of(obj), said)
+        about = Reference(resource.kind, meta.namespace, meta.name, meta.uid, resource.api_version)
+        self._recorder.record(Event(about, "Normal", REASON_DELETED_AFTER_END, said))
+        await self._recorder.send_one()
+
+
+def _is_free(obj: Object) -> bool:
+    """Return whether an object is not being deleted, and has no controller that might create it again."""
+    return not controller_uid(obj.metadata) and obj.metadata.deletion_timestamp is None
+
+
+def _resource_of(obj: Object) -> Resource:
+    if isinstance(obj, Workload):
+        return kinds.BY_NAME[obj.source].resource(obj.api_version.partition("/")[2])
+    return KINDS[VolcanoJob]
+
+
+def _read_like(obj: Object, raw: bytes) -> Object:
+    if isinstance(obj, Workload):
+        return kinds.read(kinds.BY_NAME[obj.source], obj.api_version, raw)
+    return msgspec.json.decode(raw, type=Vcjob)
+
+
+def _summary_of(obj: Object) -> Summary | None:
+    return obj.summary if isinstance(obj, Workload | Vcjob) else None

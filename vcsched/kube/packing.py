@@ -1,0 +1,27 @@
+"""Compresses the JSON of objects that have to be kept, but are rarely read."""
+
+from __future__ import annotations
+
+import zlib
+
+_WINDOW_BITS = -13  # 8 KiB, without header and checksum; a larger window takes longer to set up than to use
+_MEMORY_LEVEL = 5
+_LONGEST_SAMPLE = 4096
+
+
+class Packer:
+    """Packs objects of one kind. The first serves as the dictionary of all, since they have most text in common."""
+
+    def __init__(self) -> None:
+        self._sample = b""
+
+    def pack(self, data: bytes) -> bytes:
+        """Return compressed data, which only this packer can read."""
+        self._sample = self._sample or data[:_LONGEST_SAMPLE]
+        stream = zlib.compressobj(wbits=_WINDOW_BITS, memLevel=_MEMORY_LEVEL, zdict=self._sample)
+        return stream.compress(data) + stream.flush()
+
+    def unpack(self, packed: bytes) -> tuple[bytes, bytes]:
+        """Return the data of a result of `pack`, and the bytes that follow that result."""
+        stream = zlib.decompressobj(_WINDOW_BITS, self._sample)
+        return stream.decompress(packed), stream.unused_data

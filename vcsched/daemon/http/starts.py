@@ -29,8 +29,8 @@ OLDEST_S = 300.0
 """The starts of an older simulation are not shown."""
 WAIT_S = 0.3
 """How long a list waits for a new simulation, unless the last one took longer."""
-FEW_PODS, QUICK_S, QUICK_WAIT_S = 300, 1.0, 10.0
-"""With so few pods, and while a simulation takes so little CPU time, each list waits so long for a new one."""
+FEW_PODS, QUICK_S = 300, 1.0
+"""With so few pods, and while a simulation takes so little CPU time, each list waits for a new one."""
 OVERDUE_S = 60.0
 """A start that was expected so long ago is not shown."""
 
@@ -77,7 +77,7 @@ class SharedStarts:
             self._running = asyncio.create_task(self._simulate(is_quick))
             wait_s = WAIT_S if last.took_s < WAIT_S else 0.0
         if self._running is not None:
-            await asyncio.wait([self._running], timeout=QUICK_WAIT_S if is_quick else wait_s)
+            await asyncio.wait([self._running], timeout=None if is_quick else wait_s)
 
     async def _simulate(self, is_quick: bool) -> None:
         began = self._clock()

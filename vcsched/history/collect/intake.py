@@ -64,9 +64,10 @@ class Intake:
             if owners := {obj.metadata.uid: obj for name in names for obj in self.ended_jobs.outermost(name)}:
                 recorded = await self._read(partial(writes.ends, uids=list(owners)))
                 missing = [obj for uid, obj in owners.items() if uid not in recorded]
-        await self._resume(messages := self.ended_jobs.recall(map(name_of, missing)))  # a Workflow's steps may have one
+        objects = self.ended_jobs.copies(map(name_of, missing))
+        await self._resume(messages := [Upsert(obj) for obj in objects])  # a Workflow's steps may have records
         batch = self._tracker.take(messages, now, self._gap)
-        batch.add(self._tracker.retire([each for obj in missing for each in self.ended_jobs.shelve(obj)], now))
+        batch.add(self._tracker.retire(objects[::-1], now))
         return batch
 
     async def _resume(self, messages: Sequence[Inbound]) -> None:

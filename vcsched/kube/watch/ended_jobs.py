@@ -86,40 +86,30 @@ class EndedJobs:
         now, shelved = self._steady(), list[Object]()
         while self._due and self._due[uid := next(iter(self._due))] <= now:
             self._postpone(uid)
-            shelved += self.shelve(self._ended[uid])
+            shelved += self._shelve_with_parts(self._ended[uid])
         return shelved
 
-    def shelve(self, owner: Object) -> list[Object]:
-        """Shelve an owner with all that is linked to it, if all of that has ended. Return the objects, owners last."""
-        found: dict[str, Object] = {}
-        names = [name_of(owner)]
-        seen = set(names)
-        while names:
-            linked = self._ended_by_name.get(name := names.pop(), {})
-            if name in self._in_use or not any(name_of(each) == name for each in linked.values()):
-                return []
-            for obj in (each for uid, each in linked.items() if uid not in found):
-                new = {name_of(obj), *_links_of(obj)} - seen
-                seen |= new
-                names += new
-            found |= linked
-        for uid, obj in found.items():
-            self._forget(uid)
-            self._shelve(obj)
-        return sorted(found.values(), key=_rank, reverse=True)
-
     def recall(self, names: Iterable[int]) -> list[Inbound]:
-        """Return the shelved objects that have one of these names or are linked to one, owners first."""
-        recalled: list[Object] = []
-        todo = list(names)
-        while todo:
-            todo += self._referrers.pop(name := todo.pop(), ())
-            for obj in self._shelved.pop(name):
-                recalled.append(obj)
-                todo += _links_of(obj)
+        """Hand the reader the objects that `copies` returns for these names."""
+        recalled = self.copies(names)
         for obj in recalled:
+            self._shelved.discard(name_of(obj))
+            for link in _links_of(obj):
+                self._referrers.pop(link, None)
             self._note_ended(obj)
-        return [Upsert(obj) for obj in sorted(recalled, key=_rank)]
+        return [Upsert(obj) for obj in recalled]
+
+    def copies(self, names: Iterable[int]) -> list[Object]:
+        """Return the shelved objects that have one of these names or are linked to one, owners first."""
+        found, todo, seen = list[Object](), list(names), set[int]()
+        while todo:
+            if (name := todo.pop()) not in seen:
+                seen.add(name)
+                todo += self._referrers.get(name, ())
+                for obj in self._shelved.get(name):
+                    found.append(obj)
+                    todo += _links_of(obj)
+        return sorted(found, key=_rank)
 
     def names(self) -> list[int]:
         """Return the names of all shelved objects."""
@@ -192,13 +182,34 @@ class EndedJobs:
                 del self._ended_by_name[name]
         return True
 
+    def _shelve_with_parts(self, owner: Object) -> list[Object]:
+        """Shelve an owner with all that is linked to it, if all of that has ended. Return the objects, owners last."""
+        found: dict[str, Object] = {}
+        names = [name_of(owner)]
+        seen = set(names)
+        while names:
+            linked = self._ended_by_name.get(name := names.pop(), {})
+            if name in self._in_use or not any(name_of(each) == name for each in linked.values()):
+                return []
+            for obj in (each for uid, each in linked.items() if uid not in found):
+                new = {name_of(obj), *_links_of(obj)} - seen
+                seen |= new
+                names += new
+            found |= linked
+        for uid, obj in found.items():
+            self._forget(uid)
+            self._shelve(obj)
+        return sorted(found.values(), key=_rank, reverse=True)
+
     def _shelve(self, obj: Object) -> None:
         self._shelved.add(name := name_of(obj), obj)
         for link in _links_of(obj):
             self._referrers.setdefault(link, []).append(name)
 
     def _unshelve(self, name: int, uid: str) -> None:
-        for obj in self._shelved.pop(name):
+        namesakes = self._shelved.get(name)
+        self._shelved.discard(name)
+        for obj in namesakes:
             if obj.metadata.uid != uid:
                 self._shelved.add(name, obj)
                 continue

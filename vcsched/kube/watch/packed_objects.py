@@ -44,8 +44,5 @@ class PackedObjects:
             objects.append(decoder.decode(data))
         return objects
 
-    def pop(self, number: int) -> list[Object]:
-        """Remove and return the objects of a number."""
-        objects = self.get(number)
+    def discard(self, number: int) -> None:
         self._packed.pop(number, None)
-        return objects

@@ -25,6 +25,7 @@ from vcsched.framework.combining import Point
 from vcsched.framework.points import Points
 from vcsched.framework.registry import Registry
 from vcsched.history.answers import JobPage, Timeline, Usage
+from vcsched.model.scale_up import MOVES, Phase
 from vcsched.model.waiting.codes import CODES
 
 ROOT = Path(__file__).parents[2]
@@ -188,7 +189,30 @@ def plugin_arguments() -> str:
     return _lines(rows)
 
 
+def scale_up_phases() -> str:
+    """The diagram of the phases of a job that asks for nodes. All phases of an attempt end in the same two ways."""
+    attempt = [phase for phase in Phase if phase in MOVES[Phase.IDLE][0] and phase in MOVES[Phase.PAUSED][0]]
+    names = "; ".join(each.value for each in attempt)
+    rows = [
+        "// Generated from model/scale_up.py by make docs.",
+        "digraph scale_up_phases {",
+        "    graph [compound=true, nodesep=0.6, ranksep=0.45, pad=0.15, fontname=Helvetica, fontsize=12]",
+        '    node [fontname=Helvetica, fontsize=12, shape=box, style="rounded,filled", fillcolor="#dbe9f9"]',
+        "    edge [fontname=Helvetica, fontsize=11]",
+        f'    subgraph cluster_attempt {{ label="an attempt"; labeljust=l; {names} }}',
+    ]
+    for phase, (sources, when) in MOVES.items():
+        label = "".join(f" {line}\\l" for line in textwrap.wrap(when, 22))
+        is_from_all = set(attempt) <= set(sources)
+        for source in sources:
+            if not (is_from_all and source in attempt[:-1]):
+                tail = ", ltail=cluster_attempt, minlen=2" * (is_from_all and source in attempt)
+                rows.append(f'    {source.value} -> {phase.value} [label="{label}"{tail}]')
+    return _lines([*rows, "}"])
+
+
 FILES = {
+    "docs/images/scale-up-phases.dot": scale_up_phases,
     "benchmarks/RESULTS.md": results.page,
     "docs/reference/annotations.md": reference.annotations,
     "docs/reference/answers.schema.json": answers_schema,

@@ -22,7 +22,8 @@ class Bench:
         self.clock, self.is_karpenter, self._numbers = Clock(), name == "karpenter", itertools.count()
         self.api = Api(self.clock, 0)
         self.api.create(manifests.namespace("kube-system"))
-        self.api.create(manifests.priority_class("normal", 0))
+        for priority, value in ("high", 1), ("normal", 0), ("scavenger", -100):
+            self.api.create(manifests.priority_class(priority, value))
         self.cloud = Cloud(self.api, self.clock, Nodes(self.api, self.clock, None, {}), pools)
         self.autoscaler = AUTOSCALERS[name](self.api, self.clock, self.cloud)
         self.autoscaler.idle_s = MINUTE
@@ -148,7 +149,7 @@ def test_it_evicts_an_unprotected_pod_that_fits_another_node(bench_of, is_protec
 
 def test_it_reports_a_purchase_and_repeats_a_refusal_every_five_minutes(bench_of):
     bench = bench_of(Pool("gpu", 1))
-    served, refused = bench.pod(cpu=2), bench.pod()
+    served, refused = bench.pod(cpu=2, priority="high"), bench.pod()
 
     bench.run(12 * MINUTE)
 
@@ -190,6 +191,50 @@ def test_a_stock_out_is_silent_until_the_purchase_is_tried_in_another_zone(bench
 
     assert [node["metadata"]["name"] for node in bench.nodes()] == ["b-0"]
     assert {each["reason"] for each in bench.events(pod)} <= {"Nominated", "TriggeredScaleUp"}
+
+
+def test_cluster_autoscaler_refuses_other_pods_in_other_loops():
+    bench = Bench("cluster-autoscaler", [Pool("gpu", 4, boots_s=(4 * MINUTE,))])
+    pods = bench.pods(5)
+
+    bench.run(4 * MINUTE)
+
+    assert sum(any(each["reason"] == "NotTriggerScaleUp" for each in bench.events(pod)) for pod in pods) > 1
+
+
+def test_cluster_autoscaler_buys_in_one_group_and_returns_to_it_after_its_back_off():
+    bench = Bench("cluster-autoscaler", [Pool("large", 1, cpu=64, zones=("b",)), Pool("small", 2)])
+    bench.cloud.sold_out, bench.cloud.reports_stock_outs = {"a"}, True
+    bench.pod()
+    bench.run(6 * MINUTE)
+    bench.cloud.sold_out.clear()
+    bench.autoscaler.set_maximum(bench.cloud.pools[0], 2)
+
+    bench.pod()
+    bench.run(MINUTE)
+
+    assert [machine.pool.name for machine in bench.cloud.bought] == ["small", "large", "small"]
+
+
+def test_cluster_autoscaler_removes_the_node_of_a_protected_pod_below_its_cutoff():
+    bench = Bench("cluster-autoscaler", [Pool("gpu", 1)])
+    first = bench.pod()
+    bench.run(3 * MINUTE)
+
+    bench.api.delete(first)
+    bench.pod(spec={"nodeName": "gpu-0"}, priority="scavenger", annotations=dict([bench.autoscaler.PROTECTION]))
+    bench.run(3 * MINUTE)
+
+    assert (len(bench.autoscaler.evicted), bench.nodes()) == (1, [])
+
+
+def test_cluster_autoscaler_cannot_choose_the_zone_within_a_group():
+    bench = Bench("cluster-autoscaler", [Pool("gpu", 2, zones=("a", "b"))])
+    bench.pods(2, zone="a")
+
+    bench.run(3 * MINUTE)
+
+    assert [machine.zone for machine in bench.cloud.bought] == ["a", "b"]
 
 
 def test_a_spot_node_goes_with_its_protected_pod_two_minutes_after_its_notice(bench_of):

@@ -3,14 +3,13 @@
 `plugins._automatic.autoscaling` connects these modules to a session, and protects running jobs from scale-down.
 
 admission           admits jobs whatever the cluster's size is
-scale_ups           when a job asks for nodes, and when it gives up
-pauses              what lengthens or ends the pause after a failed attempt
-competing_requests  which jobs want the same nodes
-spare_nodes         which jobs take the nodes that were ordered for others, when a pool is at its maximum
+scale_ups           which jobs ask for nodes
+attempts            how long a job asks, and how long it pauses
+growth              whether nodes are on their way for a pod
+competing_requests  which jobs want the same nodes, and who gets them first
 capability_line     which jobs ask next under a capability, and what is held for them
 node_pools          which NodePools suit a pod, and how many such pods their limits allow
 room                how many pods fit the present nodes
-answers             what the autoscaler's events mean for a job
 shortfall           which pods lack nodes, and where those nodes must be
 manifests           the specs of the request pods that ask for such nodes
 arrivals            holds a gang's nodes until the last one is ready

@@ -14,9 +14,10 @@ from vcsched.autoscaling.competing_requests import precedence
 from vcsched.autoscaling.room import slots_of
 from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.framework.plugin import UNSCHEDULABLE, Ask, Nodes, Plugin
+from vcsched.model.amounts.gpu_types import is_gpu
 from vcsched.model.waiting.blocked import RetryHint
 from vcsched.model.waiting.hold import Hold
-from vcsched.queues.demand import needed_tasks
+from vcsched.queues.demand import dearest_resource, needed_tasks
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
@@ -109,6 +110,10 @@ class Arrivals:
                     left -= count
             if task.request is main:
                 fitting += len(tasks) - left
+            if left and is_gpu(dearest_resource(task)):  # a pod without GPUs could take the CPUs of its new nodes
+                for row in [node.row for node in ssn.cache.autoscaler.unfinished_nodes()]:
+                    if ssn.usable.pools().reach(task.form, ssn.usable.groups_of(job)).allowed[row] and row not in held:
+                        held[row], free[:, row] = free[:, row].copy(), 0.0
         if held:
             until = ssn.now + demand.until - ssn.steady
             self._holds[job] = Hold(job, purpose, until, tuple(held), np.array(list(held.values())))

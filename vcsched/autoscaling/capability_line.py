@@ -106,7 +106,7 @@ class CapabilityLine:
                     self._hold(job, state)
 
     def _hold(self, job: Job, state: ScaleUp) -> None:
-        if self._ssn.limits.over(job) and (state.is_confirmed or self._could_grow_for(job)):
+        if self._ssn.limits.over(job) and (state.is_ordered or self._could_grow_for(job)):
             self._holders[job] = state
             self._count(job, state, 1.0)
 

@@ -6,11 +6,11 @@ from typing import TYPE_CHECKING, Final
 
 from vcsched.model.rules.node_affinity import rule_of
 from vcsched.model.rules.selectors import IN
-from vcsched.queues.demand import dearest_resource
+from vcsched.queues.demand import dearest_resource, needed_tasks, total_of
+from vcsched.shares.borrowing import borrows
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
-
+    from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.scale_up import ScaleUp
     from vcsched.model.task import Task
@@ -25,20 +25,26 @@ def keeps_arrivals(job: Job) -> bool:
 
 def precedence(job: Job, state: ScaleUp) -> tuple[bool, int, float, float, str]:
     """Return the sort key by which jobs get the nodes that arrive."""
-    return not job.partially_bound, -job.priority, state.since, job.created, job.key
+    return not job.partially_bound, -job.priority, state.asked_at, job.created, job.key
 
 
-def rivals_of(state: ScaleUp, states: dict[Job, ScaleUp]) -> Iterator[tuple[Job, ScaleUp]]:
-    """Yield the other jobs that ask for nodes which the job with this `state` might use."""
-    for other, theirs in states.items():
-        if theirs is not state and (theirs.is_open or theirs.keeps_asking) and compete(state.task, theirs.task):
-            yield other, theirs
+def is_contested(state: ScaleUp, states: dict[Job, ScaleUp]) -> bool:
+    """Return whether another job asks for nodes which the job with this `state` might use."""
+    return any(
+        theirs is not state and (theirs.is_open or theirs.keeps_asking) and compete(state.task, theirs.task)
+        for theirs in states.values()
+    )
 
 
-def is_behind_arrivals(state: ScaleUp, gangs: list[tuple[Job, ScaleUp]]) -> bool:
-    """Return whether a job has no node on order yet, while one of `gangs` holds nodes that the job might use."""
-    return not state.is_confirmed and any(
-        theirs.fitting > 0 and theirs.awaits and compete(state.task, theirs.task) for _, theirs in gangs
+def is_behind_arrivals(job: Job, state: ScaleUp, gangs: list[tuple[Job, ScaleUp]]) -> bool:
+    """Return whether one of `gangs` comes before a job, and holds nodes that the job might use."""
+    own = precedence(job, state) if state.holds and keeps_arrivals(job) else None
+    return any(
+        theirs.fitting > 0
+        and theirs.holds
+        and (own is None or precedence(gang, theirs) < own)
+        and compete(state.task, theirs.task)
+        for gang, theirs in gangs
     )
 
 
@@ -47,7 +53,7 @@ def new_turns(states: dict[Job, ScaleUp], at_maximum: list[Task], steady: float)
     that the autoscaler refused but still ask; [] if either group is empty. `at_maximum` has pods with full pools."""
     resting = [(job, state, state.task) for job, state in states.items() if state.task and not state.is_open]
     refused = {job: task.form for job, state, task in resting if state.keeps_asking}
-    denied = {job: task for job, state, task in resting if state.is_denied and not state.pause.lasts(steady)}
+    denied = {job: task for job, state, task in resting if state.is_denied and steady >= state.paused_until}
     hopeless = set(refused.values())
     for form, task in {task.form: task for task in denied.values()}.items():
         if any(compete(task, full) and rule_of(full.form).matches(form.spec.node_selector, "") for full in at_maximum):
@@ -73,3 +79,42 @@ def compete(one: Task | None, other: Task | None) -> bool:
         return False
     ours, theirs = one.request.types, other.request.types
     return ours is None or theirs is None or not (ours.scope and theirs.scope and ours.scope.isdisjoint(theirs.scope))
+
+
+def preemptors_of(ssn: Session, gang: Job, states: dict[Job, ScaleUp]) -> list[Job]:
+    """Return the jobs that might evict a gang as soon as it starts. Call when all the gang's nodes are ready, so queue
+    shares include them. Jobs that still await nodes can count too: a full pool may refuse the pods of any job."""
+    if gang.partially_bound or not ssn.configuration.may_evict:
+        return []
+    own = states[gang]
+    refused = [job for job, state in states.items() if (state.refusal if state.awaits else state.cause)]
+    preemptors = _outranking(ssn, gang, refused, states)
+    if own.refusal or own.has_given_way or any(states[job].has_pool for job in preemptors):
+        awaiting = [job for job, state in states.items() if state.awaits and not state.refusal]
+        preemptors += _outranking(ssn, gang, awaiting, states)
+    return preemptors
+
+
+def _outranking(ssn: Session, gang: Job, jobs: list[Job], states: dict[Job, ScaleUp]) -> list[Job]:
+    """Return those of `jobs` that might use a gang's nodes, and could evict the gang by preemption or reclaim."""
+    tasks = {job: task for job in jobs if (task := states[job].task) is not None and not task.never_preempts}
+    kinds = {task.form: task for task in tasks.values()}
+    competing = {form for form, task in kinds.items() if compete(task, states[gang].task)}
+    rivals = [job for job, task in tasks.items() if task.form in competing]
+    found: list[Job] = []
+    if ssn.configuration.preempts:
+        found += [job for job in rivals if job.queue is gang.queue and job.priority > gang.priority]
+    if rivals and _is_reclaimable(ssn, gang, states):
+        found += [job for job in rivals if job.queue is not gang.queue and not borrows(ssn, job)]
+    return found
+
+
+def _is_reclaimable(ssn: Session, gang: Job, states: dict[Job, ScaleUp]) -> bool:
+    """Return whether a gang risks reclaim: its queue would exceed its share once all jobs with ready nodes start."""
+    queue = gang.queue
+    if queue is None or not ssn.queue_shares.allow_borrowing or not (queue.reclaimable and ssn.configuration.reclaims):
+        return False
+    starting = [
+        job for job, state in states.items() if job.queue is queue and state.awaits and state.fitting >= state.pods
+    ]
+    return ssn.queue_shares.exceeds(queue, total_of([task.request for job in starting for task in needed_tasks(job)]))

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, NamedTuple
 import numpy as np
 
 from vcsched.cache.autoscaling.autoscaler import created, is_leaving
+from vcsched.kube.keys import CLUSTER_AUTOSCALER
 from vcsched.model.podflags import is_daemon
 from vcsched.model.rules.node_affinity import rule_of
 from vcsched.search.slots import slots_in
@@ -24,7 +25,8 @@ if TYPE_CHECKING:
 class Room(NamedTuple):
     """How many pods of a form fit the nodes of each domain, when empty (`capacity`) and now (`free`). `newest` is the
     creation time of the youngest node with a free slot, and `bought` are the autoscaler's nodes with a free slot.
-    `has_pool` is set if any node of the autoscaler suits the form, free or not."""
+    `has_pool` is set if any node of the autoscaler suits the form, free or not. A leaving node counts as
+    used, because it may still count in its pool's size."""
 
     capacity: dict[str, float]
     free: dict[str, float]
@@ -35,9 +37,9 @@ class Room(NamedTuple):
     def used(self, domain: str) -> float:
         return self.capacity.get(domain, 0.0) - self.free.get(domain, 0.0)
 
-    def empty_nodes(self) -> list[str]:
-        """Return the names of the `bought` nodes that run only daemon pods. Asking for nodes delays their removal."""
-        return [node.name for node in self.bought if all(is_daemon(each.pod) for each in node.tasks.values())]
+    def empty_rows(self) -> set[int]:
+        """Return the rows of the `bought` nodes that run only daemon pods. Asking for nodes delays their removal."""
+        return {node.row for node in self.bought if all(is_daemon(each.pod) for each in node.tasks.values())}
 
 
 def slots_of(ssn: Session, job: Job, task: Task, amounts: FloatArray) -> FloatArray:
@@ -48,10 +50,23 @@ def slots_of(ssn: Session, job: Job, task: Task, amounts: FloatArray) -> FloatAr
     return slots
 
 
-def leaving_slots(ssn: Session, task: Task) -> float:
-    """Return how many pods like `task` fit the nodes marked for removal, which may still count in a pool's size."""
-    nodes = [node for node in ssn.cache.autoscaler.leaving.values() if rule_of(task.form).matches(node.labels, "")]
-    return float(slots_in(ssn.node_table.alloc[:, [node.row for node in nodes]], task.form.request.items).sum())
+def deceptive_nodes(ssn: Session, job: Job, task: Task) -> list[Node]:
+    """Return the nodes on which the Cluster Autoscaler sees room for a pod that cannot go there, so that it would buy
+    none. They are closed to the pod, or have pods that it ignores. Karpenter accepts no pod that names nodes."""
+    state, autoscaler = ssn.cluster_state, ssn.cache.autoscaler
+    if autoscaler.found.names != (CLUSTER_AUTOSCALER,) or not autoscaler.adds_nodes_for(task):
+        return []
+    reach = ssn.usable.pools().reach(task.form, ssn.usable.groups_of(job), state.health.runs_into(task))
+
+    def with_room(rows: list[int], amounts: FloatArray) -> set[int]:
+        slots = slots_in(np.maximum(amounts[:, rows], 0.0), task.form.request.items).tolist()
+        return {row for row, each in zip(rows, slots, strict=True) if each}
+
+    used = [row for row in autoscaler.rows_with_ignored_pods() if reach.allowed[row]]
+    rows = with_room(used, state.nodes.alloc) - with_room(used, state.nodes.idle)
+    if reach.closed is not None:
+        rows |= with_room([*reach.closed.set_aside.tolist(), *reach.closed.due.tolist()], state.nodes.idle)
+    return [node for row in sorted(rows) if (node := state.node_at[row]) is not None]
 
 
 def _count(ssn: Session, job: Job, task: Task, label: str) -> Room:
@@ -68,6 +83,10 @@ def _count(ssn: Session, job: Job, task: Task, label: str) -> Room:
     newest = max([created(node) for node in nodes], default=0.0)
     bought = [node for node in nodes if ssn.cache.autoscaler.may_remove(node)]
     capacity = slots_of(ssn, job, task, state.nodes.alloc[:, :n])
+    leaving = [
+        node.row for node in ssn.cache.autoscaler.leaving.values() if rule_of(task.form).matches(node.labels, "")
+    ]
+    capacity[leaving] = slots_in(state.nodes.alloc[:, leaving], task.form.request.items)
     has_pool = bool(capacity[ssn.cache.autoscaler.removable_rows].any())
     return Room(by_domain(capacity), by_domain(free), newest, bought, has_pool)
 

@@ -7,6 +7,7 @@ from math import inf
 from typing import TYPE_CHECKING, Final
 
 from vcsched.autoscaling.manifests import can_be_requested, request_for, terms_of
+from vcsched.autoscaling.room import deceptive_nodes
 from vcsched.kube import keys
 from vcsched.model.amounts.gpu_types import split_name
 from vcsched.model.amounts.resources import dearness
@@ -24,6 +25,7 @@ if TYPE_CHECKING:
     from vcsched.topology.layout import GangPart
 
 _FURTHER_PODS: Final = 200  # a job asks with request pods for no more at a time, unless its minimum is larger
+MOST_EXCLUDED: Final = 200  # nodes that a request pod names
 _CHOSEN_LABELS: Final = frozenset({
     keys.ZONE, keys.REGION, keys.OLD_ZONE, keys.OLD_REGION, keys.GPU_PRODUCT, keys.INSTANCE_TYPE,
     "cloud.google.com/gke-nodepool", "eks.amazonaws.com/nodegroup", "kubernetes.azure.com/agentpool",
@@ -107,7 +109,7 @@ class Shortfall:
         self.by_type: dict[int, float] = {}
         if self.can_request:
             self.label, self._homes = domains_of(ssn, job)
-            self._groups = self._node_groups()
+            self._groups = self._node_groups() + self._other_nodes()
             self._count_types()
         self.is_steered: bool = bool(self.label or self._groups or self.pods_of_type)
         self.has_choice = any(self._homes.get(task) == "" for task in self.needed)
@@ -158,6 +160,12 @@ class Shortfall:
         if is_unknown and not ssn.usable.pools().reach(self.task.form, None).slots:
             return []
         return [requirement(keys.NODE_GROUP, IN, [group for group in groups if group])]
+
+    def _other_nodes(self) -> list[Requirement]:
+        """Return the requirement that a node is none of those on which only the autoscaler sees room for the pod."""
+        nodes = deceptive_nodes(self._ssn, self._job, self.task)
+        names = [node.labels.get(keys.HOSTNAME, node.name) for node in nodes]
+        return [requirement(keys.HOSTNAME, NOT_IN, names)] if 0 < len(names) <= MOST_EXCLUDED else []
 
     def _count_types(self) -> None:
         """Work out how many pods may ask for each limited GPU type that the pods accept but do not name."""

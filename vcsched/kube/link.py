@@ -102,11 +102,16 @@ class NodePool(msgspec.Struct, gc=False, array_like=True):
 
 
 class Autoscalers(msgspec.Struct, gc=False, tag=True, array_like=True):
-    """The node autoscalers that are detected. `labels` has the values that they are known to give to nodes."""
+    """The node autoscalers that are detected. `labels` has the values that they are known to give to nodes. `claims`
+    counts the nodes of each NodePool, also ordered ones. `groups` counts the ready nodes of each node group that
+    can change its size, and `growing` names those that await more."""
 
     names: tuple[str, ...] = ()
     pools: tuple[NodePool, ...] = ()
     labels: dict[str, list[str]] = {}
+    claims: dict[str, int] = {}
+    groups: dict[str, int] = {}
+    growing: tuple[str, ...] = ()
 
 
 class ScaleUpAnswer(msgspec.Struct, gc=False, tag=True, array_like=True):
@@ -116,6 +121,7 @@ class ScaleUpAnswer(msgspec.Struct, gc=False, tag=True, array_like=True):
     at: float
     is_purchase: bool
     text: str
+    pools: tuple[str, ...] = ()  # in which it has ordered
 
 
 Inbound = Upsert | Deleted | Unreadable | Synced | Unwatched | Wrote | Question | Measured | Autoscalers | ScaleUpAnswer

@@ -6,6 +6,7 @@ import re
 from typing import TYPE_CHECKING, Final
 
 from vcsched.kube.keys import POD_SCHEDULED
+from vcsched.model.scale_up import Phase
 from vcsched.model.waiting import codes, messages
 from vcsched.model.waiting.diagnosis import Diagnosis
 from vcsched.model.waiting.words import counted, time_text
@@ -15,35 +16,37 @@ if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
     from vcsched.model.job import Job
     from vcsched.model.scale_up import ScaleUp
-    from vcsched.model.waiting.notes import Message
 
 NODES_MAY_HELP: Final = (codes.UNAVAILABLE, codes.UNFIT, codes.NO_ROOM, codes.TOPOLOGY, codes.RESERVED, codes.HELD)
 _OF_ABSENT_NODES: Final = (
     messages.NO_NODE, messages.NOT_OFFERED, messages.NO_MATCH, messages.OUT_OF_SERVICE, messages.TOO_FEW_NODES,
     messages.CLUSTER_TOO_SMALL, messages.NODES_LEAVING,
 )  # fmt: skip
+_OF_CLOSED_NODES: Final = (messages.NODES_SET_ASIDE, messages.MAINTENANCE_NO_END, messages.MAINTENANCE_TOO_SOON)
 _ORDERED: Final = re.compile(messages.NODES_ORDERED.brief.format(where=r"(?: with \S+=([\w.-]+))?"))
 
 
 def with_scale_up(found: Diagnosis, cache: SchedulerCache, job: Job, state: ScaleUp) -> Diagnosis:
     """Return `found`, a job's diagnosis for the existing nodes, updated with the state of the job's scale-up."""
     now, steady = cache.clock(), cache.steady()
-    if state.denial is not None and found.causes and not state.pause.lasts(steady):
+    if state.denial is not None and found.causes and steady >= state.paused_until:
         denial = with_holder(cache, job, state.denial)
         if denial is not state.denial and found.code == codes.NO_ROOM and cache.autoscaler.may_buy_for(job):
             return Diagnosis([denial])  # free nodes would not start it
         found.causes.append(denial)
     if found.code not in NODES_MAY_HELP or not (state.awaits or state.cause):
         return found
-    if state.awaits:
+    if state.awaits and state.phase is not Phase.REFUSED:
         has_lost_some = state.has_given_way and state.fitting < state.pods
-        why = (messages.NODES_ORDERED if state.is_confirmed and not has_lost_some else messages.NODES_REQUESTED)(
+        why = (messages.NODES_ORDERED if state.is_ordered and not has_lost_some else messages.NODES_REQUESTED)(
             where=f" with {state.label}={state.domain}" if state.domain else "",
             progress=f"; those that are ready take {state.fitting} of its {state.pods} pods" if state.pods > 1 else "",
             time=time_text(now + state.deadline - steady, now),
         )
-        scopes, found = found.scopes, Diagnosis([why])
-        found.scopes = scopes
+        present, found = found, Diagnosis([why])
+        found.scopes, found.notes = present.scopes, [note for note in present.notes if note.message in _OF_CLOSED_NODES]
+        if state.is_ordered and state.refusal:
+            found.notes.append(messages.PARTLY_REFUSED(refusal=state.refusal))
     else:
         _add_failure(found, state, now, steady)
     found.asks = state.asks and not state.is_steered
@@ -65,12 +68,10 @@ def omit_absent_nodes(found: Diagnosis, cache: SchedulerCache, job: Job) -> None
 
 def _of_size(state: ScaleUp) -> str:
     """Return the end of the "pool too small" message, such as ", and has had nodes for at most 4", or ""."""
-    if not (state.peaks and state.sizes):
+    size = max(state.sizes.values(), default=0.0) if state.refusal else 0.0
+    if not size or state.is_open:
         return ""
-    size = max([*[size for size, _ in state.peaks.values()], *state.sizes.values()])
-    if 0 < size < state.pods:
-        return f", and has had nodes for at most {size:.0f}"
-    return " beside the running jobs" if any(used for _, used in state.peaks.values()) else ""
+    return f", and has had nodes for at most {size:.0f}" if size < state.pods else " beside the running jobs"
 
 
 def _add_failure(found: Diagnosis, state: ScaleUp, now: float, steady: float) -> None:
@@ -78,25 +79,20 @@ def _add_failure(found: Diagnosis, state: ScaleUp, now: float, steady: float) ->
         found.causes[0] = messages.POOL_TOO_SMALL(pods=counted(state.pods, "pod"), most=_of_size(state))
     if state.barred_types:
         found.notes.append(messages.TYPES_BARRED(types=" and ".join(state.barred_types)))
-    if state.asks or not state.pause.lasts(steady):
+    if state.phase is Phase.REFUSED:
+        found.notes += [messages.NOT_GROWN(cause=state.refusal), messages.SPARE_NODES()]
+    elif state.asks or steady >= state.paused_until:
         found.notes.append((messages.STILL_ASKS if state.asks else messages.NOT_GROWN)(cause=state.cause))
     else:
-        again = time_text(now + state.pause.until - steady, now)
-        found.notes.append(messages.ASKS_LATER(cause=state.cause, time=again))
-    if state.expects_some:
-        found.notes = [note for note in found.notes if note.message is not messages.WOULD_BORROW]
-        found.notes.append(messages.SOME_ORDERED())
-    if state.awaits_spare:
-        found.notes.append(messages.SPARE_NODES())
+        found.notes.append(
+            messages.ASKS_LATER(cause=state.cause, time=time_text(now + state.paused_until - steady, now))
+        )
 
 
-def last_reported(job: Job) -> tuple[Message | None, str]:
-    """Read the last reported scale-up message and its domain from a pending pod's condition; (None, "") if absent."""
+def ordered_domain(job: Job) -> str | None:
+    """Return the domain in which a job's pods say that nodes are being added, "" for any, or None if they do not."""
     task = next((task for task in job.pending.values() if not task.is_placeholder), None)
     for condition in () if task is None else task.pod.status.conditions:
         if condition.type == POD_SCHEDULED and (ordered := _ORDERED.search(condition.message)):
-            return messages.NODES_ORDERED, ordered[1] or ""
-        if condition.type == POD_SCHEDULED and messages.NOT_GROWN.brief in condition.message:
-            has_pool = messages.POOL_TOO_SMALL.brief in condition.message
-            return messages.POOL_TOO_SMALL if has_pool else messages.NOT_GROWN, ""
-    return None, ""
+            return ordered[1] or ""
+    return None

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from vcsched.kube.link import Autoscalers, NodePool
+from vcsched.kube.link import NodePool
 from vcsched.kube.watch.autoscalers import AutoscalerWatches
 
 
@@ -22,7 +22,7 @@ class Watched:
         self.show(2, reason=reason, message=message, lastTimestamp="2027-01-01T00:00:00Z")
 
 
-@pytest.mark.parametrize(("mode", "watches"), [("false", 0), ("auto", 2), ("true", 4)])
+@pytest.mark.parametrize(("mode", "watches"), [("false", 0), ("auto", 2), ("true", 5)])
 def test_events_are_not_watched_without_an_autoscaler(mode, watches):
     assert len(Watched(mode).watches) == watches
 
@@ -34,14 +34,82 @@ def test_a_static_or_unreadable_pool_is_no_autoscaler(spec):
     assert watched.sent == []
 
 
-@pytest.mark.parametrize("size", ["maxSize: {}", "(minSize=0, maxSize={})"])
-def test_a_heartbeat_of_the_status_is_no_news_but_a_new_maximum_is(size):
+STATUSES = {
+    "1.36": """time: {second}
+clusterWide:
+  scaleUp:
+    status: {activity}
+nodeGroups:
+- health:
+    cloudProviderTarget: 3
+    maxSize: {most}
+    minSize: 1
+    nodeCounts:
+      registered:
+        ready: 2
+        unready:
+          resourceUnready: 1
+  name: gpu
+  scaleUp:
+    status: {activity}
+""",
+    "1.30": """time: {second}
+nodeGroups:
+- name: gpu
+  health:
+    nodeCounts:
+      registered:
+        ready: 2
+    minSize: 1
+    maxSize: {most}
+  scaleUp:
+    status: {activity}
+""",
+    "1.29": """Cluster-autoscaler status at {second}:
+NodeGroups:
+  Name:        gpu
+  Health:      Healthy (ready=2 unready=0 cloudProviderTarget=3 (minSize=1, maxSize={most}))
+  ScaleUp:     {activity} (ready=2 cloudProviderTarget=3)
+""",
+}
+
+
+@pytest.mark.parametrize("version", STATUSES)
+def test_a_heartbeat_of_the_status_is_no_news_but_growth_and_a_new_maximum_are(version):
     watched = Watched()
 
-    for second, most in enumerate([4, 4, 8]):
-        watched.show(1, data={"status": f"time: {second}\n{size.format(most)}"})
+    for second, (most, activity) in enumerate([(1, "NoActivity"), (1, "Backoff"), (8, "Backoff"), (8, "InProgress")]):
+        watched.show(1, data={"status": STATUSES[version].format(second=second, most=most, activity=activity)})
 
-    assert watched.sent == [Autoscalers(("cluster-autoscaler",), (NodePool(version=most),)) for most in "48"]
+    assert [(each.pools, each.groups, each.growing) for each in watched.sent] == [
+        ((NodePool(version="1"),), {}, ()),
+        ((NodePool(version="8"),), {"gpu": 2}, ()),
+        ((NodePool(version="8"),), {"gpu": 2}, ("gpu",)),
+    ]
+
+
+@pytest.mark.parametrize(("quantity", "nodes"), [("3", 3), ("2k", 2000), ("many", 0)])
+def test_a_pool_tells_how_many_nodes_it_has_or_has_ordered(quantity, nodes):
+    (watched := Watched()).show(0, status={"resources": {"nodes": quantity}})
+
+    assert watched.sent[0].claims == {"x": nodes}
+
+
+@pytest.mark.parametrize(
+    ("reason", "message", "pools"),
+    [
+        (
+            "TriggeredScaleUp",
+            "pod triggered scale-up: [{a 0->2 (max: 8)} {zones/b-grp 1->2 (max: 8)}]",
+            ("a", "zones/b-grp"),
+        ),
+        ("Nominated", "Pod should schedule on: nodeclaim/gpu-spot-x7k2p", ("gpu-spot",)),
+    ],
+)
+def test_an_order_names_its_pools(reason, message, pools):
+    (watched := Watched("true")).event(reason, message)
+
+    assert watched.sent[0].pools == pools
 
 
 @pytest.mark.parametrize(("target", "purchases"), [("nodeclaim/a", 1), ("nodeclaim/a, node/b", 0), ("node/b", 0)])

@@ -66,7 +66,7 @@ def test_a_refused_gang_keeps_its_partial_order_if_another_team_frees_the_pool(s
     run_vision(cloud)
     cloud.machines.boot_s = itertools.repeat(70)
     cloud.apply(k.job("speech", 6, queue="speech"))
-    cloud.wait(lambda: "did not grow" in cloud.explain("speech"))
+    cloud.wait(lambda: "they may be too few" in cloud.explain("speech"))
 
     cloud.finish("vision")
 

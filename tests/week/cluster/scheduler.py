@@ -88,6 +88,9 @@ class Replica:
             applied += writes
         return applied
 
+    def scale_ups(self):
+        return [job.scale_up for job in self._cache.cluster_state.pending_jobs().values() if job.scale_up]
+
     def explain(self, job):
         """Return the answer to `kubectl vcsched explain job/NAME`, without its advice."""
         key, owner = f"{job.team}/{job.array or job.name}", "Job" if job.kind == "vcjob" else job.kind

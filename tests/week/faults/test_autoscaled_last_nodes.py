@@ -42,7 +42,7 @@ def test_the_owner_starts_on_them_and_the_borrower_after_it(booting, gang, owner
 
     assert cluster.starts(cluster.submit("owner", "b", work_s=10 * MINUTE, **owner), LEFT_S)
     assert cluster.run(90, lambda: "did not grow" in cluster.why(borrower))
-    assert "were ordered" not in cluster.why(borrower)
+    assert "is adding" not in cluster.why(borrower)
     assert cluster.starts(borrower, 17 * MINUTE)
     assert cluster.evicted == []
 
@@ -151,5 +151,5 @@ def test_a_borrower_that_soon_buys_a_node_again_is_told_so(booting):
 
     cluster.cancel(owner)
 
-    assert cluster.run(MINUTE, lambda: "the autoscaler is adding" in cluster.why(borrower))
+    assert cluster.run(MINUTE, lambda: cluster.explain(borrower).why.stage == "waiting for nodes")
     assert cluster.starts(borrower, BOOT_S)

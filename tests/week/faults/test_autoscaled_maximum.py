@@ -2,11 +2,12 @@
 
 import pytest
 
-from tests.week.clock import DAY, HOUR, MINUTE
+from tests.week.clock import HOUR, MINUTE
 from tests.week.faults import test_autoscaled_queues
 from tests.week.faults.test_autoscalers import DEADLINE_S, PURCHASE_S, running, zonal
 from tests.week.objects import ZONE
 from tests.week.scaling.cloud import Pool
+from vcsched.model.scale_up import WASTE_PAUSE_S
 
 pytestmark = pytest.mark.slow
 
@@ -74,7 +75,7 @@ def test_a_gang_asks_again_when_the_nodes_that_filled_the_pool_in_other_zones_ar
         cluster.cancel(job)
     cluster.run(20)
 
-    assert cluster.starts(cluster.submit("train", "a", size=2, gpus=8, one_zone=True), 4 * MINUTE)
+    assert cluster.starts(cluster.submit("train", "a", size=2, gpus=8, one_zone=True), WASTE_PAUSE_S + 4 * MINUTE)
 
 
 def test_a_gang_that_no_zone_can_hold_does_not_buy_again_and_again(cluster_with):
@@ -117,7 +118,7 @@ def test_the_answers_foresee_a_reclaim_that_the_last_node_allows(cluster_with):
 
     owner = cluster.submit("owner", "b", size=2, gpus=8)
 
-    assert cluster.run(90, lambda: "some nodes were ordered for it" in cluster.why(owner))
+    assert cluster.run(90, lambda: "they may be too few" in cluster.why(owner))
     assert "cannot count on reclaim" not in cluster.why(owner)
     assert cluster.starts(owner, PURCHASE_S)
 
@@ -159,15 +160,6 @@ def test_they_do_so_with_nodes_that_were_empty_before_a_restart(cluster_with):
 
     assert len(cluster.cloud.machines) == 2
     assert cluster.run(5 * HOUR, lambda: not cluster.cloud.machines)
-
-
-def test_a_gang_that_has_met_a_long_idle_time_buys_only_once_more_that_day(cluster_with):
-    cluster = cluster_with(Pool("gpu", 2), idle_s=HOUR)
-    cluster.submit("big", "a", size=3, gpus=8)
-
-    cluster.run(DAY)
-
-    assert (len(cluster.cloud.bought), cluster.cloud.machines) == (4, {})
 
 
 def test_empty_nodes_of_a_fixed_pool_do_not_delay_the_attempt_after_a_stock_out(cluster_with):
@@ -220,7 +212,7 @@ def test_that_holds_after_a_restart(cluster_with, restart_after_s, nodes):
     assert len(cluster.cloud.machines) == nodes
 
     cluster.restart_scheduler()
-    cluster.run(4 * MINUTE)
+    cluster.run(10 * MINUTE)
 
     assert not cluster.cloud.machines
     assert cluster.why(big).startswith("its node pool has too few nodes for 5 pods")
@@ -257,7 +249,7 @@ def test_a_gang_that_every_zone_has_refused_stops_waiting_although_a_small_job_a
     cluster.run(MINUTE, lambda: cluster.cloud.bought)
     cluster.submit("small", "b", gpus=8)
 
-    assert cluster.run(PURCHASE_S, lambda: "did not grow enough" in cluster.why(gang)), cluster.why(gang)
+    assert cluster.run(10 * MINUTE + PURCHASE_S, lambda: "did not grow enough" in cluster.why(gang)), cluster.why(gang)
 
 
 @pytest.mark.parametrize("conf", ["eager"], indirect=True)
@@ -323,14 +315,10 @@ def test_a_brief_shortage_of_machines_does_not_cost_a_refused_gang_a_day(cluster
     assert cluster.starts(gang, HOUR), cluster.why(gang)
 
 
-def test_a_lasting_shortage_of_machines_makes_a_refused_gang_ask_rarely(cluster_with):
+def test_a_lasting_shortage_of_machines_does_not_keep_the_freed_node_empty(cluster_with):
     cluster, _ = sold_out_when_the_pool_has_room(cluster_with)
-    cluster.run(4 * HOUR)
-    bought = len(cluster.cloud.bought)
 
-    cluster.run(2 * HOUR)
-
-    assert len(cluster.cloud.bought) == bought
+    assert cluster.run(2 * DEADLINE_S + 2 * PURCHASE_S, lambda: not cluster.cloud.machines)
 
 
 @pytest.mark.parametrize("restarts", [False, True], ids=["no restart", "restart"])
@@ -356,7 +344,7 @@ def test_a_refused_gang_keeps_its_partial_order_if_the_pool_is_freed_while_that_
     cluster = cluster_with(Pool("gpu", 4, boots_s=(200,)))
     other = running(cluster, "other", "b", gpus=8)
     gang = cluster.submit("train", "a", size=4, gpus=8)
-    assert cluster.run(2 * MINUTE, lambda: "too few nodes for 4 pods beside the running jobs" in cluster.why(gang))
+    assert cluster.run(2 * MINUTE, lambda: "they may be too few" in cluster.why(gang))
 
     cluster.cancel(other)
 

@@ -191,11 +191,11 @@ def test_nobody_is_evicted_while_nodes_come_for_a_gang_above_the_maximum(cluster
 
 
 def test_later_jobs_do_not_keep_a_gang_above_the_maximum_from_giving_up(cluster_with):
-    cluster = cluster_with(Pool("h100", 3), Pool("a100", 8, model="a100"))
+    cluster = cluster_with(Pool("h100", 3), Pool("a100", 8, model="a100", boots_s=(10 * MINUTE,)))
     gang = cluster.submit("big", "a", size=4, gpus=8, model="h100")
     cluster.submit("other", "b", size=2, gpus=8, model="a100")
 
-    assert cluster.run(90, lambda: "did not grow" in cluster.why(gang))
+    assert cluster.run(PURCHASE_S, lambda: "did not grow" in cluster.why(gang))
 
 
 def test_a_gang_asks_with_its_own_pods_if_request_pods_are_forbidden(cluster_with, monkeypatch):

@@ -236,7 +236,7 @@ def test_a_gang_moves_on_from_a_zone_that_is_full(cluster_with, is_silent):
 
     gang = cluster.submit("train", "a", size=3, gpus=8, one_zone=True)
 
-    assert cluster.starts(gang, 3 * PURCHASE_S + DEADLINE_S * is_silent)
+    assert cluster.starts(gang, 3 * PURCHASE_S)
     assert (zones_of(cluster, gang), settled_size(cluster)) == ({"b"}, 4)
 
 
@@ -283,7 +283,7 @@ def test_a_gang_above_the_maximum_releases_its_nodes_and_says_why(cluster_with, 
     cluster = cluster_with(Pool("gpu", 4), is_silent=is_silent)
     gang = cluster.submit("big", "a", size=6, gpus=8)
 
-    cluster.run(5 * MINUTE + DEADLINE_S * is_silent)
+    cluster.run((5 + is_silent) * MINUTE)
 
     assert cluster.cloud.machines == {}
     assert "did not grow" in cluster.why(gang)

@@ -1,7 +1,7 @@
 """The loop that both autoscalers share: pack the pending pods, buy nodes for the rest, and remove unneeded nodes."""
 
 from abc import ABC, abstractmethod
-from collections import Counter, defaultdict
+from collections import defaultdict
 from dataclasses import dataclass, field
 
 from tests.week.clock import MINUTE
@@ -76,6 +76,10 @@ class Autoscaler(ABC):
         """Return the unschedulable pods that it considers, in the order of packing."""
 
     @abstractmethod
+    def _offering_for(self, pod, scan):
+        """Return the pool and zone to buy in, or None."""
+
+    @abstractmethod
     def _refusal(self, pool):
         """Return why a pool cannot grow now, or ""."""
 
@@ -92,6 +96,13 @@ class Autoscaler(ABC):
 
     def _may_buy(self, pods):
         return True
+
+    def _sees(self, pod):
+        return True
+
+    def _removes_from(self):
+        """Return the time before which it removes no node."""
+        return 0
 
     def _may_consolidate(self, machine, node):
         return not any(map(self.is_protected, machine.pods.values()))
@@ -110,7 +121,7 @@ class Autoscaler(ABC):
         self._give_up_purchases()
         by_node = defaultdict(list)
         for pod in self._api.list("v1", "Pod").values():
-            if pod["status"]["phase"] in ("Pending", "Running"):
+            if pod["status"]["phase"] in ("Pending", "Running") and self._sees(pod):
                 by_node[pod["spec"].get("nodeName")].append(pod)
         bins = self._bins(by_node)
         scan = self._scale_up(self._ordered(filter(is_unschedulable, by_node[None])), bins)
@@ -125,7 +136,7 @@ class Autoscaler(ABC):
         for machine in list(self._cloud.machines.values()):
             if machine.is_in_stock:
                 continue
-            if (left_s := machine.bought_at + PROVISION_TIMEOUT_S - now) > 0:
+            if (left_s := machine.bought_at + PROVISION_TIMEOUT_S * (not self._cloud.reports_stock_outs) - now) > 0:
                 self._scan_after(left_s)
             else:
                 self._cloud.terminate(machine.name)
@@ -166,7 +177,7 @@ class Autoscaler(ABC):
     def _buy_for(self, pods, scan):
         bins = []
         for pod in pods:
-            if all(each.obstacle(pod) for each in bins) and (offering := self._offering_for(pod)):
+            if all(each.obstacle(pod) for each in bins) and (offering := self._offering_for(pod, scan)):
                 machine = self._buy(*offering)
                 scan.bought[machine.name] = machine
                 bins.append(self._new_bin(*offering, machine.name))
@@ -174,13 +185,6 @@ class Autoscaler(ABC):
                 scan.placed.append((pod, found.name))
             else:
                 scan.refused.append(pod)
-
-    def _offering_for(self, pod):
-        """Return the pool and zone to buy in, or None. It spreads, and avoids those where purchases have failed."""
-        counts = Counter((machine.pool, machine.zone) for machine in self._cloud.machines.values())
-        offerings = [(pool, zone) for pool in self._cloud.pools if not self._refusal(pool) for zone in pool.zones]
-        fitting = [each for each in offerings if not self._new_bin(*each).obstacle(pod)]
-        return min(fitting, key=lambda each: (len(self._timeouts[each]), counts[each]), default=None)
 
     def _buy(self, pool, zone):
         return self._cloud.buy(pool, zone, *self._labels(pool))
@@ -194,11 +198,11 @@ class Autoscaler(ABC):
                 continue
             if sum(not each.is_marked for each in self._cloud.machines_of(machine.pool)) <= machine.pool.minimum:
                 continue
-            if machine.pods and not self._can_move_pods(machine, bins):
+            if any(map(self._sees, machine.pods.values())) and not self._can_move_pods(machine, bins):
                 continue
             self._unneeded_since[machine] = since = earlier.get(machine, now)
-            if now < since + self.idle_s:
-                self._scan_after(since + self.idle_s - now)
+            if now < (due := max(since + self.idle_s, self._removes_from())):
+                self._scan_after(due - now)
             elif not (machine.pods and any(each.is_marked and each.pods for each in machines.values())):
                 self._cloud.mark(machine, self.REMOVAL_TAINT)
                 self.evicted += self._drain(machine)
@@ -216,7 +220,7 @@ class Autoscaler(ABC):
     def _drain(self, machine):
         """Evict a machine's unprotected pods, and return them."""
         running = [pod for pod in machine.pods.values() if "deletionTimestamp" not in pod["metadata"]]
-        pods = [pod for pod in running if not self.is_protected(pod)]
+        pods = [pod for pod in running if not (self.is_protected(pod) and self._sees(pod))]
         for pod in pods:
             self._api.set_status(pod, {"DisruptionTarget": "True"}, "EvictionByEvictionAPI")
             self._api.delete(pod)

@@ -54,11 +54,12 @@ class Machine:
 class Cloud:
     """`machines` has those that exist or are ordered, by name, and `bought` all that ever were.
 
-    A machine that is ordered in a zone of `sold_out` never comes, and nothing reports that.
+    A machine that is ordered in a zone of `sold_out` never comes. That shows only if `reports_stock_outs`.
     """
 
     def __init__(self, api, clock, nodes, pools):
         self.pools, self.machines, self.bought, self.sold_out = pools, {}, [], set()
+        self.reports_stock_outs = False
         self._api, self._clock, self._nodes = api, clock, nodes
         self._empty_periods = []
         api.watch("v1", "Pod", self._pod_changed)

@@ -1,5 +1,7 @@
 """The week's cluster with node pools and an autoscaler."""
 
+from math import ceil, inf
+
 from tests.week.cluster import manifests
 from tests.week.cluster.cluster import Cluster
 from tests.week.cluster.controllers import run_controllers
@@ -27,6 +29,16 @@ class ScalingCluster(Cluster):
 
     def request_pods(self):
         return [pod for pod in self._api.list("v1", "Pod").values() if pod["metadata"]["namespace"] == NAMESPACE]
+
+    def _session(self):
+        """The daemon has a session every second, so it misses no timer of an attempt."""
+        before = [each for each in self._scheduler.scale_ups() if each.may_evict]
+        super()._session()
+        states = self._scheduler.scale_ups()
+        if any(each.may_evict and each not in before for each in states):
+            self._follow_up()
+        if later := [each.due for each in states if each.is_open and self.clock.now < each.due < inf]:
+            self._due.add(ceil(min(later)))
 
     def _start_controllers(self):
         self._api.create(manifests.namespace(NAMESPACE))

@@ -11,7 +11,7 @@ class Recorder:
 
     def __init__(self, api, clock, component):
         self.is_silent = False
-        self._api, self._clock, self._component = api, clock, component
+        self._api, self._clock, self.component = api, clock, component
         self._quiet_until = {}  # by pod UID and reason
         self._events = {}  # by pod UID and message
         self._numbers = itertools.count()
@@ -40,8 +40,8 @@ class Recorder:
                 "kind": "Pod",
                 **{key: meta[key] for key in ("namespace", "name", "uid")},
             },
-            source={"component": self._component},
-            reportingComponent=self._component,
+            source={"component": self.component},
+            reportingComponent=self.component,
             type=kind,
             reason=reason,
             message=message,

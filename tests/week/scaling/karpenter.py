@@ -1,5 +1,7 @@
 """A model of Karpenter 1.14, without NodeClaim objects and with one instance type in each NodePool."""
 
+from collections import Counter
+
 from tests.week.clock import MINUTE
 from tests.week.cluster.manifests import api_object, definition
 from tests.week.objects import GPU, ZONE
@@ -40,7 +42,8 @@ class Karpenter(Autoscaler):
 
     def _publish(self):
         for pool in self._cloud.pools:
-            obj, count = self._api.get(_VERSION, "NodePool", pool.name), len(self._cloud.machines_of(pool))
+            obj = self._api.get(_VERSION, "NodePool", pool.name)
+            count = sum(not machine.is_marked for machine in self._cloud.machines_of(pool))
             if not obj["spec"]["limits"].items() >= _limits(pool).items():
                 self._api.patch(obj, {"spec": {"limits": _limits(pool)}})
             if obj["status"].get("nodes") != count:
@@ -56,6 +59,13 @@ class Karpenter(Autoscaler):
             return -asked["cpu"], -asked["memory"], meta["creationTimestamp"], meta["uid"]
 
         return sorted(pods, key=order)
+
+    def _offering_for(self, pod, scan):
+        """It spreads, and avoids the zones where purchases have failed."""
+        counts = Counter((machine.pool, machine.zone) for machine in self._cloud.machines.values())
+        offerings = [(pool, zone) for pool in self._cloud.pools if not self._refusal(pool) for zone in pool.zones]
+        fitting = [each for each in offerings if not self._new_bin(*each).obstacle(pod)]
+        return min(fitting, key=lambda each: (len(self._timeouts[each]), counts[each]), default=None)
 
     def _refusal(self, pool):
         is_full = len(self._cloud.machines_of(pool)) >= pool.maximum

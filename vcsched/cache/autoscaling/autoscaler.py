@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import logging
+import re
+from collections import Counter
 from math import inf
 from typing import TYPE_CHECKING, Final
 
@@ -35,8 +37,11 @@ REMOVAL_TAINTS: Final = frozenset({
     "cloud.google.com/impending-node-termination",
     "remediator.kubernetes.azure.com/unschedulable",
 })  # fmt: skip
-_QUIET_S: Final = 300.0  # an ordered node registers, and a ready one gets its GPUs, within this time
-_IDLE_TAINT: Final = "DeletionCandidateOfClusterAutoscaler"  # only in node groups above their minimum
+LOWEST_PRIORITY: Final = -10  # by default, pods below it do not exist for the Cluster Autoscaler
+_INITIALIZED: Final = "karpenter.sh/initialized"
+_ACCELERATOR: Final = re.compile(r"(?:.*[/-])?accelerator")  # the label of a node that will have GPUs, in each cloud
+_EKS_GROUP: Final = "eks.amazonaws.com/nodegroup"
+_STEM: Final = re.compile(r"eks-(.*)-[\da-f]{8}(?:-[\da-f]+){4}|(?:.*/)?(.*?)(?:-grp)?")
 _SKEW_S: Final = 60.0  # users can write events too, and one that is dated ahead would hide all later ones
 
 
@@ -56,6 +61,23 @@ def created(node: Node) -> float:
     return 0.0 if at is None else at.timestamp()
 
 
+def _is_unready(node: Node) -> bool:
+    return (ready := unready_condition(node.obj)) is not None and ready.status == "False"  # a dead node has Unknown
+
+
+def _awaits_gpus(node: Node) -> bool:
+    if keys.KARPENTER_POOL in node.labels:
+        return _INITIALIZED not in node.labels
+    has_gpus = any(map(is_gpu, node.obj.status.allocatable))
+    return not has_gpus and (keys.GPU_PRODUCT in node.labels or any(map(_ACCELERATOR.fullmatch, node.labels)))
+
+
+def _stem(group: str) -> str:
+    """Return the part of a node group's name that its nodes have in their name, or on EKS in a label."""
+    found = _STEM.fullmatch(group)
+    return group if found is None else found[1] or found[2]
+
+
 class Autoscaler:
     """`scaling` has the columns of the resources that bought nodes offer, or that no node offers. The others are those
     of fixed pools. `exhausted` are the columns of which a queue was refused nodes within its guarantee."""
@@ -71,13 +93,15 @@ class Autoscaler:
         self.removable_rows: IntArray = np.zeros(0, np.int64)  # those of the nodes that it `may_remove`
         self.leaving: dict[str, Node] = {}
         self.answers: dict[tuple[str, str], ScaleUpAnswer] = {}  # the latest, by the namespace and uid of the pod
-        self.expected: frozenset[bool] = frozenset()  # whether the nodes that jobs await have GPUs
         self.last_removed: dict[str, Node] = {}  # by NodePool, which does not tell the size of its nodes
         self.request_pods = RequestPods(cache)
-        self._expected_at: dict[str, frozenset[bool]] = {}  # by node name: `expected` when it appeared
+        self.simulated: set[str] = set()  # the names of the nodes that a trial has bought
+        self._stems: dict[str, str] = {}  # the names of node groups, by `_stem`
+        self._is_seen: dict[str, bool] = {}  # by node group: whether a node has had its stem
+        self._is_blind = False  # it is unknown which nodes are bought, so all count
+        self._unfinished: dict[str, Node] = {}  # those that are not ready, or may yet get GPUs
+        self._ignored: tuple[int, list[int]] = (-1, [])  # the rows with ignored pods, at a number of changes
         self._bought: dict[str, Node] = {}
-        self._booting: dict[str, float] = {}  # by name: when a node that is not ready was created
-        self._active_at = -inf  # the unix time at which a node was last ordered or became ready
         self._version: object = None
 
     def take(self, message: Autoscalers | ScaleUpAnswer) -> None:
@@ -99,10 +123,6 @@ class Autoscaler:
         if job is not None and job.scale_up is not None and (job.scale_up.is_open or answer.is_purchase):
             job.scale_up.due = 0.0
 
-    def note_order(self, at: float) -> None:
-        """Record that a node was ordered for a pending job at a unix time."""
-        self._active_at = max(self._active_at, at)
-
     def expire_answers(self) -> None:
         oldest = self._cache.clock() - self._cache.options.node_wait_s
         self.answers = {pod: answer for pod, answer in self.answers.items() if answer.at >= oldest}
@@ -120,12 +140,19 @@ class Autoscaler:
     def refresh(self) -> None:
         """Bring `scaling` and `removable_rows` up to date. Call it only while `is_on`."""
         state = self._cache.cluster_state
-        if self._version != (version := (state.epoch, state.node_log.position, state.space.width, self.found.names)):
+        found = self.found
+        if found.pools and found.groups.keys() != self._is_seen.keys():  # it has no pools while it starts
+            self._is_seen = {name: self._is_seen.get(name, False) for name in found.groups}
+            self._stems, self._version = {_stem(name): name for name in found.groups}, None
+            for node in state.nodes_by_name.values():
+                self.node_changed(node)
+        self._is_blind = not found.names or any(n and not self._is_seen.get(name) for name, n in found.groups.items())
+        if self._version != (version := (state.epoch, state.node_log.position, state.space.width, self._is_blind)):
             self._version = version
-            nodes = self._bought if self.found.names else state.nodes_by_name
+            nodes = state.nodes_by_name if self._is_blind else self._bought
             self.removable_rows = np.array([node.row for node in nodes.values()], np.int64)
             scales = state.nodes.alloc[:, self.removable_rows].any(axis=1)
-            scales |= (state.total("alloc") == 0) | (not self.found.names)
+            scales |= (state.total("alloc") == 0) | (not found.names)
             if (scaling := frozenset(np.flatnonzero(scales).tolist())) != self.scaling:
                 self.scaling = scaling
                 state.global_version += 1
@@ -134,66 +161,80 @@ class Autoscaler:
         state = self._cache.cluster_state
         log.info("node autoscaler: %s", (" and ".join(self.found.names) or "declared") if is_on else "none")
         self.is_on, self._version, self.scaling = is_on, None, frozenset()
-        self.leaving, self._bought, self._expected_at, self._booting = {}, {}, {}, {}
+        self.leaving, self._bought, self._unfinished = {}, {}, {}
         state.global_version += 1
         state.gpu_types.configure()
         state.queue_log.invalidate()
         state.touched.update(state.pending_jobs())
-        of_pending = {job.created for job in state.pending_jobs().values()}
         for node in state.nodes_by_name.values() if is_on else ():
-            own = [task.job.created for task in node.tasks.values() if task.job is not None]
-            is_new = self._cache.clock() < created(node) + self._cache.options.node_wait_s
-            waits_s = [created(node) - submitted for submitted in own or (of_pending if is_new else ())]
-            if any(0 < each < self._cache.options.node_wait_s for each in waits_s):
-                self._expected_at[node.name] = frozenset([True, False])  # it came in a job's first attempt
             self.node_changed(node)
 
     def node_changed(self, node: Node) -> None:
         """Record whether a node is booting or leaving, and whether it was bought. Call it only while `is_on`."""
-        self.leaving.pop(node.name, None)
+        self._forget(node)
         if is_leaving(node):
             self.leaving[node.name] = node
-        self._bought.pop(node.name, None)
         if self._is_bought(node):
             self._bought[node.name] = node
-        if (ready := unready_condition(node.obj)) is not None and ready.status == "False":  # a dead node has Unknown
-            self._booting[node.name] = created(node)
-        elif self._booting.pop(node.name, None) is not None and ready is None:
-            self._active_at = self._cache.clock()
+        if node.name not in self.simulated and (_is_unready(node) or _awaits_gpus(node)):
+            self._unfinished[node.name] = node
 
     def _is_bought(self, node: Node) -> bool:
-        """The Cluster Autoscaler labels no nodes, so those count that came while such nodes were awaited."""
+        """The Cluster Autoscaler labels no nodes, but most clouds name them after their group."""
         if keys.KARPENTER_POOL in node.labels:
             return node.labels[keys.KARPENTER_POOL] in self.found.labels.get(keys.KARPENTER_POOL, ())
-        if keys.CLUSTER_AUTOSCALER not in self.found.names:
-            return False
-        if any(taint.key == _IDLE_TAINT for taint in node.obj.spec.taints):
-            self._expected_at[node.name] = frozenset([True, False])
-        has_gpus = any(is_gpu(name) for name in node.obj.status.allocatable)
-        return has_gpus in self._expected_at.setdefault(node.name, self.expected)
+        stems = node.labels.get(_EKS_GROUP, ""), node.name.rpartition("-")[0], node.name[:-6]
+        groups = [self._stems[stem] for stem in stems if stem in self._stems]
+        self._is_seen.update(dict.fromkeys(groups, True))
+        return bool(groups) or node.name in self.simulated
 
     def node_gone(self, node: Node) -> None:
         if node.name in self._bought and keys.KARPENTER_POOL in node.labels:
             self.last_removed[node.labels[keys.KARPENTER_POOL]] = node
-        for by_name in self.leaving, self._bought, self._expected_at, self._booting:
+        self._forget(node)
+
+    def _forget(self, node: Node) -> None:
+        for by_name in self.leaving, self._bought, self._unfinished:
             by_name.pop(node.name, None)
 
-    def is_growing(self) -> bool:
-        """Return whether some node may be on its way."""
-        return self._cache.clock() < self._active_at + _QUIET_S or any(map(self.is_booting, self._booting))
+    def unfinished_nodes(self) -> list[Node]:
+        """Return the new nodes that are not ready, or whose GPUs may yet appear."""
+        oldest = self._cache.clock() - self._cache.options.node_wait_s
+        self._unfinished = {name: node for name, node in self._unfinished.items() if created(node) > oldest}
+        return [node for name, node in self._unfinished.items() if name not in self.leaving]
+
+    def growing_pools(self) -> set[str]:
+        """Return the names of the node groups and NodePools whose ordered nodes are not all usable yet."""
+        coming, state = Counter(self.found.claims), self._cache.cluster_state
+        if coming:
+            column = state.label(keys.KARPENTER_POOL)
+            counts = np.bincount(column.ids[: state.nodes.n][state.nodes.alive[: state.nodes.n]]).tolist()
+            coming.subtract({value or "": count for value, count in zip(column.values, counts, strict=False)})
+            coming.update([node.labels.get(keys.KARPENTER_POOL, "") for node in self.leaving.values()])
+        new = {node.labels.get(keys.KARPENTER_POOL, "") for node in self.unfinished_nodes()}
+        return {name for name in self.found.claims if coming[name] > 0 or name in new}.union(self.found.growing)
 
     def is_booting(self, name: str) -> bool:
         """Return whether a node is new and not ready yet."""
-        return self._cache.clock() < self._booting.get(name, -inf) + self._cache.options.node_wait_s
+        node, oldest = self._unfinished.get(name), self._cache.clock() - self._cache.options.node_wait_s
+        return node is not None and created(node) > oldest and _is_unready(node)
 
-    def pools_booting_since(self, at: float) -> set[str | None]:
-        """Return the NodePools of the nodes that have been created since a unix time, and are not ready yet."""
-        nodes = self._cache.cluster_state.nodes_by_name
-        return {nodes[name].labels.get(keys.KARPENTER_POOL) for name, since in self._booting.items() if since >= at}
+    def ignores(self, task: Task) -> bool:
+        """Return whether the autoscaler buys no node for a pod, and removes its node as if that were empty."""
+        return self.found.names == (keys.CLUSTER_AUTOSCALER,) and (task.pod.spec.priority or 0) < LOWEST_PRIORITY
+
+    def rows_with_ignored_pods(self) -> list[int]:
+        state = self._cache.cluster_state
+        if self._ignored[0] != state.changes:
+            has_class = any(each.value < LOWEST_PRIORITY for each in state.priority_classes.values())
+            jobs = [job for job in state.jobs.values() if job.priority < LOWEST_PRIORITY] if has_class else []
+            rows = {task.node.row for job in jobs for task in job.tasks.values() if task.node and self.ignores(task)}
+            self._ignored = state.changes, sorted(rows)
+        return self._ignored[1]
 
     def may_remove(self, node: Node) -> bool:
         """Return whether a node is not that of a fixed pool."""
-        return node.name in self._bought or not self.found.names
+        return node.name in self._bought or self._is_blind
 
     def adds_nodes_for(self, task: Task) -> bool:
         """Return whether a pod's main resource, and one of its GPU types, is not that of a fixed pool."""

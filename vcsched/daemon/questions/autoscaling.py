@@ -7,8 +7,9 @@ from typing import TYPE_CHECKING
 from vcsched.autoscaling.arrivals import LOSES_NODE
 from vcsched.autoscaling.competing_requests import compete
 from vcsched.autoscaling.node_pools import Obstacle, ceilings_of, obstacle_of
-from vcsched.cache.autoscaling.autoscaler import removal_warning
+from vcsched.cache.autoscaling.autoscaler import LOWEST_PRIORITY, removal_warning
 from vcsched.cache.writes.nominations import nominated_node_name
+from vcsched.model.scale_up import Phase
 from vcsched.model.status import EVICTABLE
 
 if TYPE_CHECKING:
@@ -17,6 +18,10 @@ if TYPE_CHECKING:
     from vcsched.scheduler import Scheduler
 
 MOST_VALUES = 10
+IGNORED = (
+    f"its priority is below {LOWEST_PRIORITY}, so by default the Cluster Autoscaler buys no node for it, and removes "
+    "nodes on which only such pods run"
+)
 CONTESTED = "the pool has too few nodes for all jobs, so a job that could evict this one may get them first"
 
 
@@ -24,6 +29,8 @@ def scaling_warnings(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> l
     """Return which of a job's nodes are leaving, and what keeps it from new ones."""
     names = {task.node_name for task in job.tasks.values() if task.status in EVICTABLE and not task.is_placeholder}
     found = [removal_warning(name) for name in sorted(names.intersection(cache.autoscaler.leaving))]
+    if cache.autoscaler.is_on and any(map(cache.autoscaler.ignores, job.tasks.values())):
+        found.append(IGNORED)
     state = job.scale_up
     if (obstacle := beyond_pools(cache, scheduler, job)) is not None:
         found.append(obstacle.sentence)
@@ -41,7 +48,7 @@ def is_contested(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> bool:
         return False
     return any(
         (other.queue is not job.queue or other.priority > job.priority)
-        and (state.awaits_spare or (state.awaits and own.has_pending_refusal))
+        and (state.awaits and (state.refusal or own.refusal))
         and compete(state.task, own.task)
         for other in cache.cluster_state.pending_jobs().values()
         if (state := other.scale_up) is not None and state.has_pool
@@ -68,7 +75,7 @@ def awaits_autoscaler(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> 
     """Return whether a job's start turns on nodes that are coming or going now, which no simulation foresees."""
     if (state := job.scale_up) is None:
         return False
-    if state.awaits or state.may_inherit or state.expects_some:
+    if state.awaits and state.phase is not Phase.REFUSED:
         return True
     causes = scheduler.diagnoser.diagnose(job, is_brief=True).causes if cache.autoscaler.leaving else ()
     return any(cause.facts.get("purpose") == LOSES_NODE for cause in causes)
@@ -78,7 +85,9 @@ def awaits_boot(job: Job) -> bool:
     """Return whether a job waits for the nodes of another one. If a simulation starts it at once, then only because
     nodes take no time to boot there."""
     state = job.scale_up
-    return state is not None and state.awaits_spare and not any(map(nominated_node_name, job.pending.values()))
+    return (
+        state is not None and state.phase is Phase.REFUSED and not any(map(nominated_node_name, job.pending.values()))
+    )
 
 
 def is_short_of_nodes(cache: SchedulerCache, job: Job) -> bool:

@@ -100,7 +100,9 @@ class SimulatedAutoscaler:
         self._added: dict[tuple[str, str], float] = {}  # in this session, by pool and resource
         self.objects: list[Object] = []
         self.has_bought = self._has_news = False
-        self._refused = {state for _, state, _ in self._pending() if state.cause}  # by the real autoscaler
+        self._refused = {
+            state for _, state, _ in self._pending() if state.cause or state.refusal
+        }  # by the real autoscaler
         self._at_limits: dict[ScaleUp, _Order] = {}
         self._rooms = Rooms()
         self._turns: Counter[Hashable] = Counter()  # by attempt
@@ -108,9 +110,8 @@ class SimulatedAutoscaler:
         for _, state, task in self._pending():
             if state.headroom is not None:
                 pool = task.form, dearest_resource(task)
-                has_limits = any(each.limits for each in pools_for(cache, task))  # those correct an overestimate
-                slots = state.headroom + (state.unseen_slots() if has_limits else 0.0)
-                self._headroom[pool] = max(self._headroom.get(pool, 0.0), slots * task.request.get(pool[1]))
+                amount = state.headroom * task.request.get(pool[1])
+                self._headroom[pool] = max(self._headroom.get(pool, 0.0), amount)
 
     def is_busy(self) -> bool:
         """Return whether another session must follow at the same moment."""
@@ -142,7 +143,7 @@ class SimulatedAutoscaler:
         self._turns[_attempt(job, state)] += 1
         shortfall = Shortfall(ssn, job)
         main, room = shortfall.task, self._rooms.of(ssn, job, shortfall.task, state.label)
-        fitting = state.fitting if state.is_confirmed else int(room.free.get(state.domain, 0.0))
+        fitting = state.fitting if state.is_ordered else int(room.free.get(state.domain, 0.0))
         lacking = [task for task in shortfall.needed if task.request is main.request][fitting:]
 
         def order_of(task: Task) -> _Order:
@@ -154,8 +155,11 @@ class SimulatedAutoscaler:
             for task in lacking + [task for task in shortfall.needed if task.request is not main.request]:
                 orders.setdefault(order_of(task), []).append(task)
         else:
-            state.fail("no nodes are expected", ssn.steady, was_refused=True)
-            state.peaks = {}
+            more = self._headroom.get((main.form, name := dearest_resource(main)), 0.0) / (
+                main.request.get(name) or 1.0
+            )
+            state.sizes[state.domain], state.refusal = room.capacity.get(state.domain, 0.0) + more, "no"
+            state.fail("no nodes are expected", ssn.steady)
             if not self._has_room(ssn, order_of(main), main):
                 self._at_limits[state] = order_of(main)
             self._tell(ssn, job)
@@ -169,7 +173,7 @@ class SimulatedAutoscaler:
         """Return whether nodes can be expected, and count those that have not been ordered yet against a full pool."""
         if lacking and not self._has_room(ssn, order, task):
             return False
-        if state.is_confirmed or any(offer.pool not in self._pools for offer in self._offers_for(ssn, order, task)):
+        if state.is_ordered or any(offer.pool not in self._pools for offer in self._offers_for(ssn, order, task)):
             return True
         resource, labels = dearest_resource(task), order.labels()
         amount = len(lacking) * task.request.get(resource)
@@ -231,6 +235,7 @@ class SimulatedAutoscaler:
                 objects = copies_of(offer.like, count, prefix)
                 labels = {key: value for key, value in offer.labels.items() if key == order.label}
             for obj in objects:
+                ssn.cache.autoscaler.simulated.add(obj.metadata.name)
                 meta = replace(obj.metadata, labels=obj.metadata.labels | labels, creation_timestamp=now)
                 self.objects.append(replace(obj, metadata=meta) if isinstance(obj, Node) else obj)
 
@@ -242,7 +247,7 @@ def _may_fit_smaller_nodes(pool: NodePool, task: Task) -> bool:
 
 
 def _attempt(job: Job, state: ScaleUp) -> Hashable:
-    return state, state.since, readiness.ready(job.counts)
+    return state, state.deadline, readiness.ready(job.counts)
 
 
 def _node_for(task: Task, name: str) -> Object:

@@ -38,7 +38,12 @@ from vcsched.kube.watch.workloads import HEAD_START_S
 _NODE_POOLS = Resource("karpenter.sh", "v1", "nodepools", False, "NodePool")
 _EVENTS = Resource("", "v1", "events", True, "Event")
 WATCHED = _NODE_POOLS, KINDS[ConfigMap], _EVENTS
-_MAX_SIZE = re.compile(r"maxSize[:=] ?(\d+)")  # the status is YAML since 1.30, and free text before
+_SOURCES = {KARPENTER: (KARPENTER, "eks-auto-mode/compute"), CLUSTER_AUTOSCALER: (CLUSTER_AUTOSCALER,)}  # of events
+# The status is YAML since 1.30, and free text before.
+_GROUP = re.compile(r"^(?:- |(?= +Name:))", re.MULTILINE)
+_NAME = re.compile(r"^ *[Nn]ame: +\"?([^\s\"]+)", re.MULTILINE)
+_NUMBER = re.compile(r"\b(minSize|maxSize|ready)[:=] ?(\d+)")
+_ORDERED_IN = re.compile(r"\{(\S+) \d+->|nodeclaim/(\S+)-\w+$")
 _REFUSALS = (REASON_FAILED_SCHEDULING, "NotTriggerScaleUp")
 _NEW_CLAIM = re.compile(r"nodeclaim/[^\s,]+$")  # a node that exists is named after its claim
 _MOST_CAUSES, _LONGEST_CAUSE = 3, 200
@@ -60,8 +65,13 @@ class _PoolSpec(Wire, frozen=True, kw_only=True):
     template: _NodeTemplate = part(_NodeTemplate)
 
 
+class _PoolStatus(Wire, frozen=True, kw_only=True):
+    resources: Quantities = {}
+
+
 class _NodePool(Object, frozen=True, kw_only=True):
     spec: _PoolSpec = part(_PoolSpec)
+    status: _PoolStatus = part(_PoolStatus)
 
 
 class _Event(Object, frozen=True, kw_only=True):
@@ -131,7 +141,8 @@ class AutoscalerWatches:
     def _follow_events(self, names: tuple[str, ...]) -> None:
         for name in sorted(set(names) - self._followed):
             self._followed.add(name)
-            self._watch(_Event, _EVENTS, self._take_event, f"involvedObject.kind=Pod,source={name}")
+            for source in _SOURCES[name]:
+                self._watch(_Event, _EVENTS, self._take_event, f"involvedObject.kind=Pod,source={source}")
 
     def _take_event(self, message: Inbound) -> None:
         if not isinstance(message, Upsert) or (event := message.obj).last_timestamp is None:
@@ -140,7 +151,8 @@ class AutoscalerWatches:
         is_purchase = is_new_claim or event.reason == "TriggeredScaleUp"
         if is_purchase or event.reason in _REFUSALS:
             pod, at = (event.metadata.namespace, event.involved_object.uid), event.last_timestamp.timestamp()
-            self._put(ScaleUpAnswer(pod, at, is_purchase, _gist(event.message)))
+            pools = tuple(group or pool for group, pool in _ORDERED_IN.findall(event.message))
+            self._put(ScaleUpAnswer(pod, at, is_purchase, _gist(event.message), pools))
 
 
 def _gist(message: str) -> str:
@@ -157,19 +169,40 @@ def _mismatches(cause: str) -> list[bool]:
 def _summary(objects: list[Object]) -> Autoscalers:
     names: set[str] = set()
     pools: list[NodePool] = []
+    claims: dict[str, int] = {}
+    groups: dict[str, int] = {}
+    growing: list[str] = []
     for obj in objects:
         if isinstance(obj, ConfigMap):
             names.add(CLUSTER_AUTOSCALER)
-            if sizes := _MAX_SIZE.findall(obj.data.get("status", "")):  # it has none while it starts
-                pools.append(NodePool(version=" ".join(sorted(sizes))))
+            maxima = []
+            for name, text in _node_groups(obj.data.get("status", "")):  # it has none while it starts
+                numbers = {key: int(value) for key, value in reversed(_NUMBER.findall(text))}
+                maxima.append(str(numbers.get("maxSize", 0)))
+                if numbers.get("maxSize", 0) > numbers.get("minSize", 0):
+                    groups[name] = numbers.get("ready", 0)
+                growing += [name] * ("InProgress" in text)
+            pools += [NodePool(version=" ".join(sorted(maxima)))] * bool(maxima)
         elif isinstance(obj, _NodePool) and obj.spec.replicas is None:
             names.add(KARPENTER)
+            claims[obj.metadata.name] = _count(str(obj.status.resources.get("nodes", 0)))
             taints = obj.spec.template.spec.taints
             pools.append(NodePool(obj.metadata.name, str(obj.spec), _labels_of(obj), obj.spec.limits, taints))
     labels: dict[str, list[str]] = {}
     for each in pools:
         labels |= {key: sorted({*values, *labels.get(key, ())}) for key, values in each.labels.items() if values}
-    return Autoscalers(tuple(sorted(names)), tuple(pools), labels)
+    return Autoscalers(tuple(sorted(names)), tuple(pools), labels, claims, groups, tuple(growing))
+
+
+def _node_groups(status: str) -> list[tuple[str, str]]:
+    """Return the name and the text of each node group in the Cluster Autoscaler's status."""
+    return [(name[1], text) for text in _GROUP.split(status)[1:] if (name := _NAME.search(text))]
+
+
+def _count(quantity: str) -> int:
+    """Read a number of nodes. Kubernetes writes 2000 as 2k."""
+    digits = quantity.replace("k", "000")
+    return int(digits) if digits.isdecimal() else 0
 
 
 def _labels_of(pool: _NodePool) -> dict[str, list[str]]:

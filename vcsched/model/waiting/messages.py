@@ -299,7 +299,7 @@ NEEDS_OTHER_NODES: Final = Message("", "it also needs new nodes, because at pres
 SPARE_NODES: Final = Message(
     "", "it evicts nobody yet, because nodes that it could use may still come for another job", ""
 )
-SOME_ORDERED: Final = Message("", "some nodes were ordered for it, and the queues' shares grow when they are ready", "")
+PARTLY_REFUSED: Final = Message("", "they may be too few: {refusal}", "")
 TYPES_BARRED: Final = Message("", "a queue's capability limits it on {types}, so it asks for other GPU types", "")
 RECLAIM_OFF: Final = Message("", "reclaim is off, so it waits for their pods to end", "")
 PAUSED: Final = Message("", "{cause}, so it is tried again in {wait}", "")

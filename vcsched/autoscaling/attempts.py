@@ -1,0 +1,139 @@
+"""Leads an attempt to get nodes through its phases, and through the pause after it.
+
+A job asks, and a gang holds its nodes, while a pool that suits it is growing, and a little longer. Then it lets go, so
+that the autoscaler removes the nodes which it cannot use.
+"""
+
+from __future__ import annotations
+
+import logging
+from math import floor, inf
+from typing import TYPE_CHECKING, Final
+
+from vcsched.kube.printable import printable
+from vcsched.model import readiness
+from vcsched.model.scale_up import BACK_OFF, DAY_S, Phase
+from vcsched.model.waiting.words import wait_text
+
+if TYPE_CHECKING:
+    from vcsched.autoscaling.room import Room
+    from vcsched.autoscaling.shortfall import Shortfall
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.scale_up import ScaleUp
+
+log = logging.getLogger(__name__)
+
+ANSWER_S: Final = 90.0
+"""How long an autoscaler may take to order nodes. The Cluster Autoscaler takes 40 s for a pod with GPUs."""
+SETTLE_S: Final = 15.0
+"""The same after a refusal. Its events and its status come in any order, and a loop of it takes 10 s."""
+
+
+def begin(ssn: Session, job: Job, state: ScaleUp) -> None:
+    """Begin an attempt."""
+    if not state.asks:  # an autoscaler does not repeat what it has told a previous leader
+        state.answered_at = max(state.answered_at, floor(ssn.now) - (1.0 if state.cause else BACK_OFF.first_s))
+    state.enter(Phase.ASKING)
+    state.asked_at = state.active_at = float(floor(ssn.now))
+    state.deadline, state.running = ssn.steady + ssn.cache.options.node_wait_s, readiness.holding(job.counts)
+    state.refusal, state.is_ordered, state.fitting, state.has_given_way = "", False, 0, False
+
+
+def observe(ssn: Session, job: Job, state: ScaleUp, room: Room | None, *, is_growing: bool) -> None:
+    """Take in the nodes, and have the job judged if they are news to its attempt. Only a gang needs its `room`."""
+    if is_growing != (state.active_at == inf):
+        state.active_at, state.due = inf if is_growing else ssn.now, 0.0
+    if room is not None and room.newest >= state.asked_at and state.enter(Phase.ORDERED):
+        state.due = 0.0  # not every order has an event
+        ssn.reconsider(job)
+    if state.label and not state.domain:
+        state.due = 0.0  # its first node may have shown a domain
+
+
+def follow(ssn: Session, job: Job, state: ScaleUp, shortfall: Shortfall, room: Room) -> None:
+    """Move an open attempt to its next phase, if any, and set when it is due again.
+
+    Once no nodes are on their way, a refusal ends the attempt. So does silence after a gang's order has arrived. Any
+    other job waits for an answer, unless none may come: its pool is fixed, or its pods seem to fit nodes that are held.
+    """
+    autoscaler, wait_s = ssn.cache.autoscaler, ssn.cache.options.node_wait_s
+    is_growing = state.active_at == inf
+    if state.refusal and is_growing and not state.cause:
+        state.enter(Phase.REFUSED)
+    if state.has_started and (running := readiness.holding(job.counts)) > state.running:
+        state.running, state.deadline = running, ssn.steady + wait_s
+    late = f"its nodes were not ready within {wait_text(wait_s)}"
+    if ssn.steady >= state.deadline and is_growing and not shortfall.has_choice and state.enter(Phase.OVERDUE):
+        state.cause, state.deadline = late, ssn.steady + wait_s  # the autoscaler may be about to try another pool
+    expects_answer = autoscaler.adds_nodes_for(shortfall.task) and room.free.get(state.domain, 0.0) < state.pods
+    has_arrived = (
+        state.is_ordered and bool(autoscaler.found.pools) and (len(shortfall.needed) > 1 or not expects_answer)
+    )
+    patience_s = SETTLE_S if state.refusal else ANSWER_S if has_arrived else inf
+    quiet_at = ssn.steady + state.active_at - ssn.now
+    state.due = min(state.deadline, quiet_at + patience_s)
+    if shortfall.can_request and job in autoscaler.request_pods.failures:
+        let_go(ssn, job, state, room, autoscaler.request_pods.failures[job])
+    elif ssn.steady >= state.due:
+        cause = state.refusal or "the autoscaler has ordered no further node"
+        state.answered_at = max(state.answered_at, floor(ssn.now) - 1.0)
+        let_go(ssn, job, state, room, late if ssn.steady >= state.deadline else cause, shortfall.has_choice)
+    elif state.awaits and not (state.is_ordered or expects_answer) and ssn.steady >= quiet_at + ANSWER_S:
+        state.cause = "the autoscaler has ordered no node"  # it may evict, and keeps asking
+    if state.awaits:  # a node that arrives may be held for another job
+        is_recent = not is_growing and ssn.steady < quiet_at + ANSWER_S
+        state.due = min(state.due, (quiet_at if is_recent else ssn.steady) + ANSWER_S)
+
+
+def let_go(ssn: Session, job: Job, state: ScaleUp, room: Room, cause: str, has_choice: bool = False) -> None:
+    """Record what an attempt has shown and cost. Then ask for another domain if there is a choice, or else pause."""
+    if not state.is_ordered or room.free.get(state.domain, 0.0) < state.pods:  # otherwise size is not what it lacks
+        state.sizes[state.domain] = room.capacity.get(state.domain, 0.0)
+    of_others = [hold.rows for hold in ssn.cache.withheld.table().holds if hold.job is not job]
+    if room.empty_rows().difference(*of_others):
+        state.wasteful.add(state.failures)
+    if has_choice and state.domain:
+        sizes = state.sizes | {state.domain: state.sizes.get(state.domain, 0.0)}
+        state.cause = cause if ssn.steady >= state.deadline else state.cause
+        state.enter(Phase.IDLE)
+        begin(ssn, job, state)
+        state.sizes, state.domain, state.due = sizes, "", 0.0
+        return
+    if not state.cause or state.is_ordered:
+        log.info("job %s has not got its nodes: %s", job.key, printable(cause))
+    state.fail(cause, ssn.steady)
+    follow_pause(ssn, job, state, room)
+
+
+def follow_pause(ssn: Session, job: Job, state: ScaleUp, room: Room) -> bool:
+    """Keep a failed attempt up to date, and return whether its cause may be gone. That is so if the job would fit a
+    domain that grew back to the size that it had. A job at its capability would never ask again, because none is held
+    for it after a failure, so for such a job it is also assumed after a day."""
+    state.has_pool = state.has_pool or room.has_pool
+    would_fit = max(room.capacity.values(), default=0.0) >= state.pods
+    state.has_new_nodes = room.newest >= state.asked_at and state.is_ordered and would_fit and _is_recent(ssn, state)
+    if state.has_new_nodes and job.deferral is not None and (at := job.deferral.latest or 0.0) > ssn.now:
+        state.end_pause(ssn.steady + at - ssn.now)  # with these nodes it may evict then
+    for domain, size in state.sizes.items():
+        state.sizes[domain] = size = max(size, room.capacity.get(domain, 0.0))
+        if size - room.used(domain) >= state.pods > room.free.get(domain, 0.0):
+            state.domain = domain
+            return True
+    if state.refusal and (size := sum(state.sizes.values())):
+        state.headroom = max(0.0, size - sum(room.capacity.values()))
+    return (state.is_capped or state.is_denied) and state.has_pool and ssn.now > state.asked_at + DAY_S
+
+
+def keeps_reserved_nodes(ssn: Session, job: Job, state: ScaleUp, room: Room) -> bool:
+    """Return whether a job with a reservation may keep asking, and so keep empty nodes that no other job wants. It may
+    if its known start is within `node_wait_s`. If the reservation would end without the empty nodes, the job may ask
+    for `node_wait_s` after its last attempt began, and indefinitely once it is a day old."""
+    if room.used("") < state.pods and (_is_recent(ssn, state) or ssn.now > job.created + DAY_S):
+        return True
+    soon = ssn.now + ssn.cache.options.node_wait_s
+    return job.reserved is not None and job.reserved.at <= soon and not job.reserved_by_guess
+
+
+def _is_recent(ssn: Session, state: ScaleUp) -> bool:
+    return ssn.now < state.asked_at + ssn.cache.options.node_wait_s

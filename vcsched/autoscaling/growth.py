@@ -1,0 +1,101 @@
+"""Tells whether nodes are on their way for a pod, and what the autoscaler's events add to that.
+
+The autoscaler's status says which pools grow. Events are rate-limited, and name other pods in each loop, so they are
+never counted. One says that a job has been heard, which pool was chosen for it, or why it is refused.
+"""
+
+from __future__ import annotations
+
+import re
+from math import inf
+from typing import TYPE_CHECKING, Final
+
+from vcsched.autoscaling.competing_requests import compete, could_use
+from vcsched.autoscaling.node_pools import pools_for
+from vcsched.kube.keys import KARPENTER_MISMATCHES
+from vcsched.model.waiting import codes
+from vcsched.queues.demand import dearest_resource
+
+if TYPE_CHECKING:
+    from vcsched.autoscaling.shortfall import Shortfall
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.kube.link import NodePool
+    from vcsched.model.form import Form
+    from vcsched.model.job import Job
+    from vcsched.model.scale_up import ScaleUp
+    from vcsched.model.task import Task
+
+_AT_LIMIT: Final = codes.as_reason(codes.LIMIT)
+_POOL: Final = re.compile(r"NodePool=([\w.-]+)")
+_QUIET_S: Final = 300.0  # without a status, an order counts as growth for so long
+
+
+class Growth:
+    """Knows the pools that are growing, and the pods for which they grow. A node group states no labels, so it is known
+    to suit only pods like those."""
+
+    def __init__(self) -> None:
+        self._pools: set[str] = set()
+        self._buyers: dict[str, dict[Form, Task]] = {}  # by pool
+        self._suits: dict[tuple[Form, bool], bool] = {}  # until `update` or a new buyer
+        self._ordered_at = -inf
+
+    def update(self, cache: SchedulerCache) -> None:
+        """Read which pools are growing. An autoscaler without a status has one pool, whose name is empty."""
+        pools, autoscaler = cache.autoscaler.growing_pools(), cache.autoscaler
+        has_order = cache.clock() < self._ordered_at + _QUIET_S
+        if not autoscaler.found.pools and (has_order or autoscaler.unfinished_nodes()):
+            pools = {""}
+        for name in (self._pools if has_order else set(self._buyers)) - pools:  # an order may precede its status
+            self._buyers.pop(name, None)
+        self._pools, self._suits = pools, {}
+
+    def suits(self, cache: SchedulerCache, task: Task, *, is_refused: bool) -> bool:
+        """Return whether a growing pool suits a pod. A group with unknown buyers does, unless the pod is refused."""
+        if (key := (task.form, is_refused)) not in self._suits:
+            unknown = set() if is_refused else set(cache.autoscaler.found.groups).difference(self._buyers)
+            names = unknown.union([pool.name for pool in pools_for(cache, task)]) if self._pools else set()
+            self._suits[key] = any(
+                name in names or any(compete(task, buyer) for buyer in self._buyers.get(name, {}).values())
+                for name in self._pools
+            )
+        return self._suits[key]
+
+    def read_answers(self, cache: SchedulerCache, job: Job, state: ScaleUp, shortfall: Shortfall) -> bool:
+        """Take the new events about a job's pods into its `state`, and return whether its main nodes were ordered."""
+        autoscaler, main = cache.autoscaler, shortfall.task
+        pods = {pod: task for pod, task in autoscaler.request_pods.of(job).items() if task.node is None}
+        if not shortfall.is_steered:
+            pods |= {(task.namespace, task.uid): task for task in job.pending.values() if _asks(task)}
+        has_order, ordered_at, refused_at = False, -inf, inf
+        refused: tuple[str, Task] | None = None
+        for pod, task in pods.items():
+            if (answer := autoscaler.answers.get(pod)) is None or answer.at <= state.answered_at:
+                continue
+            if not answer.is_purchase:
+                refused, refused_at = refused or (answer.text, task), min(refused_at, answer.at)
+                continue
+            has_order = has_order or dearest_resource(task) == dearest_resource(main)
+            ordered_at = max(ordered_at, answer.at)
+            for name in answer.pools:
+                if name in autoscaler.found.groups or name in autoscaler.found.claims:
+                    self._buyers.setdefault(name, {})[main.form], self._suits = main, {}
+        self._ordered_at = max(self._ordered_at, ordered_at)
+        if state.is_open:
+            state.active_at = max(state.active_at, ordered_at, refused_at if refused else -inf)
+            state.refusal = _relevant(*refused, autoscaler.found.pools, state.has_pool or has_order) if refused else ""
+        return has_order
+
+
+def _relevant(text: str, task: Task, pools: tuple[NodePool, ...], has_pool: bool) -> str:
+    """Return the refusal `text` without the parts about NodePools that the pod cannot use; Karpenter names every full
+    pool. If some pool is known to suit the pod, also drop the mismatch messages, which concern other pools."""
+    others = {pool.name for pool in pools if not could_use(task, pool.labels)}
+    causes = [cause for cause in text.split("; ") if others.isdisjoint(_POOL.findall(cause))]
+    for mismatch in KARPENTER_MISMATCHES if has_pool else ():
+        causes = [cause for cause in causes if not cause.startswith(mismatch)] or causes
+    return f'the autoscaler says "{"; ".join(causes) or text}"'
+
+
+def _asks(task: Task) -> bool:
+    return not (task.is_placeholder or task.gated) and (task.marked is None or task.marked.reason != _AT_LIMIT)

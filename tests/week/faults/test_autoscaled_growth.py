@@ -20,8 +20,9 @@ CLUSTER_AUTOSCALER = pytest.mark.parametrize("cluster_with", ["cluster-autoscale
 def test_a_gang_still_asks_when_the_autoscaler_turns_to_another_group(cluster_with, is_reported, within_s):
     cluster = cluster_with(Pool("dry", 8), Pool("wet", 8, cpu=64, zones=("b",)))
     cluster.cloud.sold_out, cluster.cloud.reports_stock_outs = {"a"}, is_reported
+    cluster.autoscaler.new_pod_delay_s = 2 * MINUTE  # its own 15 minutes begin with its order
 
-    assert cluster.starts(cluster.submit("train", "a", size=4, gpus=8), within_s)
+    assert cluster.starts(cluster.submit("train", "a", size=4, gpus=8), 2 * MINUTE + within_s)
 
 
 @CLUSTER_AUTOSCALER

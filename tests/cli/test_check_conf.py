@@ -150,23 +150,3 @@ def test_an_argument_that_the_reference_reads_and_we_do_not_is_said() -> None:
     done = click.testing.CliRunner().invoke(check_conf, ["-"], input=text)
 
     assert "DynamicResourceAllocationEnable has no effect: the feature gate" in done.output
-
-
-@pytest.mark.parametrize(
-    ("text", "status"),
-    [
-        ("tiers: [{plugins: [{name: gang, enablePreemtable: false}]}]", 1),
-        ("tiers: [{plugins: [{name: gang, arguments: {gang.wieght: 2}}]}]", 1),
-        ("tiers: [{plugins: [{name: gang, arguments: {gang.weight: -1}}]}]", 1),
-        ("configurations: [{name: preempt, arguments: {wholeGang: true}}]", 1),
-        ("configurations: [{name: prempt}]", 1),
-        ("compatibility: {profil: reference}", 1),
-        ("tiers: [{plugins: [{name: gang, enablePreemptable: false}]}]", 0),
-    ],
-)
-def test_strict_fails_on_what_would_be_ignored_and_not_on_advice(plugins: Path, text: str, status: int) -> None:
-    def exit_code(*flags: str) -> int:
-        words = ["-", f"--plugins-dir={plugins}", *flags]
-        return click.testing.CliRunner().invoke(check_conf, words, input=f"actions: preempt\n{text}\n").exit_code
-
-    assert (exit_code(), exit_code("--strict")) == (0, status)

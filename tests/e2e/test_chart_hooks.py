@@ -99,25 +99,36 @@ def succeeds(helm):
     assert helm.returncode == 0, said
 
 
-@pytest.mark.parametrize(
-    ("right", "wrong", "said"),
-    [("binpack", "binpak", "unknown plugin"), ("enablePreemptable", "enablePreemtable", "plugin gang:")],
-)
-def test_an_upgrade_with_a_misspelt_name_fails_names_it_and_changes_nothing(release, tmp_path, right, wrong, said):
+def test_an_upgrade_with_a_misspelt_plugin_fails_names_it_and_changes_nothing(release, tmp_path):
     alone = {"controller_enable": False, "crds_enable": False}
-    succeeds(release.helm("uninstall", NAME, "--ignore-not-found"))
     succeeds(release.apply(**alone))
 
-    helm = release.apply(**alone, scheduler_config_override=CONFIGURATION.replace(right, wrong))
+    helm = release.apply(**alone, scheduler_config_override=CONFIGURATION.replace("binpack", "binpak"))
     release.pass_image_check("scheduler", helm)
     pod = release.hook("check-conf", helm)
     (tmp_path / "conf").write_text(pod["metadata"]["annotations"]["volcano-scheduler.conf"])
     release.run(pod, [*pod["spec"]["containers"][0]["command"][:-1], tmp_path / "conf"])
 
-    assert re.search(rf"{said} \W+{wrong}", helm.communicate()[0])
+    assert re.search(r"unknown plugin \W+binpak", helm.communicate()[0])
     assert helm.returncode == 1
     in_force = release.plane.request("GET", f"/api/v1/namespaces/{NAME}/configmaps/{NAME}-scheduler-configmap")
-    assert wrong not in json.dumps(in_force)
+    assert "binpak" not in json.dumps(in_force)
+
+
+def test_an_upgrade_with_a_misspelt_switch_names_it_and_goes_on(release, tmp_path):
+    alone = {"controller_enable": False, "crds_enable": False}
+    succeeds(release.helm("uninstall", NAME, "--ignore-not-found"))
+    succeeds(release.apply(**alone))
+
+    misspelt = CONFIGURATION.replace("enablePreemptable", "enablePreemtable")
+    helm = release.apply(**alone, scheduler_config_override=misspelt)
+    release.pass_image_check("scheduler", helm)
+    pod = release.hook("check-conf", helm)
+    (tmp_path / "conf").write_text(pod["metadata"]["annotations"]["volcano-scheduler.conf"])
+    release.run(pod, [*pod["spec"]["containers"][0]["command"][:-1], tmp_path / "conf"])
+
+    assert "enablePreemtable" in helm.communicate()[0]
+    assert helm.returncode == 0
 
 
 def test_the_webhook_is_required_only_once_it_is_served_and_goes_with_the_release(release):

@@ -32,8 +32,7 @@ _COLOURS = {"error": "red", "warning": "yellow"}
 @click.argument("file", type=ConfigurationFile())
 @OUTPUT
 @click.option("--plugins-dir", default="", help="Directory of custom plugins, as for the scheduler.")
-@click.option("--strict", is_flag=True, help="A key or value that the scheduler would ignore is an error.")
-def check_conf(file: IO[bytes], output: str, plugins_dir: str, strict: bool = False) -> None:
+def check_conf(file: IO[bytes], output: str, plugins_dir: str) -> None:
     """Check a scheduler configuration and report errors with their positions.
 
     FILE is a scheduler.conf, a ConfigMap, chart values or a HelmRelease with one, or `shipped`.
@@ -55,9 +54,6 @@ def check_conf(file: IO[bytes], output: str, plugins_dir: str, strict: bool = Fa
     except UnicodeDecodeError as error:
         raise click.ClickException(f"{name} is not UTF-8 text: {error}") from None
     report = check(text, registry)
-    if strict:
-        findings = (each._replace(severity="error") if each.ignored else each for each in report.findings)
-        report = Report(tuple(findings), report.configuration)
     if output in ("table", "wide"):
         _print_table(name, report)
         if output == "wide" and report.is_good:

@@ -61,7 +61,7 @@ def _unknown_names(
         if actions is not None and name not in actions:
             place = conf.places.get("configurations", (1, 1))
             hint = did_you_mean(name, actions)
-            yield Finding(*place, "warning", f'configurations: no action is called "{name}"{hint}', ignored=True)
+            yield Finding(*place, "warning", f'configurations: no action is called "{name}"{hint}')
 
 
 def _listed_twice(conf: Configuration) -> Iterator[Finding]:
@@ -163,4 +163,4 @@ def _action_arguments(conf: Configuration) -> Iterator[Finding]:
         for key in args.unasked():
             report(key, f"action {action} has no argument {key}{did_you_mean(key, args.asked())}")
     for message in messages:
-        yield Finding(*conf.places.get("configurations", (1, 1)), "warning", message, ignored=True)
+        yield Finding(*conf.places.get("configurations", (1, 1)), "warning", message)

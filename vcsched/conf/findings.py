@@ -11,8 +11,7 @@ class Finding(NamedTuple):
     """A message about a place in a text; lines and columns count from 1.
 
     `refuses` tells whether the whole text is refused because of it; other errors affect only the part they name.
-    `unknown`: it is about a name that neither we nor Volcano know. `ignored`: it is about a misspelt key or an unusable
-    value, without which the text is put in force.
+    `unknown`: it is about a name that neither we nor Volcano know.
     """
 
     line: int
@@ -21,7 +20,6 @@ class Finding(NamedTuple):
     message: str
     refuses: bool = False
     unknown: bool = False
-    ignored: bool = False
 
     def __str__(self) -> str:
         return f"{self.line}:{self.column} {self.severity} {self.message}"

@@ -215,8 +215,7 @@ class _Reader:
                 self.add(*at, "error", message, refuses=True)
             elif key not in known:
                 owner = f"plugin {self._text(pairs['name'][1], 'name')}" if "name" in pairs else what
-                message = f'{owner}: "{key}" is not {noun}{did_you_mean(key, known)}; ignored'
-                self.findings.append(Finding(*at, "warning", message, ignored=True))
+                self.add(*at, "warning", f'{owner}: "{key}" is not {noun}{did_you_mean(key, known)}; ignored')
         return {key: item for key, (_, item) in pairs.items() if key in known}
 
     def _list(self, node: yaml.Node | None, what: str) -> list[yaml.Node]:

@@ -184,7 +184,7 @@ kind: Pod
   annotations:
     helm.sh/hook: {{ .events }}
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    helm.sh/hook-output-log-policy: hook-failed
+    helm.sh/hook-output-log-policy: hook-failed{{ if .reports }},hook-succeeded{{ end }}
     {{- with .annotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}

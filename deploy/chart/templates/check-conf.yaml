@@ -1,12 +1,13 @@
 {{- /*
-Fails an upgrade whose scheduler.conf has an error or a misspelt key, before anything is changed. A running scheduler would
-refuse the file or ignore the key and stay Ready, so Helm would not notice. The image does the check, since only it knows all plugins.
+Fails an upgrade whose scheduler.conf has an error, before anything is changed. A running scheduler would refuse the
+file and stay Ready, so Helm would not notice. The image does the check, since only it knows all plugins.
+Helm also prints the log of a check that passes, with its warnings about misspelt keys.
 */}}
 {{- $custom := .Values.custom }}
 {{- if and .Release.IsUpgrade $custom.scheduler_enable $custom.scheduler_config_override }}
 {{- $conf := dict "volcano-scheduler.conf" (include "vcsched.schedulerConf" .) }}
-{{ include "vcsched.hook" (dict "root" . "component" "check-conf" "prefix" "scheduler" "events" "pre-upgrade" "annotations" $conf) }}
-      command: [vcsched, check-conf, --strict, /volcano.scheduler/volcano-scheduler.conf]
+{{ include "vcsched.hook" (dict "root" . "component" "check-conf" "prefix" "scheduler" "events" "pre-upgrade" "annotations" $conf "reports" true) }}
+      command: [vcsched, check-conf, /volcano.scheduler/volcano-scheduler.conf]
       {{- with regexFindAll "--plugins-dir[= ]\\S+" (include "vcsched.schedulerFlags" .) -1 }}
       args: {{ last . | splitList " " | toJson }}
       {{- end }}

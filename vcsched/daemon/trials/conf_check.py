@@ -50,12 +50,11 @@ def _of_arguments(entry: PluginEntry, registry: Registry) -> Iterator[Finding]:
         yield Finding(*name_at, "error", message)
         return
     for key, sentence in reported:
-        yield Finding(*entry.places.get(f"arguments.{key}", name_at), "warning", sentence, ignored=True)
+        yield Finding(*entry.places.get(f"arguments.{key}", name_at), "warning", sentence)
     asked = arguments.asked()
     for key in arguments.unasked():
         message = f'plugin {entry.name}: argument "{key}" is not one it reads{did_you_mean(key, asked)}'
-        at = entry.places.get(f"arguments.{key.partition(': ')[0]}", name_at)
-        yield Finding(*at, "warning", message, ignored=True)
+        yield Finding(*entry.places.get(f"arguments.{key.partition(': ')[0]}", name_at), "warning", message)
 
 
 def arguments_of(plugin: str, registry: Registry) -> tuple[Argument, ...]:

@@ -67,6 +67,7 @@ nav:
       - Queues and GPU types: docs/reference/queues.md
       - Admission: docs/reference/admission.md
       - Reservation: docs/reference/reservation.md
+      - Plans of reservations: docs/reference/reservation-plans.md
       - Evictions: docs/reference/eviction.md
       - Dependencies: docs/reference/dependencies.md
       - DRA devices: docs/reference/devices.md

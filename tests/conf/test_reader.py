@@ -192,7 +192,6 @@ def test_in_two_tiers_proportion_and_a_hierarchical_drf_are_only_warned_about() 
     ("text", "part"),
     [
         (tier("name: capacity", "name: proportion"), "capacity and proportion"),
-        (tier("name: reservation", "name: overcommit"), "unless its tier is before overcommit"),
         (tier("name: gang", actions="gangpreempt, preempt"), "gangpreempt and preempt"),
         (tier("{name: gang, enablePreemptable: false}", actions="preempt"), "enablePreemptable false"),
         (tier("{name: gang, enableReclaimable: false}", actions="reclaim"), "enableReclaimable false"),

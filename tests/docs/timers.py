@@ -72,7 +72,7 @@ ROWS = {
         ),
         "plugins.reservation.borrower_windows.SHORTEST_S": "Least time that a turn allows",
     },
-    "[Run times](reservation.md#unknown-and-wrong-run-times)": {
+    "[Run times](reservation-plans.md#unknown-and-wrong-run-times)": {
         "model.lengths.TOLERATED": "Part of its running estimate by which a pod may exceed it",
         "model.lengths.TOLERATED_S": "Time that is tolerated in addition",
         "model.lengths.NO_CREDIT_S": "Time for which a namespace's estimates are ignored after an overrun",

@@ -10,16 +10,17 @@ OPTIONAL = ("conformance", "drf", "overcommit", "reservation", "nodeorder", "bin
 SWITCHES = {
     "gang": {"enablePreemptable": False, "enableReclaimable": False},
     "drf": {"enablePreemptable": False},
+    "fairshare": {"arguments": {"fairshare.tenants": "users"}},
     "tree": {"name": "capacity", "enableHierarchy": True},
 }
 
 
-def configuration(rng, *, actions=(), plugins=(), shares=SHARES):
-    """Return a configuration that has these evicting actions and plugins, and one of `shares`."""
+def configuration(rng, *, actions=(), plugins=()):
+    """Return a configuration that has these evicting actions and plugins, and one of `SHARES`."""
     prefix = rng.choice(["", "gang"])
     evicting = [prefix + name for name in ("preempt", "reclaim") if name in actions or rng.random() < 0.5]
     rng.shuffle(evicting)
-    names = ["priority", "gang", "predicates", rng.choice(shares), *plugins]
+    names = ["priority", "gang", "predicates", rng.choice(SHARES), *plugins]
     names += [name for name in OPTIONAL if name not in names and rng.random() < 0.5]
     rng.shuffle(names)
     entries = [{"name": name} | SWITCHES.get(name, {}) for name in names]

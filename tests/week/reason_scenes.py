@@ -138,6 +138,16 @@ def reserved_capability(cluster):
     yield settled(cluster, "job", "a", gpus=4)
 
 
+@scene("NO_VICTIMS", conf="sharing", h100=2)
+def borrowed_on_different_nodes(cluster):
+    cluster.set_weight("a", 3)
+    small = [settled(cluster, f"small-{number}", "a", gpus=1) for number in range(16)]
+    for job in {job.pods[0].node: job for job in small}.values():
+        cluster.cancel(job)
+    cluster.run(5 * MINUTE)
+    yield settled(cluster, "owner", "b", gpus=4)
+
+
 @scene("BORROWED", "RECLAIM_OFF", h100=2)
 def borrowed_without_reclaim(cluster):
     settled(cluster, "borrower", "a", size=2, gpus=8)

@@ -2,8 +2,8 @@
 
 A job that states no `minResources` is admitted without a vote. So is a partially bound gang: an earlier scheduler had
 admitted it, and stopped before it wrote the phase. A released gang keeps its admission too. Plugins vote on all other
-jobs. A rejection for lack of resources does not count if `preempt` or `reclaim` could free them, or an
-autoscaler add them.
+jobs. A rejection for lack of resources does not count if `preempt` or `reclaim` could free them, an
+autoscaler add them, or the job is due to reserve them.
 
 A rejected job is blocked on the retry conditions that the voters give. When a condition is met, its jobs are voted on
 in job order, but only until admissions have used up what was freed. So a session's cost does not grow with the backlog.
@@ -70,4 +70,4 @@ class Enqueue:
             ssn.block(job, self.name)
 
     def _could_get_room(self, ssn: Session, job: Job) -> bool:
-        return self._prospects.could_make_room(job) or could_get_nodes(ssn, job)
+        return ssn.job_enqueueable._is_urged(job) or self._prospects.could_make_room(job) or could_get_nodes(ssn, job)

@@ -32,7 +32,6 @@ def advise(
         _listed_twice(configuration),
         _hierarchy_conflict(configuration),
         _queue_plugins(configuration),
-        _reservation(configuration),
         _eviction(configuration),
         _action_arguments(configuration),
         _load_source(configuration),
@@ -92,19 +91,6 @@ def _queue_plugins(conf: Configuration) -> Iterator[Finding]:
     if "capacity" in entries and "proportion" in entries:
         message = "plugins capacity and proportion both share the queues; use one of them"
         yield Finding(*_at(entries["capacity"]), "warning", message)
-
-
-def _reservation(conf: Configuration) -> Iterator[Finding]:
-    """A vote for admission overrules plugins of later tiers only."""
-    voting: set[str] = set()
-    for tier in conf.tiers:
-        voting |= {entry.name for entry in tier.plugins} & {"overcommit", "proportion", "capacity"}
-        for entry in tier.plugins:
-            if entry.name == "reservation" and voting:
-                message = (
-                    f"plugin reservation admits no large gang to a full cluster unless its tier is before {min(voting)}"
-                )
-                yield Finding(*_at(entry), "warning", message)
 
 
 def _eviction(conf: Configuration) -> Iterator[Finding]:

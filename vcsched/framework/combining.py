@@ -202,6 +202,7 @@ class Vote(Point[Callable[[T], int]], Generic[T]):
         self._unblocking: set[str] = set()  # names of plugins
         self._on_shortage: set[str] = set()
         self._limits: set[str] = set()
+        self._urging: set[str] = set()
 
     def add(
         self,
@@ -211,11 +212,15 @@ class Vote(Point[Callable[[T], int]], Generic[T]):
         unblocks: bool = False,
         on_shortage: bool = False,
         is_limit: bool = False,
+        urges: bool = False,
     ) -> None:
         """Register a function that votes PERMIT, ABSTAIN or REJECT. Set `unblocks` if the plugin itself unblocks a job
         when it starts to permit it. Set `on_shortage` if it rejects for lack of resources that evictions could free,
-        and `is_limit` if no earlier tier may overrule its rejection."""
+        `is_limit` if no earlier tier may overrule its rejection, and `urges` if its permit overrules a shortage in any
+        tier."""
         super().add(plugin, function)
+        if urges:
+            self._urging.add(plugin.name)
         if is_limit:
             self._limits.add(plugin.name)
         if on_shortage:
@@ -234,6 +239,10 @@ class Vote(Point[Callable[[T], int]], Generic[T]):
         return not any(
             each.plugin not in self._on_shortage and each.function(subject) < ABSTAIN for each in self.registered
         )
+
+    def _is_urged(self, subject: T) -> bool:
+        """Return whether a plugin that is registered with `urges` permits the subject."""
+        return any(each.plugin in self._urging and each.function(subject) >= PERMIT for each in self.registered)
 
     def within_limits(self, subject: T) -> bool:
         """Return whether no plugin that is registered with `is_limit` rejects the subject."""

@@ -10,7 +10,7 @@ from numbers import Real
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 from vcsched.columns.live import JoinedQueue, KeyedQueue, Line, LiveQueue, Waiting
-from vcsched.framework.combining import CurrentPlugin, Named, Point
+from vcsched.framework.combining import CurrentPlugin, Named, Point, Registered
 
 if TYPE_CHECKING:
     from vcsched.framework.points import Points
@@ -82,8 +82,8 @@ class Order(Point[Callable[[T, T], int]], Generic[T]):
         """Whether unchanged items have the same order in later sessions."""
         return all(entry.plugin in self._lasting for entry in self.registered)
 
-    def compare(self, a: T, b: T) -> int:
-        for entry in self.registered:
+    def compare(self, a: T, b: T, *, _among: list[Registered] | None = None) -> int:
+        for entry in _among or self.registered:
             try:
                 answer = entry.function(a, b)
                 if answer:

@@ -130,6 +130,9 @@ class Diagnoser:
         if self.borrowers is not None and queue is not None:
             amount, shared = demand.needs.amounts.get(name, 0.0), demand.needs.share_name(name)
             notes += self.borrowers.notes(queue, shared, amount, demand.kinds)
+            is_deferred = demand.job.deferral is not None and demand.job.deferral.holds(self._cache.clock())
+            if notes and notes[-1].message is messages.BORROWED and not is_deferred:  # nothing else says why
+                notes.append(messages.NO_VICTIMS())
             if name in dearest_first(demand.needs.amounts)[:1]:
                 notes += self.borrowers.beyond_share(queue, shared, amount)
         return notes

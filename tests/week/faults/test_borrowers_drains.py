@@ -44,13 +44,6 @@ def draining(cluster_of):
     return cluster, gang
 
 
-def test_short_work_still_fills_the_gap_when_the_first_guess_runs_out(draining):
-    cluster, gang = draining
-    cluster.run(cluster.explain(gang).reservation.in_seconds - 20 * MINUTE)
-
-    assert cluster.starts(cluster.submit("short", "b", gpus=8, work_s=HOUR, estimate_s=HOUR), MINUTE)
-
-
 def test_a_borrower_keeps_its_drained_node_over_a_restart(draining):
     cluster, gang = draining
     other = cluster.submit("other", "b", gpus=8, work_s=HOUR)

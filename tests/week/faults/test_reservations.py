@@ -138,19 +138,6 @@ def test_a_job_reserves_another_type_while_its_capability_bars_an_idle_node(clus
     assert cluster.starts(job, 2 * HOUR), cluster.why(job)
 
 
-def test_an_owner_leaves_a_borrower_its_nodes_while_others_are_free(cluster_of):
-    cluster = cluster_of("sharing", h100=2, a100=1)
-    cluster.submit("runs", "b", gpus=4, model="h100", estimate_s=HOUR, work_s=HOUR)
-    cluster.run(MINUTE)
-    borrower = cluster.submit("borrower", "a", size=2, gpus=8, model="h100")
-    cluster.run(30 * MINUTE)
-
-    owners = [cluster.submit(f"owner-{number}", "b", gpus=1) for number in range(3)]
-
-    assert cluster.starts(borrower, 31 * MINUTE), cluster.why(borrower)
-    assert all(job.is_running for job in owners)
-
-
 def test_no_borrower_starts_beside_an_owner_on_a_guess_of_which_pods_end(cluster_of):
     cluster = cluster_of("shipped", h100=1)
     cluster.set_weight("b", 3)

@@ -119,6 +119,11 @@ def _reclaim_off(now, job, facts):
     return {"claim": not {"reclaim", "gangreclaim"} & set(now.actions)}
 
 
+def _no_victims(now, job, facts):
+    is_borrowed = any(_beyond_shares(now, resource) for resource in _shared(now, job))
+    return {"claim": is_borrowed and not _reclaim_off(now, job, facts)["claim"]}
+
+
 # -- protected jobs
 
 
@@ -250,6 +255,7 @@ CHECKS = {
     "BORROWED": _borrowed,
     "WOULD_BORROW": _would_borrow,
     "RECLAIM_OFF": _reclaim_off,
+    "NO_VICTIMS": _no_victims,
     "OVER_PROTECTED_SHARE": _over_protected_share,
     "OVER_PROTECTED_TYPES": _over_protected_types,
     "BORROWER_PROTECTED": _queue_protected,

@@ -84,7 +84,7 @@ def let_reclaim_go_first(ssn: Session, job: Job, plan: Statement, patient: list[
     waiting = job if loses_more else next((owner for owner in patient if _takes(ssn, owner, plan)), None)
     if waiting is None or waiting.queue is None or waiting.deferral is None:
         return None
-    waiting.queue.first_deferred = waiting.queue.first_deferred[0], 0.0
+    waiting.queue.first_deferred = waiting.queue.first_deferred[0], 0.0  # as if it had waited for ever
     ssn.committed()  # reclaim repeats a failed search only after a change
     return Deferral(ssn.now, ssn.now, waiting.deferral.note)
 

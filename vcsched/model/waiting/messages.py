@@ -302,6 +302,7 @@ SPARE_NODES: Final = Message(
 PARTLY_REFUSED: Final = Message("", "they may be too few: {refusal}", "")
 TYPES_BARRED: Final = Message("", "a queue's capability limits it on {types}, so it asks for other GPU types", "")
 RECLAIM_OFF: Final = Message("", "reclaim is off, so it waits for their pods to end", "")
+NO_VICTIMS: Final = Message("", "reclaim acts only if evicting what they have borrowed makes room for this job", "")
 PAUSED: Final = Message("", "{cause}, so it is tried again in {wait}", "")
 OVERTAKEN: Final = Message(
     "", "{cause}, so it evicts nothing for another {wait}", "{cause}, so it pauses its evictions"

@@ -63,24 +63,20 @@ def _is_rival(other: ActiveReservation, job: Job, usable: BoolArray) -> bool:
     return any(usable[row] for row in other.rows) if other.rows else other.queue is job.queue
 
 
-def takes_many(ssn: Session, job: Job, plan: Plan) -> bool:
-    """Return whether a plan has `LARGE_PLAN_FRACTION` of the nodes that its job can use."""
-    return len(plan.parts) >= _many_nodes(ssn, job)
-
-
 def is_too_distant(ssn: Session, job: Job, plan: Plan, horizon_s: float) -> bool:
     """Return whether a plan starts beyond a horizon, which grows in proportion for plans that are not large."""
     wait_s = plan.at - ssn.now
-    return wait_s > horizon_s and wait_s * len(plan.parts) > horizon_s * _many_nodes(ssn, job)
+    return wait_s > horizon_s and wait_s * len(plan.parts) > horizon_s * many_nodes(ssn, job)
 
 
-def _many_nodes(ssn: Session, job: Job) -> float:
+def many_nodes(ssn: Session, job: Job) -> float:
+    """Return the number of nodes from which a job's plan is large."""
     return LARGE_PLAN_FRACTION * int(_usable_nodes(ssn, job).sum())
 
 
 def _ahead_of(job: Job, rank: Rank, among: Iterable[ActiveReservation]) -> list[ActiveReservation]:
     """Return the reservations of other jobs that a job does not outrank."""
-    return [other for other in among if other.job is not job and not outranks(rank, other.rank)]
+    return [other for other in among if other.job is not job and not outranks(rank, other)]
 
 
 def closed_to(ssn: Session, table: ReservationTable, job: Job, rank: Rank) -> set[str]:

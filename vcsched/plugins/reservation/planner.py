@@ -21,7 +21,7 @@ from vcsched.plugins.reservation.kept import ActiveReservation, precedence
 from vcsched.plugins.reservation.outlook import Outlook
 from vcsched.plugins.reservation.plan import Plan, make_plan
 from vcsched.plugins.reservation.queue_time import capability_ends, ceiling_ends, queue_would_allow, with_queue_time
-from vcsched.plugins.reservation.rank import HORIZON_S, Rank, Ranking, must_be_displaced, outranks
+from vcsched.plugins.reservation.rank import HORIZON_S, Rank, Ranking, outranks
 from vcsched.queues.demand import amounts_to_start, tasks_to_start, total_with_pods
 from vcsched.shares.type_filter import choices, unlimited_types
 
@@ -76,20 +76,6 @@ class Planner:
         """Return the rank that a job has now."""
         return self._ranking.rank(job, amounts_to_start(self._ssn.space, job), self._table.in_queue(job.queue))
 
-    def plan_for(self, job: Job) -> Plan | None:
-        """Return a job's earliest plan on the nodes that are open to it, or None. An owner spares what has been
-        drained for borrowers if it is expected to start elsewhere soon, and before them. It gives up no known start for
-        a guessed one."""
-        plan = self.plan(job, None)
-        displaced = [] if plan is None else self.displaced_by(job, plan)
-        borrowers = [kept for kept in displaced if must_be_displaced(kept.rank)]
-        if plan and borrowers and not job.partially_bound and all(lacking(self._ssn, kept.plan) for kept in borrowers):
-            elsewhere = self.plan(job, self.unreserved_rows(job))
-            latest = min([self._ssn.now + HORIZON_S] + [kept.plan.at for kept in borrowers])
-            if elsewhere and elsewhere.at <= latest and (self.has_known_end(elsewhere) or not self.has_known_end(plan)):
-                return elsewhere
-        return plan
-
     def displaced_by(self, job: Job, plan: Plan) -> list[ActiveReservation]:
         found = [self._table.at(self._ssn.nodes[name].row) for name in plan.parts]
         return list({kept: None for kept in found if kept is not None and kept.job is not job})
@@ -106,7 +92,7 @@ class Planner:
             for task in plan.awaited()
         )
 
-    def plan(self, job: Job, among: list[int] | None, *, is_timed: bool = True) -> Plan | None:
+    def plan(self, job: Job, among: list[int] | None = None, *, is_timed: bool = True) -> Plan | None:
         """Return a job's plan on the nodes with these rows, or else on those that are open to it. Returns None if the
         job may not be placed or its queue's limits rule it out. Unless the plan `is_timed`, only its nodes set its
         time. A plugin's error counts as a failed plan of this job only."""
@@ -193,10 +179,9 @@ class Planner:
 
     def _with_joint_guess(self, job: Job, plan: Plan) -> Plan:
         """Return a large borrower's plan with the time at which all its nodes will probably be free, which is later
-        than the guess for any one of them. A smaller gang can replace its slowest nodes. An owner keeps the earlier
-        time too, because the pods that end by it may delay it."""
+        than the guess for any one of them. A smaller gang can replace its slowest nodes."""
         is_borrowing_gang = len(plan.parts) > 1 and self._ranking.borrows(job, self.rank_of(job))
-        if not (is_borrowing_gang and budget.takes_many(self._ssn, job, plan)):
+        if not (is_borrowing_gang and len(plan.parts) >= budget.many_nodes(self._ssn, job)):
             return plan
         awaited = [task for task in plan.awaited() if not self._guests.is_guest_of(job, task)]
         at = self._ssn.cluster.lengths.last_guessed_end(awaited, self._ssn.now, learned=self._learns)
@@ -221,7 +206,7 @@ class Planner:
         own, rank = self._table.all.get(job.key), self.rank_of(job)
         place = -job.priority, inf if own is None else own.number
         for kept in self._table.in_queue(job.queue):
-            if precedence(kept) < place and kept is not own and (own is not None or not outranks(rank, kept.rank)):
+            if precedence(kept) < place and kept is not own and (own is not None or not outranks(rank, kept)):
                 for column in total:
                     total[column] += kept.request.get(column, 0.0)
         return total

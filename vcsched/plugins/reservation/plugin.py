@@ -10,7 +10,7 @@ This module connects the parts to the session:
 
     order      small jobs first, with ageing
     selection  which jobs get a reservation, and when
-    rank       which of two jobs goes first, with `turns`
+    rank       which of two jobs goes first, with `borrower_windows`
     budget     how many nodes may be reserved
     planner    a job's nodes and start time, with `plan`, `domains` and `queue_time`
     upkeep     making, moving and ending reservations, with `stalls`
@@ -106,7 +106,7 @@ class Reservation(Plugin):
             order.begin(ssn)
             ssn.job_order.add(self, order.compare, key=order.key, lasts=True, breaks_ties=True)
         if self._selection.admits or self._unplanned:
-            ssn.job_enqueueable.add(self, self._selection.vote, unblocks=True)
+            ssn.job_enqueueable.add(self, self._selection.vote, unblocks=True, urges=True)
         reserves = bool(self._table.all or self._unplanned)
         if self._guests.are_allowed or (reserves and ssn.configuration.reclaims):
             ssn.binding.add(self, self._annotations)
@@ -120,7 +120,7 @@ class Reservation(Plugin):
         ssn.allocatable.add(
             self, rules.leaves_share, why=rules.why_not, hint=rules.share_hint, alike=rules.standing, under=rules.under
         )
-        if self._guests.are_allowed or any(kept.rank.is_reclaimable for kept in self._table.all.values()):
+        if self._guests.are_allowed:
             ssn.node_order.add(self, vector=rules.score, reads="job", version=rules.score_version)
         if (regained := ssn.cluster.lengths.next_credit_at()) is not None:
             ssn.wake_at(regained)

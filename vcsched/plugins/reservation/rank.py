@@ -1,8 +1,8 @@
 """Which of two jobs goes first where reservations are concerned.
 
-Between queues, the job that is further within its queue's share does. Otherwise priority decides, except that no team's
-priorities take what another has reserved of its own share. Pods, plans and the budget all follow this order. It agrees
-with reclaim: no nodes are drained for a gang that a waiting job would evict as soon as it started.
+Between queues, the job that is further within its queue's share does. Otherwise the job order decides, except that no
+team's priorities take what another has reserved of its own share. Pods, plans and the budget all follow this order. It
+agrees with reclaim: no nodes are drained for a gang that a waiting job would evict as soon as it started.
 """
 
 from __future__ import annotations
@@ -14,14 +14,14 @@ import numpy as np
 
 from vcsched.model import readiness
 from vcsched.model.queue import ROOT
-from vcsched.model.work import min_runtime_s
 from vcsched.plugins.reservation.borrower_windows import BorrowerWindows
-from vcsched.queues.demand import main_resource, tasks_to_start
+from vcsched.queues.demand import tasks_to_start
 from vcsched.shares.borrowing import is_own
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
+    from vcsched.framework.combining import Registered
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
@@ -39,6 +39,8 @@ FIRM: Final = 3
 HORIZON_S: Final = 7200.0
 """How soon a new borrower must be expected to start. It doubles with each `starving-after` that the job has waited."""
 _DOUBLINGS: Final = 4  # after so many, any start is soon enough
+_BY_PRIORITY: Final = frozenset({"priority", "gang", "drf", "reservation"})
+"""The plugins whose job orders need not be asked about waiting jobs of one priority."""
 
 
 class Rank(NamedTuple):
@@ -53,7 +55,8 @@ class Rank(NamedTuple):
     is_firm: bool  # the priorities of other queues' jobs do not count against it
     is_urgent: bool  # it goes before younger jobs that have reserved earlier
     is_reclaimable: bool  # jobs of a higher entitlement could evict it, so they need no reservation to pass it
-    has_turn: bool = False  # it is a borrower that holds against owners for a limited time
+    has_turn: bool  # it is a borrower that holds against owners for a limited time
+    order: dict[Job, int]  # as `Ranking.order` returns it
 
 
 def against_pods(rank: Rank) -> int:
@@ -71,8 +74,9 @@ def must_be_displaced(rank: Rank) -> bool:
     return rank.entitlement < OWNED and not rank.is_reclaimable
 
 
-def outranks(one: Rank, other: Rank) -> bool:
-    """Return whether a job may take the reserved nodes of another. If neither may, the earlier reservation stands."""
+def outranks(one: Rank, kept: ActiveReservation) -> bool:
+    """Return whether a job may take the nodes of a reservation. If neither may, the earlier reservation stands."""
+    other = kept.rank
     if one.queue != other.queue and one.entitlement != other.entitlement:
         if one.entitlement < other.entitlement:
             return False
@@ -80,6 +84,8 @@ def outranks(one: Rank, other: Rank) -> bool:
             return True
     if one.priority != other.priority and not (one.is_firm and other.is_firm and one.queue != other.queue):
         return one.priority > other.priority
+    if kept.job in one.order:
+        return one.order[kept.job] < 0
     return one.created < other.created and (one.is_urgent if one.is_gang == other.is_gang else one.is_gang)
 
 
@@ -101,6 +107,7 @@ class Ranking:
         """Start a session."""
         self._ssn = ssn
         self._is_owned: bool | None = None
+        self._orders: list[Registered] | None = None  # later plugins have yet to register
         self._has_several_queues = bool(np.count_nonzero(ssn.queue_table.jobs) > 1)
 
     def is_shared(self) -> bool:
@@ -110,16 +117,14 @@ class Ranking:
 
     def borrows(self, job: Job, rank: Rank) -> bool:
         """Return whether what idles for a job is the share of others, and the job has not run before."""
-        return not (rank.is_owed or job.partially_bound or job.keeps_place) and self.is_shared() and self._has_owners()
+        return not (rank.is_owed or _has_run(job)) and self.is_shared() and self._has_owners()
 
     def horizon_s(self, job: Job, rank: Rank) -> float:
         """Return how far ahead a job may reserve many of the nodes that it can use."""
-        if not self.borrows(job, rank) or self.turns.is_of(job):
-            return inf
         waited_s = self._ssn.now - job.created
-        if rank.is_reclaimable:  # owners keep taking its nodes, so a long drain rarely starts it
-            waited_s /= 2
-        return HORIZON_S * pow(2, waited_s / self._starving_s) if waited_s < _DOUBLINGS * self._starving_s else inf
+        if not self.borrows(job, rank) or rank.has_turn or waited_s >= _DOUBLINGS * self._starving_s:
+            return inf
+        return HORIZON_S * pow(2, waited_s / self._starving_s)
 
     def _has_owners(self) -> bool:
         if self._is_owned is None:
@@ -139,19 +144,33 @@ class Ranking:
             return OWNED
         return BORROWED if ssn.queue_shares.exceeds(queue, wanted) else DESERVED
 
+    def is_ordered(self) -> bool:
+        """Return whether a plugin may order the waiting jobs of one priority."""
+        if self._orders is None:
+            self._orders = [entry for entry in self._ssn.job_order.registered if entry.plugin not in _BY_PRIORITY]
+        return bool(self._orders)
+
+    def order(self, job: Job, in_queue: Sequence[ActiveReservation]) -> dict[Job, int]:
+        """Compare a job with the reserved ones of its queue and priority that a plugin such as `fairshare` puts before
+        or behind it. The result is negative where the job goes first. Gangs that have lost pods are left out."""
+        if not self.is_ordered() or _has_run(job):
+            return {}
+        order = self._ssn.job_order
+        others = [kept.job for kept in in_queue if kept.priority == job.priority and not _has_run(kept.job)]
+        return {other: answer for other in others if (answer := order.compare(job, other, _among=self._orders))}
+
     def rank(self, job: Job, wanted: dict[int, float], in_queue: Sequence[ActiveReservation]) -> Rank:
         """Return the rank of a job that needs these amounts, given the reservations of its queue.
 
         A starving job ranks like an owner, or one that can only ever borrow would never start. If owners could evict
         it, it does so only in its turn.
         """
-        entitlement, is_owed, yields, is_reclaimable = OWNED, False, False, False
+        entitlement, is_owed, is_reclaimable = OWNED, False, False
         if self.is_shared() and job.queue is not None:
             entitlement = self.entitlement(job.queue, _with_earlier(job, wanted, in_queue))
             is_owed = entitlement == OWNED and bool(wanted)
-            yields = entitlement != OWNED and self._yields_to_owners(job, job.queue)
-            is_reclaimable = yields and not self._is_worth_a_start(job, job.queue, wanted)
-        if job.partially_bound or (self.is_starving(job) and not yields):
+            is_reclaimable = entitlement != OWNED and self._yields_to_owners(job, job.queue)
+        if job.partially_bound or (self.is_starving(job) and not is_reclaimable):
             entitlement = OWNED
         return Rank(
             job.queue_name,
@@ -164,6 +183,7 @@ class Ranking:
             job.keeps_place or (self.is_starving(job) and not is_owed),
             is_reclaimable,
             not is_owed and self.turns.is_of(job),
+            self.order(job, in_queue),
         )
 
     def _yields_to_owners(self, job: Job, queue: Queue) -> bool:
@@ -177,15 +197,9 @@ class Ranking:
             return False
         return all(task.preemptable for task in tasks_to_start(job))
 
-    def _is_worth_a_start(self, job: Job, queue: Queue, wanted: dict[int, float]) -> bool:
-        """Return whether a job is larger than its queue's whole share, so that it can only ever borrow, and has a
-        minimum run time."""
-        ssn, tasks = self._ssn, tasks_to_start(job)
-        if not ssn.queue_shares.exist or not tasks or not min_runtime_s(tasks[0], ssn.queues):
-            return False
-        own = ssn.queue_shares.own()[:, queue.row].tolist()
-        main = main_resource(wanted, own, ssn.type_columns)
-        return main is not None and wanted[main] > own[main]
+
+def _has_run(job: Job) -> bool:
+    return job.partially_bound or job.keeps_place
 
 
 def _with_earlier(job: Job, wanted: dict[int, float], in_queue: Sequence[ActiveReservation]) -> dict[int, float]:

@@ -47,7 +47,7 @@ if TYPE_CHECKING:
 
 NAME: Final = "reservation"
 LAST_RESORT: Final = -1e9
-"""The score of a reserved node for a pod that would delay or be recalled. It outweighs all other scores."""
+"""The score of a reserved node for a guest. It outweighs all other scores."""
 
 
 class Demand(NamedTuple):
@@ -244,14 +244,11 @@ class Rules:
     # ------------------------------------------------------------------ guests
 
     def score(self, ask: Ask, nodes: Nodes) -> Any:
-        """Score the nodes whose reservations a pod may pass, so that it takes them only if no other node fits."""
+        """Score the nodes on which a pod would be a guest, so that it takes them only if no other node fits."""
         if isinstance(nodes, OneNode) and self._table.at(nodes.row) is None:
             return 0.0
         asker = self.asker(self.standing(ask.task), ask.form)
-        is_passed = self._table.yielded_to(asker, nodes)
-        if asker.is_guest:
-            is_passed |= self._table.lent_to(asker, nodes)
-        return nodes.maths.where(is_passed, LAST_RESORT, 0.0)
+        return nodes.maths.where(self._table.lent_to(asker, nodes), LAST_RESORT, 0.0)
 
     def score_version(self, ask: Ask) -> Hashable:
         """Return the version of `score` for a pod."""

@@ -1,8 +1,9 @@
 """Which jobs get a reservation, and when.
 
 Reserved nodes idle, so a reservation has to be worth it. A job that has waited for `after` gets one if it is within its
-queue's own share, spans several nodes, or waits only for pods with known ends. Any job gets one after `starving-after`.
-A borrower's start must also be near. A partially bound gang does not wait at all, because what it holds is wasted.
+queue's own share, spans several nodes, waits only for pods with known ends, or goes before a job that has one. Any job
+gets one after `starving-after`. A borrower's start must also be near. A partially bound gang does not wait at all,
+because what it holds is wasted.
 """
 
 from __future__ import annotations
@@ -12,16 +13,14 @@ from collections import Counter
 from math import inf
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from vcsched.framework.faults import FAULTS
 from vcsched.framework.orders import by_queue, first_pending
 from vcsched.framework.plugin import ABSTAIN, PERMIT
 from vcsched.framework.search_budget import steps_taken
 from vcsched.model import readiness
 from vcsched.model.waiting.pause import NO_PAUSE, BackOff, Pause
 from vcsched.plugins.reservation import budget
-from vcsched.plugins.reservation.plan import Plan
 from vcsched.plugins.reservation.rank import Rank, Ranking, is_gang
-from vcsched.queues.demand import by_column, minimum_of, tasks_to_start
+from vcsched.queues.demand import by_column, minimum_of
 
 if TYPE_CHECKING:
     from collections.abc import Hashable
@@ -29,6 +28,7 @@ if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
+    from vcsched.plugins.reservation.plan import Plan
     from vcsched.plugins.reservation.planner import Planner
     from vcsched.plugins.reservation.table import ReservationTable
     from vcsched.plugins.reservation.upkeep import Upkeep
@@ -76,7 +76,6 @@ class Selection:
         self._back_offs: dict[str, Pause] = {}  # by job uid
         # By queue name, after the plan of a single pod was not worth it. Those of a whole backlog would be no better.
         self._pauses: dict[str, Pause] = {}
-        self._unworthy: set[Hashable] = set()  # kinds of such pods, until the next reservation or search
         self._too_large: dict[str, TooLarge] = {}  # by job uid
         self._distant: dict[str, str] = {}  # the queues of borrowers whose starts were too far ahead, by job uid
         self._prospects: dict[Hashable, Prospect] = {}  # by kind of job, until the table changes
@@ -87,7 +86,6 @@ class Selection:
     def begin(self, ssn: Session) -> None:
         """Start a session."""
         self._ssn = ssn
-        self._unworthy.clear()
 
     def vote(self, job: Job) -> int:
         """Permit the admission of a job that is next for a reservation, which a full cluster would never admit."""
@@ -108,7 +106,6 @@ class Selection:
             return
         self._look_at = steady + LOOK_S
         self.admits.clear()
-        self._unworthy.clear()
         self._back_offs = {uid: each for uid, each in self._back_offs.items() if each.until + AGAIN_S > steady}
         self._pauses = {name: each for name, each in self._pauses.items() if each.until + AGAIN_S > steady}
         self._too_large = {uid: each for uid, each in self._too_large.items() if each.until > steady}
@@ -123,7 +120,7 @@ class Selection:
         try the job after it."""
         ssn = self._ssn
         distant = Counter(self._distant.values())
-        admits_any = gangs or self._ranking.is_shared()
+        admits_any = gangs or self._ranking.is_shared() or self._ranking.is_ordered()
 
         def accepts(job: Job) -> bool:
             if not admits_any and job.pending_phase and not self._cannot_wait(job):
@@ -196,32 +193,23 @@ class Selection:
     def _fails(self, job: Job) -> bool:
         """Reserve for a job if the budget allows it. Returns True, and backs off, if the job has no plan that is worth
         a reservation."""
-        ssn, upkeep = self._ssn, self._upkeep
-        last, most = self._too_large.get(job.uid), self._prospect(job).nodes
+        ssn, last, most = self._ssn, self._too_large.get(job.uid), self._prospect(job).nodes
         if most < (1 if last is None else last.nodes):
             return False
-        kind = self._kind_of(job)
-        if kind in self._unworthy:
-            self._pause(job)
-            return True
-        plan = self._planner.plan_for(job)
+        plan = self._planner.plan(job)
         self._distant.pop(job.uid, None)
         if plan is not None and budget.is_too_distant(ssn, job, plan, self._horizon_s(job)):
-            plan, self._distant[job.uid] = None, job.queue_name
-            self._note_unworthy(job, kind)
-        if plan is not None and self._is_worthwhile(job, plan):
+            self._distant[job.uid] = job.queue_name
+        elif plan is not None and self._is_worthwhile(job, plan):
             self._back_offs.pop(job.uid, None)
             if len(plan.parts) <= most:
-                upkeep.reserve(job, plan)
-                self._unworthy.clear()
+                self._upkeep.reserve(job, plan)
             else:
                 self._too_large[job.uid] = TooLarge(len(plan.parts), ssn.steady + SIZE_S)
             return False
-        if plan is None or is_gang(ssn, job):
-            pause = self._back_offs.get(job.uid, NO_PAUSE)
-            self._back_offs[job.uid] = BACK_OFF.after(pause, "its plan has failed", ssn.steady)
-        else:
-            self._note_unworthy(job, kind)
+        is_alone = plan is None or is_gang(ssn, job) or self._at_any_cost(job)
+        pauses, key = (self._back_offs, job.uid) if is_alone else (self._pauses, job.queue_name)
+        pauses[key] = BACK_OFF.after(pauses.get(key, NO_PAUSE), "its plan has failed", ssn.steady)
         return True
 
     def _is_worthwhile(self, job: Job, plan: Plan) -> bool:
@@ -229,32 +217,19 @@ class Selection:
             return True
         return self._at_any_cost(job) or self._planner.has_known_end(plan)
 
-    def _note_unworthy(self, job: Job, kind: Hashable) -> None:
-        if not is_gang(self._ssn, job):
-            self._unworthy.add(kind)
-            self._pause(job)
-
-    def _pause(self, job: Job) -> None:
-        last = self._pauses.get(job.queue_name, NO_PAUSE)
-        self._pauses[job.queue_name] = BACK_OFF.after(last, "a plan was not worth its cost", self._ssn.steady)
-
-    def _kind_of(self, job: Job) -> Hashable:
-        """Return a key that is equal for single pods of any queue whose plans are worth the same."""
-        ssn, tasks = self._ssn, tasks_to_start(job)
-        if len(tasks) != 1 or tasks[0].held or self._at_any_cost(job) or ssn.topology.layout(job) is not None:
-            return job
-        try:
-            state = ssn.search.state_at(ssn.search.ask(tasks[0]), ())
-        except FAULTS:
-            return job  # the fault recurs in its plan, where it is reported
-        return job if state.live.looks_far else (job.priority, tasks[0].request, state.node)
-
     def _at_any_cost(self, job: Job) -> bool:
-        """Return whether a job gets a reservation whatever its plan costs."""
-        return self._cannot_wait(job) or (self._ranking.is_shared() and self._prospect(job).rank.is_owed)
+        """Return whether a job gets a reservation even on a single node."""
+        if self._cannot_wait(job):
+            return True
+        if not (self._ranking.is_shared() or self._ranking.is_ordered()):
+            return False
+        rank = self._prospect(job).rank
+        return rank.is_owed or min(rank.order.values(), default=0) < 0
 
     def _cannot_wait(self, job: Job) -> bool:
-        return job.partially_bound or self._ranking.is_starving(job) or self._ssn.compat.fixed_reservations
+        if job.partially_bound or self._ranking.is_starving(job) or self._ssn.compat.fixed_reservations:
+            return True
+        return any(kept.priority < job.priority for kept in self._table.in_queue(job.queue))
 
     def _horizon_s(self, job: Job) -> float:
         return self._ranking.horizon_s(job, self._prospect(job).rank)
@@ -269,7 +244,8 @@ class Selection:
         if not (job.partially_bound or job.keeps_place or self._ranking.turns.is_of(job)):
             pods = frozenset([task.form for task in job.pending.values()]) or tuple(minimum_of(job).items())
             age = self._ranking.is_starving(job), bisect_right(self._ages, job.created)
-            kind = job.queue, job.priority, job.missing_pods(), pods, age
+            order = tuple(self._ranking.order(job, table.in_queue(job.queue)).items())
+            kind = job.queue, job.priority, job.missing_pods(), pods, age, order
         if kind not in self._prospects:
             rank = self._planner.rank_of(job)
             self._prospects[kind] = Prospect(rank, budget.most_nodes(self._ssn, table, job, rank))

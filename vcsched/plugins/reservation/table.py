@@ -336,14 +336,6 @@ class ReservationTable:
         """Return for each node whether such a task would be a guest there."""
         return self._go_first(asker, nodes.rows) & (self._terms[LENDS, nodes.rows] == 1) & asker.is_guest
 
-    def yielded_to(self, asker: ReservationQuery, nodes: Nodes) -> Any:
-        """Return for each node whether such a task may delay a reclaimable borrower there."""
-        terms, rows = self._terms, nodes.rows
-        is_delayed = (
-            (terms[RECLAIMABLE, rows] == 1) & (terms[AT, rows] < asker.end) & (terms[NUMBER, rows] != asker.made)
-        )
-        return is_delayed & ~self._go_first(asker, rows)
-
     def refuse_unlent(self, asker: ReservationQuery, queue: Queue, nodes: Nodes, verdict: Any) -> None:
         """Fail all nodes but those on which such a task would be the guest of a gang of this queue."""
         is_own = np.isin(self._terms[NUMBER, nodes.rows], [kept.number for kept in self.in_queue(queue)])

@@ -17,7 +17,7 @@ from vcsched.plugins.reservation import budget
 from vcsched.plugins.reservation.kept import ActiveReservation, precedence
 from vcsched.plugins.reservation.plan import Plan
 from vcsched.plugins.reservation.planner import Planner, lacking
-from vcsched.plugins.reservation.rank import OWNED, Rank, Ranking, must_be_displaced, outranks
+from vcsched.plugins.reservation.rank import OWNED, Rank, Ranking, must_be_displaced
 from vcsched.queues.demand import tasks_to_start
 from vcsched.search.summary import EPSILON
 
@@ -38,8 +38,7 @@ CHECKS: Final = 8
 MOVES: Final = 4
 """The most reservations in a session that are planned again because resources were freed."""
 SLIP: Final = 2.0
-"""The factor by which a borrower's wait may exceed the expected one before its reservation gets a new time, and its
-horizon before the reservation ends."""
+"""The factor by which a borrower's wait may come to exceed its horizon before the reservation ends."""
 _SAME: Final = 1e-9
 
 
@@ -60,7 +59,6 @@ class Upkeep:
         self._guests = guests
         self._planner = planner
         self._numbers = count()
-        self._last_unshared = -1  # the highest number of a reservation that was planned while nothing was shared
         self.restored: list[ActiveReservation] = []
         self._has_ended = False  # whether `end_used` has ended one in this session
         self._changes_seen = -1
@@ -91,7 +89,8 @@ class Upkeep:
         """Move reservations to better nodes, and replace those on whose nodes the gang would no longer start."""
         if self._judged_at != self._ssn.cluster.changes:
             self._judged_at = self._ssn.cluster.changes
-            self._rank_again()
+            for kept in sorted(self._table.all.values(), key=precedence):
+                self._update_rank(kept)
         suspect, old = self._due_for_check()
         retimed = [kept for kept in suspect if kept.plan.ending_in_queue]
         moving: dict[ActiveReservation, None] = {}
@@ -101,13 +100,6 @@ class Upkeep:
         for kept in suspect + old:
             if self._stands(kept) and kept not in tried and (kept in retimed or not self._holds(kept)):
                 self._plan_again(kept, renew=True)
-
-    def _rank_again(self) -> None:
-        """Bring the ranks up to date, and end the reservations that their queue's share no longer pays for."""
-        owed = [kept for kept in self._table.all.values() if kept.rank.is_owed]
-        for kept in sorted(self._table.all.values(), key=precedence):
-            self._update_rank(kept)
-        self._end_over_budget([kept for kept in owed if not kept.rank.is_owed])
 
     def _update_rank(self, kept: ActiveReservation) -> None:
         if kept.rank.entitlement < OWNED and self._ssn.configuration.reclaims and self._ranking.is_starving(kept.job):
@@ -167,13 +159,10 @@ class Upkeep:
     def reserve(self, job: Job, plan: Plan, number: int | None = None) -> None:
         """Give a job the nodes of a plan. The reservations that it displaces move or end. `number` is that of the
         reservation which this one replaces."""
-        table, rank = self._table, self._planner.rank_of(job)
-        displaced = self._planner.displaced_by(job, plan)
+        rank, displaced = self._planner.rank_of(job), self._planner.displaced_by(job, plan)
         for kept in displaced:
             self._end(kept)
         self._add(job, plan, next(self._numbers) if number is None else number, rank)
-        if number is None:
-            self._end_over_budget([kept for kept in table.all.values() if outranks(rank, kept.rank)])
         for kept in displaced:
             self._move_aside(kept)
 
@@ -183,11 +172,6 @@ class Upkeep:
         plan = self._planner.plan(kept.job, self._planner.unreserved_rows(kept.job)) if most >= 1 else None
         if plan is not None and len(plan.parts) <= most:
             self._add(kept.job, plan, kept.number, kept.rank)
-
-    def _end_over_budget(self, reservations: list[ActiveReservation]) -> None:
-        for kept in sorted(reservations, key=precedence, reverse=True):
-            if len(kept.rows) > budget.most_nodes(self._ssn, self._table, kept.job, kept.rank):
-                self._end(kept)
 
     def _add(self, job: Job, plan: Plan, number: int, rank: Rank) -> None:
         ssn = self._ssn
@@ -200,8 +184,6 @@ class Upkeep:
         )
         kept.lends = self._guests.are_allowed and bool(kept.rows) and not kept.was_free
         self._table.add(kept)
-        if not self._ranking.is_shared():
-            self._last_unshared = max(self._last_unshared, number)
         if rank.entitlement < OWNED:  # after a restart, a turn must resume before owners take what it has drained
             self._update_rank(kept)
         self._note_overruns(kept, strict=False)
@@ -277,9 +259,9 @@ class Upkeep:
         ssn, job = self._ssn, kept.job
         kept.checked_at, kept.is_suspect = ssn.steady, False
         self._note_overruns(kept, strict=kept.plan.at <= ssn.now)
-        plan = self._planner.plan_for(job)
+        plan = self._planner.plan(job)
         if plan is not None and self._guests.are_allowed and self._recall(job, plan):
-            plan = self._planner.plan_for(job)
+            plan = self._planner.plan(job)
         if (
             plan is not None
             and len(plan.parts) > len(kept.rows)
@@ -298,11 +280,8 @@ class Upkeep:
             self.reserve(job, plan, kept.number if keeps_number else None)
 
     def _is_unchanged(self, kept: ActiveReservation, new: Plan) -> bool:
-        """Return whether a plan differs from a reservation's only by a new guess of the same ends. A borrower's guess
-        must also be close, or ever fewer pods could use its idle nodes as the old one ran out."""
-        old, now = kept.plan, self._ssn.now
-        if new.at - now > SLIP * (old.at - now) and self._ranking.borrows(kept.job, kept.rank):
-            return False
+        """Return whether a plan differs from a reservation's only by a new guess of the same ends."""
+        old = kept.plan
         if new.parts.keys() != old.parts.keys() or set(new.ending_in_queue) != set(old.ending_in_queue):
             return False
         return not new.is_free() and not (new.at < old.at and self._planner.has_known_end(new))
@@ -310,27 +289,18 @@ class Upkeep:
     def _better_of(self, kept: ActiveReservation, moved: Plan) -> Plan:
         """Return a plan on other nodes, or a new one on the reserved nodes if the move gives up more than it gains.
 
-        What has been drained is certain, and a guessed end is not. So a move that rests on guesses must find more free,
-        unless recorded run times say that it is no worse, or that it halves the wait.
+        What has been drained is certain, and a guessed end is not. So a move that rests on guesses must find more free.
         """
         ssn = self._ssn
         if ssn.compat.fixed_reservations or moved.waits_for_queue or self._planner.has_known_end(moved):
             return moved
-        has_records = bool(ssn.cluster.lengths.seen)
-        if lacking(ssn, moved) - lacking(ssn, kept.plan) < (_SAME if has_records else -_SAME):
+        if lacking(ssn, moved) < lacking(ssn, kept.plan) - _SAME:
             return moved
-        staying = self._planner.plan(kept.job, kept.rows)
-        if staying is None or (has_records and 2 * (moved.at - ssn.now) < staying.at - ssn.now):
-            return moved
-        return staying
+        return self._planner.plan(kept.job, kept.rows) or moved
 
     def _has_slipped(self, kept: ActiveReservation, plan: Plan) -> bool:
-        """Return whether a borrower's new plan would keep many nodes until far beyond its horizon. A job that reserved
-        while its queue was alone had none, and does not lose its drain just because another queue gets a job."""
-        ssn, job = self._ssn, kept.job
-        if kept.number <= self._last_unshared:
-            return False
-        return plan.at - ssn.now > SLIP * self._ranking.horizon_s(job, kept.rank) and budget.takes_many(ssn, job, plan)
+        """Return whether a borrower's new plan starts far beyond its horizon."""
+        return budget.is_too_distant(self._ssn, kept.job, plan, SLIP * self._ranking.horizon_s(kept.job, kept.rank))
 
     def _is_stalled(self, job: Job, plan: Plan) -> bool:
         """Return whether a job has waited for pods of unknown run time for too long."""

@@ -176,6 +176,18 @@ def minimum_run_time(cluster):
     yield settled(cluster, "owner", "b", gpus=8)
 
 
+@scene("CRASHED", conf="impatient", h100=2)
+def crashed_after_a_reclaim(cluster):
+    for number in range(3):
+        settled(cluster, f"borrower-{number}", "a", gpus=8)
+    job = cluster.submit("crashes", "b", gpus=8, crashes=True)
+    cluster.run(HOUR, lambda: job.starts and not job.pods)
+    settled(cluster, "urgent", "a", gpus=8, priority="high")
+    cluster.run(HOUR, lambda: job.pods)
+    cluster.run(15)
+    yield job
+
+
 @scene("PATIENT", "BEYOND_OWN_SHARE", conf="sharing", h100=6)
 def patience(cluster):
     cluster.add_team("c")

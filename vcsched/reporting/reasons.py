@@ -110,6 +110,8 @@ class Diagnoser:
             found = Diagnosis([lasting, *limits])
         elif lasting := finding.too_few_nodes:
             found = Diagnosis([*limits, messages.NEEDS_CLOSED_NODES() if would_suffice(demand) else lasting])
+        elif not job.pending and any(each.message is messages.QUOTA_FULL for each in limits):
+            found = Diagnosis(limits)  # which nodes its pods can use is not known yet
         else:
             short = finding.shortage
             found = Diagnosis(self._temporary_causes(demand, limits, short, fit))

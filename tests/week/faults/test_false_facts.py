@@ -47,9 +47,7 @@ def test_a_gang_is_told_only_of_the_free_gpus_of_the_type_that_it_selects(compan
     assert wrong_facts(cluster, gang) == []
 
 
-@pytest.mark.parametrize(
-    "work_s", [3 * HOUR, faulty(61 * MINUTE, reason="it keeps the time of a pod that is gone, and calls it no guess")]
-)
+@pytest.mark.parametrize("work_s", [3 * HOUR, 61 * MINUTE])
 def test_a_reservation_that_waits_only_for_a_pod_beyond_its_estimate_states_no_certain_time(cluster_of, work_s):
     cluster = cluster_of("shipped", h100=2)
     cluster.submit("overdue", "a", gpus=8, estimate_s=HOUR)

@@ -3,6 +3,8 @@
 `facts.py` says what a check gets and returns.
 """
 
+from math import inf
+
 from tests.week.judge.manifests import annotations_of, condition_of, quantities
 from tests.week.judge.phrases import Plausible, has_name, name_for, says
 from tests.week.objects import AFTER, VCJOB
@@ -65,8 +67,17 @@ def _pods_over_quota(now, job, facts):
 
 
 def _quota_full(now, job, facts):
-    if facts["holder"]:  # the numbers include a part that only the scheduler knows
-        return {"namespace": job.namespace}
+    if facts["holder"]:  # how much is held is known only to the scheduler
+        others = [each for each in now.jobs.values() if each is not job and each.namespace == job.namespace]
+        held = [each for each in others if says(facts["holder"], name_for(job, each)) and each.lacks_pods]
+        full = [each for each in _exceeded(now, job, inf) if each[0] == facts["quota"]]
+        return {
+            "quota": bool(full),
+            "namespace": job.namespace,
+            "usage": Plausible(any(entry in facts["usage"] for _, entry, *_ in full)),
+            "resources": Plausible(any(entry in facts["resources"] for _, entry, *_ in full)),
+            "holder": Plausible(bool(held)),
+        }
     full = [each[1:] for each in _exceeded(now, job, job.missing) if each[0] == facts["quota"]]
     return {
         "quota": bool(full),

@@ -244,6 +244,10 @@ def _patient(now, job, facts):
     return {"work": _lost_work(now, job, facts["work"]), "time": _within_a_day(now, facts["time"])}
 
 
+def _crashed(now, job, facts):
+    return {"claim": bool((job.owner or {}).get("status", {}).get("failed")), "time": _within_a_day(now, facts["time"])}
+
+
 def _beyond_own_share(now, job, facts):
     return {"work": _lost_work(now, job, facts["work"]), "queue": job.queue}
 
@@ -263,5 +267,6 @@ CHECKS = {
     "PROTECTED": _cannot_evict,
     "TOO_YOUNG": _too_young,
     "PATIENT": _patient,
+    "CRASHED": _crashed,
     "BEYOND_OWN_SHARE": _beyond_own_share,
 }

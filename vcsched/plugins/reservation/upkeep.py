@@ -284,7 +284,8 @@ class Upkeep:
         old = kept.plan
         if new.parts.keys() != old.parts.keys() or set(new.ending_in_queue) != set(old.ending_in_queue):
             return False
-        return not new.is_free() and not (new.at < old.at and self._planner.has_known_end(new))
+        is_guess = not self._planner.has_known_end(new)
+        return not new.is_free() and is_guess == kept.job.reserved_by_guess and (is_guess or new.at == old.at)
 
     def _better_of(self, kept: ActiveReservation, moved: Plan) -> Plan:
         """Return a plan on other nodes, or a new one on the reserved nodes if the move gives up more than it gains.

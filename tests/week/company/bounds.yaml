@@ -1,24 +1,24 @@
 # Written by `make week-bounds`; see README.md.
 plain:
   GPUs:
-    working, %: 63.6
-    idle beside a job that fits, %: 0.1
-    lost to fragmentation, %: 0.9
+    working, %: 62.6
+    idle beside a job that fits, %: 0.2
+    lost to fragmentation, %: 1.2
   Waiting:
-    waits of 10 minutes or more: 42
-    median wait, h: 1.5
-    p90 wait, h: 5.2
+    waits of 10 minutes or more: 45
+    median wait, h: 2.2
+    p90 wait, h: 5.8
     longest wait, h: 10.8
-    hours of those waits, by the code of their reason: 101
-    hours in which a ResourceQuota has no room for a job: 14.0
-    hours in which replicas of servers wait: 10.2
-    hours in which notebooks wait: 0
+    hours of those waits, by the code of their reason: 125
+    hours in which a ResourceQuota has no room for a job: 44.4
+    hours in which replicas of servers wait: 10.1
+    hours in which notebooks wait: 1.3
   Evictions:
     jobs preempted: 3
-    jobs reclaimed: 9
+    jobs reclaimed: 5
     broken gangs released: 0
     preempted for no higher priority: 0
-    reclaimed within its deserved amounts: 5
+    reclaimed within its deserved amounts: 3
     it was a server or a notebook: 2
     'useless: the preemptor did not start in 5 minutes': 0
     it had evicted others within the hour: 1

@@ -118,6 +118,7 @@ def test_an_upgrade_with_a_misspelt_plugin_fails_names_it_and_changes_nothing(re
 def test_an_upgrade_with_a_misspelt_switch_names_it_and_goes_on(release, tmp_path):
     alone = {"controller_enable": False, "crds_enable": False}
     succeeds(release.helm("uninstall", NAME, "--ignore-not-found"))
+    release.plane.request("DELETE", PODS)  # a failed hook of an earlier upgrade would be taken for the new one
     succeeds(release.apply(**alone))
 
     misspelt = CONFIGURATION.replace("enablePreemptable", "enablePreemtable")

@@ -284,12 +284,12 @@ def test_an_unusable_annotation_gets_one_warning(key, text):
     assert [event.about.name for event in cluster.events() if f"{key} is {text!r}" in event.message] == ["job-0"]
 
 
-def reserved_by_a_borrower(setup, **options) -> Teams:
+def reserved_by_a_borrower(setup) -> Teams:
     """Return four nodes. Queue `a` runs on three, and its gang of three has reserved the idle one and two others."""
     cluster = Teams(setup, 4)
     for node in range(3):
         cluster.started(f"j{node}", [node], hours=10)
-    cluster.wants(pods=3, name="large", queue="a", **options)
+    cluster.wants(pods=3, name="large", queue="a")
     cluster.step(400, times=4)
     assert "reserved for it" in state_of(cluster, "large")
     return cluster
@@ -304,21 +304,6 @@ def test_an_owner_takes_the_idle_node_of_a_borrowers_reservation_instead_of_evic
 
     assert cluster.outcome() == (True, [])
     assert not cluster.nodes_of("borrower")
-
-
-@pytest.mark.slow
-@RECLAIMING
-def test_a_gang_larger_than_its_share_gets_its_minimum_run_time_beside_a_busy_owner(setup):
-    cluster = reserved_by_a_borrower(setup, annotations={MIN_RUNTIME: "2h"})
-    cluster.wants()
-    cluster.wants(name="second")
-    cluster.step(times=8)
-    for node in range(3):
-        cluster.jobs.delete(f"j{node}")
-    cluster.step(times=8)
-    cluster.step(HOUR)
-
-    assert len(cluster.nodes_of("large")) == 3
 
 
 @pytest.mark.slow

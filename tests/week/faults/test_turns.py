@@ -41,6 +41,14 @@ def test_the_gang_starts_after_a_day_and_gives_the_share_back_an_hour_later(clus
     assert not cluster.starts(gang, 12 * HOUR)
 
 
+def test_a_gang_with_a_minimum_run_time_gets_all_of_it_in_its_turn(cluster):
+    keep_busy(cluster, 50 * MINUTE)
+    gang = cluster.submit("gang", "b", size=4, gpus=8, min_runtime_s=2 * HOUR)
+
+    assert cluster.starts(gang, DAY + 2 * HOUR), cluster.why(gang)
+    assert not cluster.run(119 * MINUTE, lambda: cluster.evicted)
+
+
 def test_the_owner_has_no_patience_with_a_gang_that_has_overtaken_it(cluster):
     for team in "ab":
         cluster.submit(f"first-{team}", team, size=2, gpus=8, work_s=DAY + 2 * HOUR, estimate_s=DAY + 2 * HOUR)

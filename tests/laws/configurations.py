@@ -15,8 +15,8 @@ SWITCHES = {
 }
 
 
-def configuration(rng, *, actions=(), plugins=()):
-    """Return a configuration that has these evicting actions and plugins, and one of `SHARES`."""
+def configuration(rng, *, actions=(), plugins=(), arguments=None):
+    """Return a configuration with these evicting actions and plugins, and one of `SHARES`. `arguments` are by name."""
     prefix = rng.choice(["", "gang"])
     evicting = [prefix + name for name in ("preempt", "reclaim") if name in actions or rng.random() < 0.5]
     rng.shuffle(evicting)
@@ -24,6 +24,8 @@ def configuration(rng, *, actions=(), plugins=()):
     names += [name for name in OPTIONAL if name not in names and rng.random() < 0.5]
     rng.shuffle(names)
     entries = [{"name": name} | SWITCHES.get(name, {}) for name in names]
+    for name, each in (arguments or {}).items():
+        entries[names.index(name)]["arguments"] = each
     cut = rng.randint(1, len(entries))
     tiers = [{"plugins": tier} for tier in (entries[:cut], entries[cut:]) if tier]
     return yaml.safe_dump({"actions": ", ".join(["enqueue", "allocate", *evicting, "backfill"]), "tiers": tiers})

@@ -54,6 +54,24 @@ def test_a_404_of_a_starting_api_server_is_no_deletion(message, kept):
     assert bool(store.objects) == kept
 
 
+@pytest.mark.parametrize(("status", "evicts"), [(403, True), (404, True), (503, False)])
+def test_pods_are_evicted_without_the_right_to_read_a_pause_but_not_while_it_is_unknown(status, evicts):
+    deleted = []
+
+    class Client:
+        async def get(self, path):
+            raise ApiError(status, "", "no Queue root")
+
+        async def delete(self, path, *_):
+            deleted.append(path)
+            return b'{"kind": "Status"}'
+
+    with contextlib.suppress(ApiError):
+        asyncio.run(Cluster(Client()).evict([version(1)]))
+
+    assert deleted == [kinds.POD.path("n", "x")] * evicts
+
+
 def test_an_object_that_we_created_during_a_list_outlives_that_list():
     cluster = Cluster(None)
     store = cluster.stores[kinds.JOB] = Store()

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import logging
 from collections.abc import AsyncIterator, Callable, Iterable
 from functools import partial
 from typing import Any
@@ -20,6 +21,8 @@ from vcsched.kube.nesting import read_nested
 from vcsched.kube.objects.kinds import Resource
 from vcsched.kube.write.events import Recorder
 from vcsched.model.eviction_pause import pause_of
+
+log = logging.getLogger(__name__)
 
 COMPONENT = "vc-controller-manager"
 _PAGE = 500
@@ -131,7 +134,9 @@ class Cluster:
         try:
             root = await self.get(kinds.QUEUE, "root")
         except ApiError as error:
-            if error.status != 404:  # without the CRD there is no pause
+            if error.status == 403:  # a role that was written before there was a pause
+                log.warning("a pause of evictions is not obeyed here: %s; apply deploy/controllers/rbac.yaml", error)
+            elif error.status != 404:  # without the CRD there is no pause
                 raise
             root = None
         if pause_of(annotations_of(root)):

@@ -12,7 +12,6 @@ class Settings:
     """The four from `scheduler_names` on say what a job is, and must be the scheduler's."""
 
     database: str = field(default="", repr=False)
-    database_file: str = ""
     temporary_storage: bool = False
     retention_days: int = 400
     kubeconfig: str = ""
@@ -26,3 +25,4 @@ class Settings:
     gangs_from: tuple[str, ...] = ()
     workload_kinds: str = ""
     delete_finished_after_days: int = 0
+    database_file: str = ""

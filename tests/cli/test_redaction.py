@@ -15,6 +15,8 @@ from vcsched.cli.text.redaction import redacted, secrets_in
         "I0101 loader.py:75]   own.apiKey: sesame\nnext",
         "--own-token=sesame",
         "extender.urlPrefix: https://me:open@sesame@host/path",
+        "address: http://me:sesame/open@host",
+        'extender.urlPrefix: "http://host/path?key=sesame&sig=sesame"',
     ],
 )
 def test_a_secret_is_removed_from_a_text_and_from_json_that_quotes_it(text):

@@ -12,7 +12,8 @@ _SHORTEST = 4  # a shorter secret is removed only beside its key, or it would ga
 _KEY = r"(?:password|passwd|secret|token|api[-_]?key)"
 _END = r'(?="?,?\r?$|"(?:,"|\}))'  # of the line, or of a string in JSON
 _VALUE = re.compile(rf"""({_KEY}\\?["']?(?::[ \t]+|=)(?:\\?")?)[^\r\n]+?{_END}""".encode(), re.I | re.M)
-_USER_IN_URL = re.compile(rb"(?<=://)[^/\s\"]+(?=@)")
+_USER_IN_URL = re.compile(rb"(?<=://)[^\s\"]+(?=@)")  # an unescaped password may have a slash
+_QUERY_IN_URL = re.compile(rb"(://[^\s\"?]*\?)[^\s\"\\]+")
 
 
 def secrets_in(configuration: bytes) -> Iterator[bytes]:
@@ -31,7 +32,8 @@ def secrets_in(configuration: bytes) -> Iterator[bytes]:
 
 
 def redacted(text: bytes, secrets: Collection[bytes] = ()) -> bytes:
-    """Return a text without these secrets, the values of secret keys and flags, and the credentials in URLs."""
+    """Return a text without these secrets, the values of secret keys and flags, and the users and queries of URLs."""
     for secret in sorted((each for each in secrets if len(each) >= _SHORTEST), key=len, reverse=True):
         text = text.replace(secret, MARK)
-    return _USER_IN_URL.sub(MARK, _VALUE.sub(rb"\1" + MARK, text))
+    text = _USER_IN_URL.sub(MARK, _VALUE.sub(rb"\1" + MARK, text))
+    return _QUERY_IN_URL.sub(rb"\1" + MARK, text)

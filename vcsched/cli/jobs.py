@@ -78,7 +78,9 @@ def _lines(namespace: str, answer: dict[str, Any], wide: bool) -> list[str]:
     more = answer["count"] - len(answer["jobs"])
     lines = table(titles, (_cells(job, wide) for job in answer["jobs"]))
     lines += [f"and {more:,} more; narrow the list with -n, -q or -l"] if more else []
-    return lines + (["START is being estimated; ask again in a few seconds"] if answer.get("isEstimating") else [])
+    return lines + (
+        ["START is not estimated for all jobs yet; ask again in a moment"] if answer.get("isEstimating") else []
+    )
 
 
 def _reason(why: dict[str, str], wide: bool) -> str:

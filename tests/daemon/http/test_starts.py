@@ -75,11 +75,11 @@ def test_on_a_small_cluster_each_list_gets_new_starts_while_that_is_quick(took_s
     asyncio.run(play())
 
 
-def test_a_new_job_does_not_get_the_start_of_an_earlier_one_of_its_name():
+def test_a_new_job_awaits_the_next_simulation_although_an_earlier_one_had_its_name():
     async def play():
         scheduler = await Scheduler().simulated()
         scheduler.now, scheduler.age_s = scheduler.now + 30, 5
-        assert await scheduler.start() == (None, False)
+        assert await scheduler.start() == (None, True)
 
     asyncio.run(play())
 

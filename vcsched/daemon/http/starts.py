@@ -63,11 +63,13 @@ class SharedStarts:
         await self._refresh(is_page=is_page)
         passed_s, rows = self._clock() - self._last.began, []
         starts = self._last.starts if passed_s <= OLDEST_S else {}
+        is_estimating = self._running is not None and passed_s > OLDEST_S
         for row in answer["jobs"]:
             start = starts.get(row[key]) if waits(row) else None
-            is_same_job = row[age] is None or row[age] + 2 >= passed_s  # a later one may have the same name
-            rows.append(row | _fields(start, int(passed_s)) if start is not None and is_same_job else row)
-        return answer | {"jobs": rows, "isEstimating": self._running is not None and passed_s > OLDEST_S}
+            is_newer = row[age] is not None and row[age] + 2 < passed_s  # an earlier job may have had its name
+            is_estimating = is_estimating or (is_newer and waits(row))
+            rows.append(row if start is None or is_newer else row | _fields(start, int(passed_s)))
+        return answer | {"jobs": rows, "isEstimating": is_estimating}
 
     async def _refresh(self, *, is_page: bool) -> None:
         """Begin a simulation if one is due, and wait for it if that is brief. A page asks again at every change."""

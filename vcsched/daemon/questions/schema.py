@@ -438,7 +438,7 @@ class ListedJob(Answer):
 
 
 class JobList(Versioned):
-    """`jobs`: how many match, and the first of them. `isEstimating`: their starts are still being simulated."""
+    """`jobs`: how many match, and the first of them. `isEstimating`: some starts await a simulation."""
 
     resource: str
     count: int

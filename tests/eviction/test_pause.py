@@ -14,6 +14,7 @@ from vcsched.framework.statement import Statement
 from vcsched.kube import keys
 from vcsched.model.eviction_pause import pause_of
 from vcsched.model.status import PENDING, RUNNING
+from vcsched.model.waiting import messages
 
 FOR_GANGS = SHIPPED.replace("preempt, reclaim", "gangpreempt, gangreclaim")
 AS_VOLCANO = SHIPPED + "compatibility: {profile: reference}\n"
@@ -91,6 +92,17 @@ def test_a_broken_gang_is_released_only_after_the_pause():
     world.now += 20
     world.session()
     assert world.evicted() == SURVIVORS
+
+
+@pytest.mark.parametrize("queue", ["default", "other"], ids=["preempt", "reclaim"])
+def test_the_reason_of_a_waiting_job_mentions_the_pause(queue):
+    world = full_cluster(SHIPPED, queue)
+    world.play(2)
+
+    said = explain(world.cache, world.scheduler, {"kind": "podgroup", "key": "default/urgent"}).why.sentence
+
+    assert messages.EVICTIONS_PAUSED.sentence in said
+    assert messages.NO_VICTIMS.sentence not in said
 
 
 def test_explain_and_the_page_show_the_pause_with_its_note():

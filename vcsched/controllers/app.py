@@ -45,7 +45,8 @@ log = logging.getLogger(__name__)
 
 _RETRY_S = 2.0
 _MISSING = (
-    "the CRD %s is missing, so these wait: %s; kubectl apply -k deploy/first, or switch them off with --controllers"
+    "the CRD %s is missing, so these wait: %s; restore it with helm upgrade or kubectl apply -k deploy/first, or "
+    "switch them off with --controllers"
 )
 
 

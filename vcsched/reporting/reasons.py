@@ -129,11 +129,15 @@ class Diagnoser:
         queue, notes = demand.job.queue, []
         if count := self.supply.down(demand, name):
             notes.append(messages.NODES_DOWN(nodes=counted(count, "more node"), verb="is" if count == 1 else "are"))
+        if is_paused := bool(self._cache.evictor.pause):
+            notes.append(messages.EVICTIONS_PAUSED())
         if self.borrowers is not None and queue is not None:
             amount, shared = demand.needs.amounts.get(name, 0.0), demand.needs.share_name(name)
             notes += self.borrowers.notes(queue, shared, amount, demand.kinds)
             is_deferred = demand.job.deferral is not None and demand.job.deferral.holds(self._cache.clock())
-            if notes and notes[-1].message is messages.BORROWED and not is_deferred:  # nothing else says why
+            if (
+                notes and notes[-1].message is messages.BORROWED and not (is_deferred or is_paused)
+            ):  # nothing else says why
                 notes.append(messages.NO_VICTIMS())
             if name in dearest_first(demand.needs.amounts)[:1]:
                 notes += self.borrowers.beyond_share(queue, shared, amount)

@@ -93,4 +93,4 @@ def ask_pod(login: Login, pod: Any, request: Request, port: int, needs: str) -> 
             return reply.status, reply.read()
     except (OSError, http.client.HTTPException) as error:
         said = printable(" ".join(str(error).split()))
-        return 502, f"the scheduler {home}/{name} cannot be reached: {said}; it must run with {needs}".encode()
+        return 502, f"the pod {home}/{name} cannot be reached: {said}; it must run with {needs}".encode()

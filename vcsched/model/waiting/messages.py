@@ -303,6 +303,7 @@ PARTLY_REFUSED: Final = Message("", "they may be too few: {refusal}", "")
 TYPES_BARRED: Final = Message("", "a queue's capability limits it on {types}, so it asks for other GPU types", "")
 RECLAIM_OFF: Final = Message("", "reclaim is off, so it waits for their pods to end", "")
 NO_VICTIMS: Final = Message("", "reclaim acts only if evicting what they have borrowed makes room for this job", "")
+EVICTIONS_PAUSED: Final = Message("", "an administrator has paused evictions, so it waits for pods to end", "")
 PAUSED: Final = Message("", "{cause}, so it is tried again in {wait}", "")
 OVERTAKEN: Final = Message(
     "", "{cause}, so it evicts nothing for another {wait}", "{cause}, so it pauses its evictions"

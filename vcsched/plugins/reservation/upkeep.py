@@ -290,14 +290,19 @@ class Upkeep:
     def _better_of(self, kept: ActiveReservation, moved: Plan) -> Plan:
         """Return a plan on other nodes, or a new one on the reserved nodes if the move gives up more than it gains.
 
-        What has been drained is certain, and a guessed end is not. So a move that rests on guesses must find more free.
+        What has been drained is certain, and a guessed end is not. So a move that rests on guesses must find more free,
+        unless recorded run times say that it is no worse, or that it halves the wait.
         """
         ssn = self._ssn
         if ssn.compat.fixed_reservations or moved.waits_for_queue or self._planner.has_known_end(moved):
             return moved
-        if lacking(ssn, moved) < lacking(ssn, kept.plan) - _SAME:
+        has_records = bool(ssn.cluster.lengths.seen)
+        if lacking(ssn, moved) - lacking(ssn, kept.plan) < (_SAME if has_records else -_SAME):
             return moved
-        return self._planner.plan(kept.job, kept.rows) or moved
+        staying = self._planner.plan(kept.job, kept.rows)
+        return (
+            moved if staying is None or (has_records and 2 * (moved.at - ssn.now) < staying.at - ssn.now) else staying
+        )
 
     def _has_slipped(self, kept: ActiveReservation, plan: Plan) -> bool:
         """Return whether a borrower's new plan starts far beyond its horizon."""

@@ -89,14 +89,22 @@ class Site:
         return made
 
     def route(self, service, *ports, name="https"):
-        """Do the work of the Endpoints controller. The proxy demands a pod that has the address."""
+        """Make the Endpoints of a Service, and the slices that the proxy reads from 1.37 on. It demands a pod, too."""
         pod = {"containers": [{"name": "a", "image": "a"}], "schedulerName": "none"}
         meta = {"name": service, "namespace": SYSTEM}
         address = {"ip": POD_IP, "targetRef": {"kind": "Pod", **meta}}
         subsets = [{"addresses": [address], "ports": [{"name": name, "port": port}]} for port in ports]
+        labels = {"labels": {"kubernetes.io/service-name": service}}
+        slices = [
+            {"apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSlice", "addressType": "IPv4"}
+            | {"metadata": meta | labels | {"name": f"{service}-{number}"}, "ports": subset["ports"]}
+            | {"endpoints": [{"addresses": [POD_IP], "targetRef": address["targetRef"], "conditions": {"ready": True}}]}
+            for number, subset in enumerate(subsets)
+        ]
         self.apply(
             {"apiVersion": "v1", "kind": "Pod", "metadata": meta, "spec": pod},
             {"apiVersion": "v1", "kind": "Endpoints", "metadata": meta, "subsets": subsets},
+            *slices,
         )
         status = json.dumps({"status": {"podIP": POD_IP, "podIPs": [{"ip": POD_IP}]}})
         self.kubectl("-n", SYSTEM, "patch", "pod", service, "--subresource=status", "--type=merge", "-p", status)

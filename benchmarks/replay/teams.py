@@ -30,7 +30,8 @@ from vcsched.kube.objects import Node, Queue
 from vcsched.model.amounts import resources
 
 CONFIGURATIONS = ("shipped", "reclaim", "gangreclaim")
-PERIOD_S = 300.0
+PERIODS_S = (300.0, 290.0, 295.0, 305.0, 310.0)
+"""The times between sessions. One different placement changes the rest of a replay, so a figure is the mean of all."""
 LARGE_PODS = 4  # a gang's pods have 8 GPUs each
 
 
@@ -55,17 +56,19 @@ def teams() -> list[Figure]:
     alone: dict[str, Job] = {}
     for team, count in owned.items():
         own = [job for job in whole.arrivals if job.group and job.group.spec.queue == team]
-        alone |= _play(whole._replace(cluster=[*nodes[:count], *queues], arrivals=own), shipped)[0]
-    figures = _delays("alone", alone)
+        alone |= _play(whole._replace(cluster=[*nodes[:count], *queues], arrivals=own), shipped, PERIODS_S[0])[0]
+    figures = _delays("alone", list(alone.values()))
     for name, configuration in configurations.items():
-        jobs, history = _play(whole._replace(cluster=[*nodes, *queues]), configuration)
-        later = fmean(job.delay_h > alone[key].delay_h + 1 for key, job in jobs.items())
-        evicts, numbers = configuration.may_evict, range(len(jobs))
+        plays = [_play(whole._replace(cluster=[*nodes, *queues]), configuration, period_s) for period_s in PERIODS_S]
+        jobs = [job for by_name, _ in plays for job in by_name.values()]
+        later = fmean(job.delay_h > alone[key].delay_h + 1 for by_name, _ in plays for key, job in by_name.items())
+        evicts, numbers = configuration.may_evict, range(len(alone))
+        lost = fmean(history.work_lost(numbers) for _, history in plays)
         figures += _delays(name, jobs, mean_h=3.5) if evicts else _delays(name, jobs, mean_h=3.0, large_h=10.0)
         figures += [
             amount(f"{name}: jobs over 1 h later than alone", "%", [100 * later], at_most=3 if evicts else None),
-            amount(f"{name}: interruptions", "runs", [history.interruptions(numbers)]),
-            amount(f"{name}: work lost", "%", [100 * history.work_lost(numbers)], at_most=3 if evicts else None),
+            amount(f"{name}: interruptions", "runs", [fmean(history.interruptions(numbers) for _, history in plays)]),
+            amount(f"{name}: work lost", "%", [100 * lost], at_most=3 if evicts else None),
         ]
     return figures
 
@@ -91,9 +94,9 @@ def _owning(queue: Queue, count: int, node: Node) -> Queue:
     return replace(queue, spec=replace(queue.spec, weight=count, deserved=dict(deserved)))
 
 
-def _play(workload: Workload, configuration: Configuration) -> tuple[dict[str, Job], History]:
+def _play(workload: Workload, configuration: Configuration, period_s: float) -> tuple[dict[str, Job], History]:
     """Replay a workload to its end, and return its jobs by name and its history."""
-    course, history = Course(workload, configuration, period_s=PERIOD_S), History(workload)
+    course, history = Course(workload, configuration, period_s=period_s), History(workload)
     for moved in course.run():
         history.take(moved)
     delays_s = course.delays_s()
@@ -106,12 +109,12 @@ def _play(workload: Workload, configuration: Configuration) -> tuple[dict[str, J
     return jobs, history
 
 
-def _delays(name: str, jobs: dict[str, Job], mean_h: float | None = None, large_h: float | None = None) -> list[Figure]:
+def _delays(name: str, jobs: list[Job], mean_h: float | None = None, large_h: float | None = None) -> list[Figure]:
     """Return the mean delay of all jobs, of each team and of large gangs. `mean_h` and `large_h` are gates."""
-    figures = [amount(f"{name}: mean delay", "h", [fmean(job.delay_h for job in jobs.values())], at_most=mean_h)]
-    for team in sorted({job.team for job in jobs.values()}):
-        own = [job.delay_h for job in jobs.values() if job.team == team]
+    figures = [amount(f"{name}: mean delay", "h", [fmean(job.delay_h for job in jobs)], at_most=mean_h)]
+    for team in sorted({job.team for job in jobs}):
+        own = [job.delay_h for job in jobs if job.team == team]
         figures.append(amount(f"{name}: … of team {team}", "h", [fmean(own)]))
-    if large := [job.delay_h for job in jobs.values() if job.pods >= LARGE_PODS]:
+    if large := [job.delay_h for job in jobs if job.pods >= LARGE_PODS]:
         figures.append(amount(f"{name}: … of 32 GPUs or more", "h", [fmean(large)], at_most=large_h))
     return figures

@@ -202,3 +202,21 @@ def test_a_gang_starts_in_a_queue_whose_capability_of_0_means_no_limit(cluster_o
     gang = cluster.submit("gang", "a", size=2, gpus=8)
 
     assert cluster.starts(gang, 3 * HOUR), cluster.why(gang)
+
+
+def test_a_reservation_moves_from_a_pod_that_outlasts_all_records_to_one_that_is_about_to_end(cluster_of):
+    cluster = cluster_of("shipped", h100=3)
+    for number in range(12):
+        cluster.submit(f"record-{number}", "a", gpus=1, work_s=3 * HOUR)
+    cluster.run(3 * HOUR + MINUTE)
+    endless = cluster.submit("endless", "a", gpus=8, work_s=100 * HOUR)
+    cluster.run(HOUR)
+    usual = cluster.submit("usual", "a", gpus=8, work_s=3 * HOUR)
+    cluster.run(MINUTE)
+    gang = cluster.submit("gang", "a", size=2, gpus=8)
+    cluster.run(30 * MINUTE)
+    assert endless.pods[0].node in cluster.explain(gang).reservation.nodes
+
+    cluster.run(2 * HOUR)
+
+    assert usual.pods[0].node in cluster.explain(gang).reservation.nodes

@@ -66,9 +66,11 @@ async def _figures(users: _Users) -> list[Figure]:
     largest = max((job for job in pending if not job.get("trouble")), key=lambda job: job["pods"])
     rounds = [await _round(users, largest["podGroup"]) for _ in range(ROUNDS)]
     listed, bound, listed_ratios, bound_ratios = zip(*rounds, strict=True)
+    with_starts = [await users.jobs_s() / await users.jobs_s(start="") for _ in range(ROUNDS)]
     return [
         amount("first session", "s", [first_s], note=f"not ended by a timeout of {TIMEOUT_S} s"),
         amount("jobs alone", "s", listed),
+        ratio("jobs, to jobs --no-start", with_starts, at_most=1.5),
         ratio("jobs behind two when, to alone", listed_ratios, at_most=3),
         amount("bind without questions", "s", bound),
         ratio("bind beside questions, to without", bound_ratios),
@@ -131,10 +133,10 @@ class _Users:
                 forks[0].kill()
             await asyncio.sleep(1)
 
-    async def jobs_s(self) -> float:
+    async def jobs_s(self, start: str = "yes") -> float:
         """Return how long `vcsched jobs` takes for one namespace."""
         began = time.monotonic()
-        await self.ask("/jobs?namespace=infra-1&start=yes")
+        await self.ask(f"/jobs?namespace=infra-1&start={start}")
         return time.monotonic() - began
 
     async def draw(self, paths: list[str]) -> None:

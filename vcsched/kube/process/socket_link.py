@@ -32,7 +32,7 @@ _MUCH = 64 << 10
 _GO_ON_S, _GAP_MS = 0.05, 2.0
 """Such a drain takes in what follows for so long at most, until nothing comes for a gap."""
 
-_BACKLOG = 32 << 20
+_BACKLOG = 2 << 20
 """Bytes that wait for the session thread when a list is to pause."""
 
 

@@ -8,6 +8,7 @@ from contextlib import closing
 
 import pytest
 
+from tests.controlplane.build import minor_version
 from tests.e2e.api import Obj
 from tests.e2e.cluster import SYSTEM
 from tests.e2e.conftest import OUR_ACCOUNT
@@ -122,9 +123,10 @@ def test_a_pending_stateful_set_with_corrected_requests_starts_when_its_old_pods
     user.expect_waiting("a")
     update(user, obj)
     user.wait(lambda: any("version" in pod["metadata"]["labels"] for pod in user.pods("a")))
-    user.expect_waiting("a")
 
-    for pod in user.pods("a"):
-        user.delete_pod(pod)
+    if minor_version() < 37:  # from then on, the StatefulSet controller deletes them
+        user.expect_waiting("a")
+        for pod in user.pods("a"):
+            user.delete_pod(pod)
 
     expect_updated(user)

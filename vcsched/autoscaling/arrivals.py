@@ -1,12 +1,12 @@
-"""Holds free slots (space for one pod on a node) for a gang while its other nodes boot, or while one of its nodes is
-marked for removal. An autoscaler knows nothing of gangs, and buys only what is missing beyond those slots."""
+"""Holds free slots (space for one pod on a node) for a gang while its other nodes boot. An autoscaler knows nothing of
+gangs, and buys only what is missing beyond those slots."""
 
 from __future__ import annotations
 
 from functools import partial
 from itertools import islice
 from math import inf
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import TYPE_CHECKING, Any, Final
 
 import numpy as np
 
@@ -27,20 +27,12 @@ if TYPE_CHECKING:
     from vcsched.columns.table import BoolArray, FloatArray
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
+    from vcsched.model.scale_up import ScaleUp
     from vcsched.model.task import Request, Task
     from vcsched.search.openings import Openings
 
 REASON: Final = "node(s) held for a gang that waits for more nodes"
 _WAITS: Final = "which waits for more nodes"
-LOSES_NODE: Final = "which is about to lose a node"
-
-
-class Demand(NamedTuple):
-    """Pods to hold slots for `until` a steady time. `domains` maps each pod to its nodes' `label` value, or ""."""
-
-    domains: dict[Task, str]
-    label: str
-    until: float
 
 
 class Arrivals:
@@ -53,32 +45,26 @@ class Arrivals:
         self._before: dict[Job | None, int] = {}  # how many holds a gang must respect
         self._ceded: dict[Job | None, tuple[Job, ...]] = {}  # the gangs that give way to a job
 
-    def open(self, plugin: Plugin, ssn: Session, scale_ups: ScaleUps, leaving: dict[Job, Demand]) -> None:
-        """Hold free slots for the `leaving` pods, then for gangs that await nodes, and add a filter for the holds."""
+    def open(self, plugin: Plugin, ssn: Session, scale_ups: ScaleUps) -> None:
+        """Hold free slots for the gangs that await nodes, and add a filter for the holds."""
         self._ssn, self._holds, self._before, self._ceded = ssn, {}, {}, {}
-        if scale_ups.gangs or leaving:
-            self._divide(ssn, scale_ups, leaving)
+        if scale_ups.gangs:
+            self._divide(ssn, scale_ups)
         if self._holds:
             ssn.report_holds(partial(_unused, self._holds))
             ssn.predicate.add(plugin, vector=self._refuse, reads="job", version=self._version, hint=self._hint)
 
-    def _divide(self, ssn: Session, scale_ups: ScaleUps, leaving: dict[Job, Demand]) -> None:
+    def _divide(self, ssn: Session, scale_ups: ScaleUps) -> None:
         gangs, free = dict(scale_ups.gangs), np.maximum(ssn.node_table.idle[:, : ssn.node_table.n], 0.0)
         for hold in ssn.cache.withheld.table().holds:
-            if hold.purpose not in (_WAITS, LOSES_NODE) and hold.job not in gangs:
+            if hold.purpose != _WAITS and hold.job not in gangs:
                 free[:, list(hold.rows)] = 0.0
-        for job, demand in leaving.items():
-            if job not in gangs:
-                self._before[job] = len(self._holds)
-                self._take(job, demand, LOSES_NODE, free)
         exhausted: set[Hashable] = set()
         for job, state in sorted(gangs.items(), key=lambda each: precedence(*each)):
             kind = None if state.task is None else state.task.form, job.queue, state.domain
             had, state.fitting, self._before[job] = state.fitting, 0, len(self._holds)
             if kind not in exhausted:
-                demand = Demand(dict.fromkeys(needed_tasks(job), state.domain), state.label, state.deadline)
-                main = None if state.task is None else state.task.request
-                state.fitting = self._take(job, demand, _WAITS, free, main)
+                state.fitting = self._take(job, state, free)
             if state.fitting < state.pods:
                 exhausted.add(kind)
             elif had < state.pods:
@@ -87,19 +73,19 @@ class Arrivals:
                     self._ceded[preemptor] = *self._ceded.get(preemptor, ()), job
                     self._before.pop(job, None)  # its own hold keeps it from starting
 
-    def _take(self, job: Job, demand: Demand, purpose: str, free: FloatArray, main: Request | None = None) -> int:
-        """Hold slots for the pods of `demand`, from the last (usually newest) node backwards, and subtract the slots
-        from `free`. Return how many of the pods whose request is `main` got a slot."""
-        ssn, fitting = self._ssn, 0
+    def _take(self, job: Job, state: ScaleUp, free: FloatArray) -> int:
+        """Hold slots for a gang's needed pods, from the last (usually newest) node backwards, and subtract the slots
+        from `free`. Return how many of its dearest pods got a slot."""
+        ssn, fitting, main = self._ssn, 0, None if state.task is None else state.task.request
         held: dict[int, FloatArray] = {}
         alike: dict[Hashable, list[Task]] = {}
-        for task, domain in demand.domains.items():
-            alike.setdefault((task.form, domain), []).append(task)
+        for task in needed_tasks(job):
+            alike.setdefault(task.form, []).append(task)
         for tasks in sorted(alike.values(), key=lambda tasks: tasks[-1].request is not main):
             task, left = tasks[-1], len(tasks)
             slots = slots_of(ssn, job, task, free)
-            if domain := demand.domains[task]:
-                slots *= ssn.cluster_state.label(demand.label).select(slice(len(slots))).where({domain}.__contains__)
+            if domain := state.domain:
+                slots *= ssn.cluster_state.label(state.label).select(slice(len(slots))).where({domain}.__contains__)
             if ssn.is_one_per_node is not None and ssn.is_one_per_node(task):
                 slots = np.minimum(slots, 1.0)
             each = np.array([task.form.request.get(name) for name in ssn.space.names])
@@ -115,8 +101,8 @@ class Arrivals:
                     if ssn.usable.pools().reach(task.form, ssn.usable.groups_of(job)).allowed[row] and row not in held:
                         held[row], free[:, row] = free[:, row].copy(), 0.0
         if held:
-            until = ssn.now + demand.until - ssn.steady
-            self._holds[job] = Hold(job, purpose, until, tuple(held), np.array(list(held.values())))
+            until = ssn.now + state.deadline - ssn.steady
+            self._holds[job] = Hold(job, _WAITS, until, tuple(held), np.array(list(held.values())))
         return fitting
 
     def _respected(self, ask: Ask) -> int:
@@ -149,7 +135,7 @@ class Arrivals:
         table = self._ssn.node_table
         held = np.zeros((table.n, self._ssn.space.width))
         for job, hold in islice(self._holds.items(), count):
-            if hold.amounts is not None and job not in ignored and _stands(job, hold):
+            if hold.amounts is not None and job not in ignored and not job.is_pipelined():
                 held[list(hold.rows)] += hold.amounts
         refused = np.zeros(table.n, dtype=np.bool_)
         for column, amount in request.items:
@@ -161,9 +147,5 @@ class Arrivals:
 
 
 def _unused(holds: dict[Job, Hold]) -> list[Hold]:
-    return [hold for job, hold in holds.items() if _stands(job, hold)]
-
-
-def _stands(job: Job, hold: Hold) -> bool:
-    """Return whether a hold still applies. A waiting gang's hold ends when the gang is placed in this session."""
-    return hold.purpose == LOSES_NODE or not job.is_pipelined()
+    """Return the holds that still apply. A gang's hold ends when the gang is placed in this session."""
+    return [hold for job, hold in holds.items() if not job.is_pipelined()]

@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from vcsched.autoscaling.arrivals import Demand
-from vcsched.autoscaling.shortfall import domains_of, requests_in_place
+from vcsched.autoscaling.shortfall import requests_in_place
 from vcsched.cache.autoscaling.autoscaler import removal_warning
 from vcsched.cache.autoscaling.request_pods import NodeRequest
 from vcsched.cache.gangs.job_states import STOPPED, state_of
@@ -25,8 +24,6 @@ _PURPOSE: Final = "replacement"
 class _Rank(NamedTuple):
     request: NodeRequest
     until: float  # Karpenter may keep an expired node marked for days
-    label: str
-    domain: str  # "" if the rank may go anywhere
 
 
 class Replacements:
@@ -34,15 +31,6 @@ class Replacements:
 
     def __init__(self) -> None:
         self._ranks: dict[Job, dict[str, _Rank]] = {}  # by uid
-
-    def demands(self, steady: float) -> dict[Job, Demand]:
-        """Return, by job, the pods on leaving nodes whose node requests have not expired. Slots are held for them."""
-        found = {}
-        for job, ranks in self._ranks.items():
-            if job.attached and (asking := [rank for rank in ranks.values() if rank.until > steady]):
-                domains = {rank.request.task: rank.domain for rank in asking}
-                found[job] = Demand(domains, max(rank.label for rank in asking), asking[0].until)
-        return found
 
     def update(self, ssn: Session) -> None:
         endangered: dict[Job, dict[str, Task]] = {}
@@ -62,9 +50,8 @@ class Replacements:
             return {}
         if new := [task for uid, task in there.items() if uid not in known]:
             until = ssn.steady + ssn.cache.options.node_wait_s
-            label, homes = domains_of(ssn, job)
-            for each in requests_in_place(ssn, job, new, label, homes):
-                known[each.task.uid] = _Rank(each, until, label, homes.get(each.task, ""))
+            for each in requests_in_place(ssn, job, new):
+                known[each.task.uid] = _Rank(each, until)
             for node in sorted({task.node_name for task in new if task.uid in known}):
                 ssn.event(job, "Warning", "NodeLeaving", f"{removal_warning(node)}. Another node is requested")
         running = {uid: rank for uid, rank in known.items() if uid in there and there[uid].status != RELEASING}

@@ -57,11 +57,10 @@ def _label(part: GangPart) -> str:
     return rule.key[-rule.limit] if 0 < rule.limit <= len(rule.key) else ""
 
 
-def requests_in_place(
-    ssn: Session, job: Job, tasks: list[Task], label: str, homes: dict[Task, str]
-) -> list[NodeRequest]:
-    """Return a node request for each of `tasks`, which already have nodes, if a request pod can stand for it. If
-    `homes` names a domain for the pod, the requested node must have that value of `label`; see `domains_of`."""
+def requests_in_place(ssn: Session, job: Job, tasks: list[Task]) -> list[NodeRequest]:
+    """Return a node request for each of `tasks`, which already have nodes, if a request pod can stand for it. A pod
+    that is bound to a topology domain asks for a node in that domain; see `domains_of`."""
+    label, homes = domains_of(ssn, job)
     return [
         request_for(ssn, job, task, [Requirement(label, IN, (homes[task],))] if homes.get(task) else [])
         for task in tasks
@@ -76,8 +75,7 @@ def requests_to_keep(ssn: Session, job: Job) -> list[NodeRequest]:
         return []
     unbound = [task for task in job.tasks.values() if task.node is not None and _is_unbound(task)]
     alone = [task for task in unbound if ssn.cache.autoscaler.adds_nodes_for(task) and _looks_empty(task.node)]
-    label, homes = domains_of(ssn, job)
-    return requests_in_place(ssn, job, unbound if alone and not job.counts[PIPELINED] else alone, label, homes)
+    return requests_in_place(ssn, job, unbound if alone and not job.counts[PIPELINED] else alone)
 
 
 def _is_unbound(task: Task) -> bool:

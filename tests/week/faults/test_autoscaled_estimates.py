@@ -84,18 +84,6 @@ def test_no_nodes_are_assumed_beyond_a_known_maximum(cluster_with):
         assert cluster.when(job).endswith(known if cluster.autoscaler.NAME == "karpenter" else unknown)
 
 
-def test_a_job_behind_the_replacement_of_a_leaving_node_gets_no_estimate(cluster_with):
-    cluster = cluster_with(Pool("gpu", 3))
-    gang = running(cluster, "train", size=2, gpus=8, **SHORT)
-    cluster.cloud.mark(cluster.cloud.machines[gang.pods[0].node], cluster.autoscaler.SPOT_TAINT)
-    cluster.run(PURCHASE_S)
-    small = cluster.submit("small", "a", gpus=8)
-
-    assert cluster.run(PURCHASE_S, lambda: "held" in cluster.why(small))
-    assert "no estimate, since it depends on the autoscaler" in cluster.when(small)
-    assert cluster.listed(small).starts_in_seconds is None
-
-
 def test_no_nodes_are_assumed_for_a_fixed_pool(cluster_with):
     cluster = cluster_with(Pool("cpu", 8, model=""))
     cluster.nodes.add("owned", "h100", zone="a")

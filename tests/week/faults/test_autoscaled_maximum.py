@@ -29,18 +29,16 @@ def test_booting_nodes_are_no_outage_but_new_nodes_that_die_are(cluster_with, de
 
 
 @pytest.mark.parametrize("one_zone", [False, True], ids=["any zone", "one zone"])
-def test_the_replacement_of_a_leaving_node_is_held_for_its_rank(cluster_with, one_zone):
+def test_a_gang_starts_although_a_small_job_takes_the_replacement_of_its_leaving_node(cluster_with, one_zone):
     cluster = cluster_with(Pool("gpu", 3))
     gang = running(cluster, "train", size=2, gpus=8, one_zone=one_zone)
     cluster.cloud.mark(machine := cluster.cloud.machines[gang.pods[0].node], cluster.autoscaler.SPOT_TAINT)
     cluster.run(PURCHASE_S)
-    small = cluster.submit("small", "a", gpus=1)
-    cluster.run(10 * MINUTE, lambda: "held" in cluster.why(small))
-    assert "which is about to lose a node" in cluster.why(small)
+    running(cluster, "small", gpus=1)
 
     cluster.cloud.terminate(machine.name)
 
-    assert cluster.starts(gang, MINUTE)
+    assert cluster.starts(gang, PURCHASE_S), cluster.why(gang)
 
 
 def test_ranks_that_leave_in_two_zones_each_get_a_node_in_the_zone_of_their_segment(cluster_with):
@@ -51,21 +49,12 @@ def test_ranks_that_leave_in_two_zones_each_get_a_node_in_the_zone_of_their_segm
     for name in "a-0", "b-0":
         cluster.cloud.mark(cluster.cloud.machines[name], cluster.autoscaler.SPOT_TAINT)
     cluster.run(PURCHASE_S)
-    assert not cluster.starts(cluster.submit("small", "a", gpus=1), MINUTE)
 
     for name in "a-0", "b-0":
         cluster.cloud.terminate(name)
 
     assert cluster.starts(gang, MINUTE)
     assert {pod.node for pod in gang.pods} == {"a-1", "a-2", "b-1", "b-2"}
-
-
-def test_that_hold_ends_if_the_rank_stays(cluster_with):
-    cluster = cluster_with(Pool("gpu", 3))
-    gang = running(cluster, "train", size=2, gpus=8)
-    cluster.cloud.mark(cluster.cloud.machines[gang.pods[0].node], cluster.autoscaler.SPOT_TAINT)
-
-    assert cluster.starts(cluster.submit("small", "a", gpus=1), DEADLINE_S + PURCHASE_S)
 
 
 @pytest.mark.parametrize("cluster_with", ["karpenter"], indirect=True)

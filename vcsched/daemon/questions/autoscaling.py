@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from vcsched.autoscaling.arrivals import LOSES_NODE
 from vcsched.autoscaling.competing_requests import compete
 from vcsched.autoscaling.node_pools import Obstacle, ceilings_of, obstacle_of
 from vcsched.cache.autoscaling.autoscaler import LOWEST_PRIORITY, removal_warning
@@ -71,14 +70,9 @@ def pool_warning(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> str:
     return _unknown_label(cache, job) if obstacle is None else obstacle.sentence
 
 
-def awaits_autoscaler(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> bool:
-    """Return whether a job's start turns on nodes that are coming or going now, which no simulation foresees."""
-    if (state := job.scale_up) is None:
-        return False
-    if state.awaits and state.phase is not Phase.REFUSED:
-        return True
-    causes = scheduler.diagnoser.diagnose(job, is_brief=True).causes if cache.autoscaler.leaving else ()
-    return any(cause.facts.get("purpose") == LOSES_NODE for cause in causes)
+def awaits_autoscaler(job: Job) -> bool:
+    """Return whether a job's start turns on nodes that are coming now, which no simulation foresees."""
+    return job.scale_up is not None and job.scale_up.awaits and job.scale_up.phase is not Phase.REFUSED
 
 
 def awaits_boot(job: Job) -> bool:

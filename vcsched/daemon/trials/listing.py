@@ -236,7 +236,7 @@ def _estimate(
 ) -> dict[Job, Start]:
     """Return the expected starts, as long as they rest on known or learned run times."""
     in_queues = [job for job in pending if job.tasks and (job.attached or job.awaited)]
-    waiting = {job for job in in_queues if not awaits_autoscaler(cluster.cache, cluster.scheduler, job)}
+    waiting = {job for job in in_queues if not awaits_autoscaler(job)}
     has_learned = cluster.cache.cluster_state.lengths.seen >= ENOUGH
     certain: dict[str, tuple[int, bool]] = {}
     if waiting:

@@ -111,7 +111,7 @@ def _estimate(cache: SchedulerCache, scheduler: Scheduler, job: Job, args: Mappi
         why = Reason("no pods", f"{awaited}it has no pods yet, so its requests are unknown")
         return Estimate(called(job), started=False, why=why)
     present = Estimate(called(job), started=False, why=reason(scheduler.diagnoser.diagnose(job)))
-    obstacle, awaits = beyond_pools(cache, scheduler, job), awaits_autoscaler(cache, scheduler, job)
+    obstacle, awaits = beyond_pools(cache, scheduler, job), awaits_autoscaler(job)
     if obstacle is not None and (obstacle.is_certain or not awaits):
         return replace(present, why=Reason(codes.UNFIT, obstacle.sentence), needs_autoscaler=not obstacle.is_certain)
     if present.why is not None and is_contested(cache, scheduler, job):

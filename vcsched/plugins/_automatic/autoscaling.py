@@ -44,7 +44,7 @@ class Autoscaling(Plugin):
         ssn.predicate.add(self, vector=self.refuse, reads="node")
         self._scale_ups.begin(ssn)
         self._scale_ups.line.open(self, ssn, self._scale_ups.awaiting)
-        self._arrivals.open(self, ssn, self._scale_ups, self._replacements.demands(ssn.steady))
+        self._arrivals.open(self, ssn, self._scale_ups)
 
     def close(self, ssn: Session) -> None:
         self._scale_ups.line.close()

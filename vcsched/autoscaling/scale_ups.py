@@ -27,7 +27,7 @@ from vcsched.model.scale_up import Phase, ScaleUp
 from vcsched.model.status import ALLOCATED, PIPELINED
 from vcsched.model.waiting import codes, messages
 from vcsched.queues.demand import total_of
-from vcsched.reporting.scale_ups import NODES_MAY_HELP, ordered_domain
+from vcsched.reporting.scale_ups import NODES_MAY_HELP
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -66,9 +66,6 @@ class ScaleUps:
     def begin(self, ssn: Session) -> None:
         """Start a session, and mark the jobs whose attempt or pause needs a check, so that `judge` runs for them."""
         self._ssn = ssn
-        if self._check_at == -inf:
-            for job in list(ssn.cluster_state.pending_jobs().values()):
-                self._restore(job)
         for job in ssn.cluster_state.departed.values():
             self._drop(job)
         while self._giving_way:
@@ -139,15 +136,6 @@ class ScaleUps:
         state.forget()
         self._ssn.reconsider(job)
         self._ssn.committed()
-
-    def _restore(self, job: Job) -> None:
-        """Resume the previous leader's attempt from the status of a job's pods, so the job's nodes are held at once."""
-        if (domain := ordered_domain(job)) is not None and job.queue is not None:
-            state, shortfall = self._open.setdefault(job, self._state_of(job)), Shortfall(self._ssn, job)
-            _describe(state, shortfall)
-            attempts.begin(self._ssn, job, state)
-            state.enter(Phase.ORDERED)
-            state.domain, state.granted, state.due = domain, shortfall.needed, 0.0
 
     def _state_of(self, job: Job) -> ScaleUp:
         state, has_started = job.scale_up, job.has_started()
@@ -248,7 +236,10 @@ class ScaleUps:
             state.enter(Phase.IDLE)
             return []
         shortfall = Shortfall(ssn, job)
-        _describe(state, shortfall)
+        state.task, state.pods, state.by_type = shortfall.task, shortfall.pods, shortfall.by_type
+        state.label, state.is_steered = shortfall.label, shortfall.is_steered
+        state.amounts = tuple(total_of([task.request for task in shortfall.needed]).items())
+        state.barred_types = sorted(shortfall.pods_of_type)
         room = self._rooms.of(ssn, job, shortfall.task, shortfall.label)
         helps = not job.pending_phase and self._would_help(job, found, shortfall, room)
         denied = ssn.node_requests.ask(ssn, job) if helps else None
@@ -324,10 +315,3 @@ class ScaleUps:
             return False
         room = self._rooms.of(self._ssn, job, state.task, "")
         return is_contested(state, self._states) or attempts.keeps_reserved_nodes(self._ssn, job, state, room)
-
-
-def _describe(state: ScaleUp, shortfall: Shortfall) -> None:
-    state.task, state.pods, state.by_type = shortfall.task, shortfall.pods, shortfall.by_type
-    state.label, state.is_steered = shortfall.label, shortfall.is_steered
-    state.amounts = tuple(total_of([task.request for task in shortfall.needed]).items())
-    state.barred_types = sorted(shortfall.pods_of_type)

@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import re
 from typing import TYPE_CHECKING, Final
 
-from vcsched.kube.keys import POD_SCHEDULED
 from vcsched.model.scale_up import Phase
 from vcsched.model.waiting import codes, messages
 from vcsched.model.waiting.diagnosis import Diagnosis
@@ -23,7 +21,6 @@ _OF_ABSENT_NODES: Final = (
     messages.CLUSTER_TOO_SMALL, messages.NODES_LEAVING,
 )  # fmt: skip
 _OF_CLOSED_NODES: Final = (messages.NODES_SET_ASIDE, messages.MAINTENANCE_NO_END, messages.MAINTENANCE_TOO_SOON)
-_ORDERED: Final = re.compile(messages.NODES_ORDERED.brief.format(where=r"(?: with \S+=([\w.-]+))?"))
 
 
 def with_scale_up(found: Diagnosis, cache: SchedulerCache, job: Job, state: ScaleUp) -> Diagnosis:
@@ -87,12 +84,3 @@ def _add_failure(found: Diagnosis, state: ScaleUp, now: float, steady: float) ->
         found.notes.append(
             messages.ASKS_LATER(cause=state.cause, time=time_text(now + state.paused_until - steady, now))
         )
-
-
-def ordered_domain(job: Job) -> str | None:
-    """Return the domain in which a job's pods say that nodes are being added, "" for any, or None if they do not."""
-    task = next((task for task in job.pending.values() if not task.is_placeholder), None)
-    for condition in () if task is None else task.pod.status.conditions:
-        if condition.type == POD_SCHEDULED and (ordered := _ORDERED.search(condition.message)):
-            return ordered[1] or ""
-    return None

@@ -37,7 +37,7 @@ def begin(ssn: Session, job: Job, state: ScaleUp) -> None:
     state.enter(Phase.ASKING)
     state.asked_at = state.active_at = float(floor(ssn.now))
     state.deadline, state.running = ssn.steady + ssn.cache.options.node_wait_s, readiness.holding(job.counts)
-    state.refusal, state.is_ordered, state.fitting, state.has_given_way = "", False, 0, False
+    state.refusal, state.is_ordered, state.fitting = "", False, 0
 
 
 def observe(ssn: Session, job: Job, state: ScaleUp, room: Room | None, *, is_growing: bool) -> None:
@@ -126,13 +126,9 @@ def follow_pause(ssn: Session, job: Job, state: ScaleUp, room: Room) -> bool:
 
 
 def keeps_reserved_nodes(ssn: Session, job: Job, state: ScaleUp, room: Room) -> bool:
-    """Return whether a job with a reservation may keep asking, and so keep empty nodes that no other job wants. It may
-    if its known start is within `node_wait_s`. If the reservation would end without the empty nodes, the job may ask
-    for `node_wait_s` after its last attempt began, and indefinitely once it is a day old."""
-    if room.used("") < state.pods and (_is_recent(ssn, state) or ssn.now > job.created + DAY_S):
-        return True
-    soon = ssn.now + ssn.cache.options.node_wait_s
-    return job.reserved is not None and job.reserved.at <= soon and not job.reserved_by_guess
+    """Return whether a job may keep empty nodes that no other job wants, because its reservation would end without
+    them. It may for `node_wait_s` after its last attempt began, and indefinitely once it is a day old."""
+    return room.used("") < state.pods and (_is_recent(ssn, state) or ssn.now > job.created + DAY_S)
 
 
 def _is_recent(ssn: Session, state: ScaleUp) -> bool:

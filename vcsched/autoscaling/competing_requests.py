@@ -36,18 +36,6 @@ def is_contested(state: ScaleUp, states: dict[Job, ScaleUp]) -> bool:
     )
 
 
-def is_behind_arrivals(job: Job, state: ScaleUp, gangs: list[tuple[Job, ScaleUp]]) -> bool:
-    """Return whether one of `gangs` comes before a job, and holds nodes that the job might use."""
-    own = precedence(job, state) if state.holds and keeps_arrivals(job) else None
-    return any(
-        theirs.fitting > 0
-        and theirs.holds
-        and (own is None or precedence(gang, theirs) < own)
-        and compete(state.task, theirs.task)
-        for gang, theirs in gangs
-    )
-
-
 def new_turns(states: dict[Job, ScaleUp], at_maximum: list[Task], steady: float) -> list[Job]:
     """Return the jobs to judge again, in order: those that a capability blocked and that might get nodes, then those
     that the autoscaler refused but still ask; [] if either group is empty. `at_maximum` has pods with full pools."""
@@ -83,20 +71,11 @@ def compete(one: Task | None, other: Task | None) -> bool:
 
 def preemptors_of(ssn: Session, gang: Job, states: dict[Job, ScaleUp]) -> list[Job]:
     """Return the jobs that might evict a gang as soon as it starts. Call when all the gang's nodes are ready, so queue
-    shares include them. Jobs that still await nodes can count too: a full pool may refuse the pods of any job."""
+    shares include them. If the gang was refused, unrefused jobs count too, because its pool is full."""
     if gang.partially_bound or not ssn.configuration.may_evict:
         return []
-    own = states[gang]
-    refused = [job for job, state in states.items() if (state.refusal if state.awaits else state.cause)]
-    preemptors = _outranking(ssn, gang, refused, states)
-    if own.refusal or own.has_given_way or any(states[job].has_pool for job in preemptors):
-        awaiting = [job for job, state in states.items() if state.awaits and not state.refusal]
-        preemptors += _outranking(ssn, gang, awaiting, states)
-    return preemptors
-
-
-def _outranking(ssn: Session, gang: Job, jobs: list[Job], states: dict[Job, ScaleUp]) -> list[Job]:
-    """Return those of `jobs` that might use a gang's nodes, and could evict the gang by preemption or reclaim."""
+    is_refused = bool(states[gang].refusal)
+    jobs = [job for job, state in states.items() if ((state.refusal or is_refused) if state.awaits else state.cause)]
     tasks = {job: task for job in jobs if (task := states[job].task) is not None and not task.never_preempts}
     kinds = {task.form: task for task in tasks.values()}
     competing = {form for form, task in kinds.items() if compete(task, states[gang].task)}

@@ -13,7 +13,6 @@ from vcsched.autoscaling.capability_line import CapabilityLine
 from vcsched.autoscaling.competing_requests import (
     compete,
     could_use,
-    is_behind_arrivals,
     is_contested,
     keeps_arrivals,
     new_turns,
@@ -102,7 +101,6 @@ class ScaleUps:
         ssn, states = self._ssn, self._states
         if preemptors := preemptors_of(ssn, gang, states):
             self._giving_way.append(gang)
-            states[gang].has_given_way = True
             for job in preemptors:
                 if (state := states[job]).is_open and state.refusal and state.pods > states[gang].pods:
                     state.fail(state.refusal, ssn.steady)  # it needs victims too
@@ -192,11 +190,11 @@ class ScaleUps:
             touched[job.key] = job
 
     def _observe(self, job: Job, state: ScaleUp, task: Task) -> None:
-        """Tell an open attempt whether nodes are on their way. Those that another gang holds may yet be let go."""
+        """Tell an open attempt whether nodes are on their way."""
         ssn = self._ssn
         is_growing = self._growth.suits(ssn.cache, task, is_refused=bool(state.refusal))
         room = self._rooms.of(ssn, job, task, state.label) if keeps_arrivals(job) else None
-        attempts.observe(ssn, job, state, room, is_growing=is_growing or is_behind_arrivals(job, state, self.gangs))
+        attempts.observe(ssn, job, state, room, is_growing=is_growing)
 
     # ------------------------------------------------------------------ one job
 

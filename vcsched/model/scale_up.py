@@ -87,7 +87,6 @@ class ScaleUp:
         self.granted: list[Task] = []  # the pods that capabilities allow to ask
         self.running = 0  # its pods on nodes when the deadline was set
         self.fitting = 0  # for how many of its pods nodes are held
-        self.has_given_way = False  # all of those have come, and other jobs had the first choice
         self.domain = ""
         self.sizes: dict[str, float] = {}  # by each domain that it has let go: the slots that it had then
 

@@ -34,8 +34,7 @@ def with_scale_up(found: Diagnosis, cache: SchedulerCache, job: Job, state: Scal
     if found.code not in NODES_MAY_HELP or not (state.awaits or state.cause):
         return found
     if state.awaits and state.phase is not Phase.REFUSED:
-        has_lost_some = state.has_given_way and state.fitting < state.pods
-        why = (messages.NODES_ORDERED if state.is_ordered and not has_lost_some else messages.NODES_REQUESTED)(
+        why = (messages.NODES_ORDERED if state.is_ordered else messages.NODES_REQUESTED)(
             where=f" with {state.label}={state.domain}" if state.domain else "",
             progress=f"; those that are ready take {state.fitting} of its {state.pods} pods" if state.pods > 1 else "",
             time=time_text(now + state.deadline - steady, now),

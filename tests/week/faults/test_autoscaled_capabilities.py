@@ -219,6 +219,18 @@ def test_a_held_job_preempts(cluster_with):
     assert cluster.starts(urgent, PURCHASE_S), cluster.why(urgent)
 
 
+def test_a_job_whose_capability_is_filled_by_booting_nodes_evicts_no_other_team(cluster_with):
+    cluster = cluster_with(Pool("gpu", 8))
+    cluster.set_capability("b", 16)
+    running(cluster, "other", size=4, gpus=8)
+    cluster.submit("first", "b", size=2, gpus=8)
+    cluster.run(20)
+
+    cluster.submit("urgent", "b", gpus=8, priority="high")
+
+    assert not cluster.run(PURCHASE_S, lambda: cluster.evicted)
+
+
 def test_a_typo_does_not_stop_its_queue_for_hours(cluster_with):
     cluster = cluster_with(Pool("gpu", 8))
     cluster.set_capability("a", 32)

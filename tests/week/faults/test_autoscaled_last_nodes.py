@@ -113,14 +113,12 @@ def test_the_gang_keeps_them(booting, gang, rival):
 
 
 def test_when_tells_the_owner_that_it_starts_on_them(booting):
-    cluster, borrower = booting(first_s=BOOT_S)
-    assert "may get them first" not in cluster.when(borrower)
+    cluster, _ = booting(first_s=BOOT_S)
     owner = cluster.submit("owner", "b", gpus=1)
     assert cluster.run(90, lambda: "evicts nobody yet" in cluster.why(owner))
 
     assert "starts when its new nodes are ready: it can probably use those" in cluster.when(owner)
     assert cluster.listed(owner).starts_in_seconds is None
-    assert "may get them first" in cluster.when(borrower)
 
 
 def test_a_job_that_cannot_claim_them_is_told_when_the_gang_ends(booting):

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from vcsched.autoscaling.competing_requests import compete
 from vcsched.autoscaling.node_pools import Obstacle, ceilings_of, obstacle_of
 from vcsched.cache.autoscaling.autoscaler import LOWEST_PRIORITY, removal_warning
 from vcsched.cache.writes.nominations import nominated_node_name
@@ -21,7 +20,6 @@ IGNORED = (
     f"its priority is below {LOWEST_PRIORITY}, so by default the Cluster Autoscaler buys no node for it, and removes "
     "nodes on which only such pods run"
 )
-CONTESTED = "the pool has too few nodes for all jobs, so a job that could evict this one may get them first"
 
 
 def scaling_warnings(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> list[str]:
@@ -35,23 +33,7 @@ def scaling_warnings(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> l
         found.append(obstacle.sentence)
     elif state is not None and state.cause and not state.has_pool and (doubt := _unknown_label(cache, job)):
         found.append(doubt)
-    elif is_contested(cache, scheduler, job):
-        found.append(CONTESTED)
     return found
-
-
-def is_contested(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> bool:
-    """Return whether others may claim the nodes that a job awaits. The shares decide that once those are ready."""
-    own = job.scale_up
-    if own is None or not (own.awaits and scheduler.configuration.may_evict) or job.partially_bound:
-        return False
-    return any(
-        (other.queue is not job.queue or other.priority > job.priority)
-        and (state.awaits and (state.refusal or own.refusal))
-        and compete(state.task, own.task)
-        for other in cache.cluster_state.pending_jobs().values()
-        if (state := other.scale_up) is not None and state.has_pool
-    )
 
 
 def beyond_pools(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> Obstacle | None:

@@ -17,11 +17,9 @@ from typing import TYPE_CHECKING, Any
 from msgspec.structs import replace
 
 from vcsched.daemon.questions.autoscaling import (
-    CONTESTED,
     awaits_autoscaler,
     awaits_boot,
     beyond_pools,
-    is_contested,
     is_short_of_nodes,
 )
 from vcsched.daemon.questions.domains import domain_of
@@ -114,8 +112,6 @@ def _estimate(cache: SchedulerCache, scheduler: Scheduler, job: Job, args: Mappi
     obstacle, awaits = beyond_pools(cache, scheduler, job), awaits_autoscaler(job)
     if obstacle is not None and (obstacle.is_certain or not awaits):
         return replace(present, why=Reason(codes.UNFIT, obstacle.sentence), needs_autoscaler=not obstacle.is_certain)
-    if present.why is not None and is_contested(cache, scheduler, job):
-        present = replace(present, why=replace(present.why, sentence=f"{present.why.sentence}; {CONTESTED}"))
     if awaits:
         return replace(present, needs_autoscaler=True)
     if incomplete(cache, job) is not None:  # a simulation creates no pods

@@ -36,20 +36,6 @@ def is_contested(state: ScaleUp, states: dict[Job, ScaleUp]) -> bool:
     )
 
 
-def new_turns(states: dict[Job, ScaleUp], at_maximum: list[Task], steady: float) -> list[Job]:
-    """Return the jobs to judge again, in order: those that a capability blocked and that might get nodes, then those
-    that the autoscaler refused but still ask; [] if either group is empty. `at_maximum` has pods with full pools."""
-    resting = [(job, state, state.task) for job, state in states.items() if state.task and not state.is_open]
-    refused = {job: task.form for job, state, task in resting if state.keeps_asking}
-    denied = {job: task for job, state, task in resting if state.is_denied and steady >= state.paused_until}
-    hopeless = set(refused.values())
-    for form, task in {task.form: task for task in denied.values()}.items():
-        if any(compete(task, full) and rule_of(full.form).matches(form.spec.node_selector, "") for full in at_maximum):
-            hopeless.add(form)
-    promising = [job for job, task in denied.items() if task.form not in hopeless]
-    return [*promising, *refused] if promising and refused else []
-
-
 def could_use(task: Task | None, labels: dict[str, list[str]]) -> bool:
     """Return whether a pod's node selector and affinity do not contradict the labels of a pool."""
     return task is None or any(

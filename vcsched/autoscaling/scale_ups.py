@@ -15,7 +15,6 @@ from vcsched.autoscaling.competing_requests import (
     could_use,
     is_contested,
     keeps_arrivals,
-    new_turns,
     preemptors_of,
 )
 from vcsched.autoscaling.growth import Growth
@@ -37,6 +36,7 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
     from vcsched.model.task import Task
     from vcsched.model.waiting.diagnosis import Diagnosis
+    from vcsched.queues.limits import Capability
 
 LOOK_S: Final = 3.0
 """The interval at which answers, deadlines and pauses are checked."""
@@ -59,7 +59,7 @@ class ScaleUps:
         self._check_at = -inf
         self._version: object = None  # of the nodes and pools at the last check
         self._at_maximum: list[Task] = []  # one refused pod of each form whose pool is full
-        self._has_stopped = False  # some job was refused or denied since the last check
+        self._wanted: set[Capability] = set()  # those that keep a job without a pause from asking
         self._pools: tuple[NodePool, ...] = ()  # as last seen
 
     def begin(self, ssn: Session) -> None:
@@ -71,8 +71,7 @@ class ScaleUps:
             if (gang := self._giving_way.pop()) in self._states:
                 ssn.reconsider(gang)
         before, self._version = self._version, (ssn.cluster_state.node_log.position, ssn.cache.autoscaler.found)
-        is_due = ssn.steady >= self._check_at or (self._has_stopped and not ssn.cache.options.is_live)
-        if is_due or before != self._version:
+        if ssn.steady >= self._check_at or before != self._version:
             self._check_at = ssn.steady + LOOK_S
             self._check_jobs()
         self.awaiting = {job: state for job, state in self._open.items() if state.awaits}
@@ -157,6 +156,8 @@ class ScaleUps:
         self._pools = autoscaler.found.pools or self._pools
         self._growth.update(ssn.cache)
         with_pool = {state.task.form for state in self._states.values() if state.has_pool and state.task is not None}
+        denied = [job for job, state in self._states.items() if state.is_denied and ssn.steady >= state.paused_until]
+        self._wanted = {limit for job in denied for limit in ssn.limits.over(job)}
         exhausted: set[int] = set()
         for job, state in self._states.items():
             if (task := state.task) is None:
@@ -168,26 +169,17 @@ class ScaleUps:
             may_fit = is_paused and attempts.follow_pause(ssn, job, state, self._rooms.of(ssn, job, task, state.label))
             if may_fit or any(could_use(task, labels) for labels in changed):
                 self._forget(job, state)
-            if state.due <= ssn.steady or (job.reserved is not None and state.asks != self._asks(job, state)):
+            may_ask = job.reserved is not None or state.keeps_asking
+            if state.due <= ssn.steady or (may_ask and state.asks != self._asks(job, state)):
                 ssn.cluster_state.touched[job.key] = job
             queue = job.queue if state.cause and job.queue and job.queue.obj.spec.guarantee.resource else None
             if queue is not None and sum(self._rooms.of(ssn, job, task, "").capacity.values()) >= state.pods:
                 exhausted.update(ssn.queue_table.guaranteed_columns(queue.row, task.request.items, state.pods))
         full = [state.task for state in self._states.values() if state.headroom == 0 and state.task is not None]
         self._at_maximum = list({task.form: task for task in full}.values())
-        if self._has_stopped:
-            self._pass_turns()
         if exhausted != autoscaler.exhausted:
             autoscaler.exhausted = frozenset(exhausted)
             ssn.committed()
-
-    def _pass_turns(self) -> None:
-        """Let jobs that a capability blocked ask for nodes before jobs that the autoscaler has refused. Otherwise the
-        refused requests would fill the capability for ever."""
-        self._has_stopped, touched = False, self._ssn.cluster_state.touched
-        for job in new_turns(self._states, self._at_maximum, self._ssn.steady):
-            touched.pop(job.key, None)
-            touched[job.key] = job
 
     def _observe(self, job: Job, state: ScaleUp, task: Task) -> None:
         """Tell an open attempt whether nodes are on their way."""
@@ -220,7 +212,7 @@ class ScaleUps:
             if not (state.asks or state.is_denied):
                 ssn.node_requests.withdraw(job)
             if before != (state.awaits, state.may_evict, state.is_denied, state.is_open):
-                self._has_stopped = self._has_stopped or not state.is_open
+                self._check_at = self._check_at if state.is_open or ssn.cache.options.is_live else ssn.steady
                 ssn.reconsider(job)
                 ssn.committed()
         ssn.cache.autoscaler.request_pods.want(job, requests + requests_to_keep(ssn, job))
@@ -306,8 +298,9 @@ class ScaleUps:
 
     def _asks(self, job: Job, state: ScaleUp) -> bool:
         """Return whether a job asks for nodes now. A job with a reservation may ask even after a failed attempt,
-        because the reservation would be useless if other jobs bought the drained nodes."""
-        if state.is_open or state.keeps_asking:
+        because the reservation would be useless if other jobs bought the drained nodes. A refused pod makes way
+        for jobs that its capability denies, or else hopeless requests would fill that for ever."""
+        if state.is_open or (state.keeps_asking and self._wanted.isdisjoint(self._ssn.limits.over(job))):
             return True
         if job.reserved is None or state.task is None or not state.cause or state.is_unhelped or state.is_denied:
             return False

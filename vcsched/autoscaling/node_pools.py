@@ -110,13 +110,11 @@ class Ceiling:
         return most
 
     def _known_size(self, pool: NodePool, rows: IntArray) -> dict[str, float]:
-        """Return the size of a pool's largest node, or else of its last removed one; {} if the pool no longer lists
-        that instance type. A ceiling is an upper bound, unlike a trial, which adds the smallest suitable node."""
+        """Return the size of a pool's largest node, or {} if it has none or no longer lists that instance type. A
+        ceiling is an upper bound, unlike a trial, which adds the smallest suitable node."""
         state = self._cache.cluster_state
         offered = state.nodes.alloc[state.space.index[self.resource], rows]
-        node = self._cache.autoscaler.last_removed.get(pool.name)
-        if offered.any():
-            node = state.node_at[int(rows[offered.argmax()])]
+        node = state.node_at[int(rows[offered.argmax()])] if offered.any() else None
         own = "" if node is None else node.labels.get(INSTANCE_TYPE, "")
         return {} if node is None or (own and own not in pool.labels.get(INSTANCE_TYPE, [own])) else size_of(node)
 

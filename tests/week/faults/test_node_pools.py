@@ -281,20 +281,6 @@ def test_a_recent_refusal_is_no_answer_to_the_attempt_after_a_raise(cluster_with
     assert cluster.starts(gang, PURCHASE_S), cluster.why(gang)
 
 
-@KARPENTER
-def test_the_node_size_of_a_pool_still_counts_when_it_is_empty(cluster_with):
-    cluster = cluster_with(Pool("h100", 2, limited="cpu"), Pool("a100", 2, model="a100"))
-    cluster.set_capability("a", 24)
-    cluster.cancel(running(cluster, "earlier", gpus=8, model="h100"))
-    running(cluster, "first", gpus=8, model="a100", estimate_s=HOUR)
-    gang = cluster.submit("train", "a", size=3, gpus=8, model="h100")
-    cluster.run(20 * MINUTE)
-
-    assert list(cluster.cloud.machines) == ["a100-0"]
-    assert "allow at most 2 of its 3 pods" in cluster.when(gang)
-    assert cluster.starts(cluster.submit("small", "a", gpus=8, model="a100"), PURCHASE_S)
-
-
 def test_any_term_of_an_affinity_can_have_the_pool(cluster_with):
     cluster = cluster_with(Pool("gpu", 4), cpu_pool())
     running(cluster, "first", **SHORT)

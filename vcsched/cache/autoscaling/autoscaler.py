@@ -93,7 +93,6 @@ class Autoscaler:
         self.removable_rows: IntArray = np.zeros(0, np.int64)  # those of the nodes that it `may_remove`
         self.leaving: dict[str, Node] = {}
         self.answers: dict[tuple[str, str], ScaleUpAnswer] = {}  # the latest, by the namespace and uid of the pod
-        self.last_removed: dict[str, Node] = {}  # by NodePool, which does not tell the size of its nodes
         self.request_pods = RequestPods(cache)
         self.simulated: set[str] = set()  # the names of the nodes that a trial has bought
         self._stems: dict[str, str] = {}  # the names of node groups, by `_stem`
@@ -171,7 +170,7 @@ class Autoscaler:
 
     def node_changed(self, node: Node) -> None:
         """Record whether a node is booting or leaving, and whether it was bought. Call it only while `is_on`."""
-        self._forget(node)
+        self.node_gone(node)
         if is_leaving(node):
             self.leaving[node.name] = node
         if self._is_bought(node):
@@ -189,11 +188,6 @@ class Autoscaler:
         return bool(groups) or node.name in self.simulated
 
     def node_gone(self, node: Node) -> None:
-        if node.name in self._bought and keys.KARPENTER_POOL in node.labels:
-            self.last_removed[node.labels[keys.KARPENTER_POOL]] = node
-        self._forget(node)
-
-    def _forget(self, node: Node) -> None:
         for by_name in self.leaving, self._bought, self._unfinished:
             by_name.pop(node.name, None)
 

@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING, NamedTuple
 import numpy as np
 
 from vcsched.cache.autoscaling.autoscaler import created, is_leaving
-from vcsched.kube.keys import CLUSTER_AUTOSCALER
 from vcsched.model.podflags import is_daemon
 from vcsched.model.rules.node_affinity import rule_of
 from vcsched.search.slots import slots_in
@@ -39,7 +38,11 @@ class Room(NamedTuple):
 
     def empty_rows(self) -> set[int]:
         """Return the rows of the `bought` nodes that run only daemon pods. Asking for nodes delays their removal."""
-        return {node.row for node in self.bought if all(is_daemon(each.pod) for each in node.tasks.values())}
+        return {node.row for node in self.bought if is_empty(node)}
+
+
+def is_empty(node: Node) -> bool:
+    return all(is_daemon(each.pod) for each in node.tasks.values())
 
 
 def slots_of(ssn: Session, job: Job, task: Task, amounts: FloatArray) -> FloatArray:
@@ -51,10 +54,10 @@ def slots_of(ssn: Session, job: Job, task: Task, amounts: FloatArray) -> FloatAr
 
 
 def deceptive_nodes(ssn: Session, job: Job, task: Task) -> list[Node]:
-    """Return the nodes on which the Cluster Autoscaler sees room for a pod that cannot go there, so that it would buy
-    none. They are closed to the pod, or have pods that it ignores. Karpenter accepts no pod that names nodes."""
+    """Return the nodes on which an autoscaler sees room for a pod that cannot go there, so that it would buy
+    none. They are closed to the pod, or have pods that it ignores."""
     state, autoscaler = ssn.cluster_state, ssn.cache.autoscaler
-    if autoscaler.found.names != (CLUSTER_AUTOSCALER,) or not autoscaler.adds_nodes_for(task):
+    if not autoscaler.adds_nodes_for(task):
         return []
     reach = ssn.usable.pools().reach(task.form, ssn.usable.groups_of(job), state.health.runs_into(task))
 

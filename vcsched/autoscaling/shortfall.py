@@ -7,7 +7,7 @@ from math import inf
 from typing import TYPE_CHECKING, Final
 
 from vcsched.autoscaling.manifests import can_be_requested, request_for, terms_of
-from vcsched.autoscaling.room import deceptive_nodes
+from vcsched.autoscaling.room import deceptive_nodes, is_empty
 from vcsched.kube import keys
 from vcsched.model.amounts.gpu_types import split_name
 from vcsched.model.amounts.resources import dearness
@@ -105,11 +105,16 @@ class Shortfall:
         self._groups: list[Requirement] = []
         self.pods_of_type: dict[str, int] = {}
         self.by_type: dict[int, float] = {}
+        deceptive = deceptive_nodes(ssn, job, self.task)
+        # Karpenter accepts no pod that names nodes, but removes an empty node on which no pod seems to fit.
+        self._awaits_removal = ssn.cache.autoscaler.may_buy_for(job) and any(
+            keys.KARPENTER_POOL in node.labels and is_empty(node) for node in deceptive
+        )
         if self.can_request:
             self.label, self._homes = domains_of(ssn, job)
-            self._groups = self._node_groups() + self._other_nodes()
+            self._groups = self._node_groups() + self._other_than(deceptive)
             self._count_types()
-        self.is_steered: bool = bool(self.label or self._groups or self.pods_of_type)
+        self.is_steered: bool = bool(self.label or self._groups or self.pods_of_type or self._awaits_removal)
         self.has_choice = any(self._homes.get(task) == "" for task in self.needed)
 
     def next_domain(self, room: Room, refused: set[str]) -> str:
@@ -131,6 +136,8 @@ class Shortfall:
         """Return request pods for those `tasks` that are placeholders, or have constraints that an autoscaler cannot
         see. While no domain is known, return one request pod for any node, whose label then reveals a domain."""
         ssn, job = self._ssn, self._job
+        if self._awaits_removal:
+            return []
         if self.has_choice and not domain:
             elsewhere = [requirement(self.label, NOT_IN, refused)] if refused else []
             return [request_for(ssn, job, self.task, self._of_queue(0) + elsewhere)]
@@ -159,11 +166,11 @@ class Shortfall:
             return []
         return [requirement(keys.NODE_GROUP, IN, [group for group in groups if group])]
 
-    def _other_nodes(self) -> list[Requirement]:
-        """Return the requirement that a node is none of those on which only the autoscaler sees room for the pod."""
-        nodes = deceptive_nodes(self._ssn, self._job, self.task)
+    def _other_than(self, nodes: list[Node]) -> list[Requirement]:
+        """Return the requirement that a node is none of `nodes`, if the autoscaler accepts that."""
+        is_accepted = self._ssn.cache.autoscaler.found.names == (keys.CLUSTER_AUTOSCALER,)
         names = [node.labels.get(keys.HOSTNAME, node.name) for node in nodes]
-        return [requirement(keys.HOSTNAME, NOT_IN, names)] if 0 < len(names) <= MOST_EXCLUDED else []
+        return [requirement(keys.HOSTNAME, NOT_IN, names)] if is_accepted and 0 < len(names) <= MOST_EXCLUDED else []
 
     def _count_types(self) -> None:
         """Work out how many pods may ask for each limited GPU type that the pods accept but do not name."""

@@ -14,7 +14,9 @@ from tests.operators.environment import Environment
 from tests.operators.karpenter.machines import Machines
 from tests.operators.karpenter.manifests import POOL
 from tests.operators.user import User
+from tests.week.clock import HOUR, stamp
 from vcsched.cli.main import main
+from vcsched.kube.keys import MAINTENANCE
 
 PURCHASE_S = 5.0
 """The time from an unschedulable pod to its Node: Karpenter's batch window and the registration delay."""
@@ -56,6 +58,9 @@ class Cloud(User):
 
     def taint(self, node: str, key: str) -> None:
         self._api.merge("Node", node, {"spec": {"taints": [{"key": key, "effect": "NoSchedule"}]}})
+
+    def announce_maintenance(self, node: str) -> None:
+        self._api.merge("Node", node, {"metadata": {"annotations": {MAINTENANCE: stamp(time.time() + 12 * HOUR)}}})
 
     def drain(self, node: str) -> None:
         """Delete a Node. Karpenter taints and drains one of its own before it lets it go."""

@@ -53,6 +53,18 @@ def test_only_one_gang_is_paid_for_if_the_pool_cannot_hold_two(start):
     assert cloud.bought <= 6
 
 
+def test_an_empty_node_that_is_due_for_maintenance_goes_and_another_is_bought(start):
+    cloud = start(k.pool(8))
+    cloud.run(k.job("first", 1))
+    cloud.announce_maintenance(cloud.nodes("first")[0])
+    cloud.finish("first")
+
+    cloud.apply(k.job("one", 1))
+
+    cloud.wait(lambda: cloud.running("one") == 1, REMOVAL_S + 2 * PATIENCE_S)
+    cloud.expect_settled(bought=2)
+
+
 def test_a_rack_gang_releases_nodes_that_come_in_different_racks(start):
     cloud = start(k.pool(12), flags=["--node-wait=30s"])
     cloud.machines.labels = itertools.cycle([{RACK: "r0"}, {RACK: "r1"}])

@@ -25,7 +25,6 @@ def test_a_gang_still_asks_when_the_autoscaler_turns_to_another_group(cluster_wi
     assert cluster.starts(cluster.submit("train", "a", size=4, gpus=8), 2 * MINUTE + within_s)
 
 
-@CLUSTER_AUTOSCALER
 @pytest.mark.parametrize("size", [1, 2])
 def test_a_node_is_bought_in_place_of_an_empty_one_that_is_due_for_maintenance(cluster_with, size):
     cluster = cluster_with(Pool("gpu", 8))
@@ -36,7 +35,8 @@ def test_a_node_is_bought_in_place_of_an_empty_one_that_is_due_for_maintenance(c
 
     assert cluster.run(MINUTE, lambda: "waits for nodes" in (why := cluster.why(job)) and "maintenance" in why)
     assert cluster.starts(job, 2 * PURCHASE_S)
-    assert (settled_size(cluster), len(cluster.cloud.bought)) == (size, size + 1)
+    removed = size if cluster.autoscaler.NAME == "karpenter" else 1  # while Karpenter sees no pod, it keeps no node
+    assert (settled_size(cluster), len(cluster.cloud.bought)) == (size, size + removed)
 
 
 @CLUSTER_AUTOSCALER

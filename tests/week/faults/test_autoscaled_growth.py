@@ -8,6 +8,7 @@ from tests.week.faults import test_autoscaled_queues
 from tests.week.faults.test_autoscalers import DEADLINE_S, PURCHASE_S, running, settled_size
 from tests.week.scaling.cloud import Pool
 from tests.week.scaling.cluster_autoscaler import ClusterAutoscaler
+from vcsched.framework.session import Session
 
 pytestmark = pytest.mark.slow
 
@@ -40,12 +41,15 @@ def test_a_node_is_bought_in_place_of_an_empty_one_that_is_due_for_maintenance(c
 
 
 @CLUSTER_AUTOSCALER
-def test_pods_below_the_cutoff_are_warned_and_stop_no_purchase(cluster_with):
+def test_pods_below_the_cutoff_are_warned_and_stop_no_purchase(cluster_with, monkeypatch):
+    events = []
+    monkeypatch.setattr(Session, "event", lambda ssn, job, kind, reason, message: events.append((job.priority, reason)))
     cluster = cluster_with(Pool("gpu", 8), idle_s=10 * MINUTE)
     cluster.api.create(manifests.priority_class("scavenger", -100))
     cluster.cancel(running(cluster, "first", size=2, gpus=8))
     low = running(cluster, "low", size=2, gpus=8, priority="scavenger")
 
+    assert events == [(-100, "Expendable")]
     assert "priority is below -10" in cluster.explain(low).warnings[0]
     assert cluster.starts(cluster.submit("train", "b", size=2, gpus=8), PURCHASE_S)
     assert cluster.evicted == []

@@ -38,6 +38,10 @@ REMOVAL_TAINTS: Final = frozenset({
     "remediator.kubernetes.azure.com/unschedulable",
 })  # fmt: skip
 LOWEST_PRIORITY: Final = -10  # by default, pods below it do not exist for the Cluster Autoscaler
+IGNORED: Final = (
+    f"its priority is below {LOWEST_PRIORITY}, so by default the Cluster Autoscaler buys no node for it, and removes "
+    "nodes on which only such pods run"
+)
 _INITIALIZED: Final = "karpenter.sh/initialized"
 _ACCELERATOR: Final = re.compile(r"(?:.*[/-])?accelerator")  # the label of a node that will have GPUs, in each cloud
 _EKS_GROUP: Final = "eks.amazonaws.com/nodegroup"

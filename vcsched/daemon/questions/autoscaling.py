@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from vcsched.autoscaling.node_pools import Obstacle, ceilings_of, obstacle_of
-from vcsched.cache.autoscaling.autoscaler import LOWEST_PRIORITY, removal_warning
+from vcsched.cache.autoscaling.autoscaler import IGNORED, removal_warning
 from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.model.scale_up import Phase
 from vcsched.model.status import EVICTABLE
@@ -16,10 +16,6 @@ if TYPE_CHECKING:
     from vcsched.scheduler import Scheduler
 
 MOST_VALUES = 10
-IGNORED = (
-    f"its priority is below {LOWEST_PRIORITY}, so by default the Cluster Autoscaler buys no node for it, and removes "
-    "nodes on which only such pods run"
-)
 
 
 def scaling_warnings(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> list[str]:

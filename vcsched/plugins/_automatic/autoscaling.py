@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from vcsched.autoscaling.arrivals import Arrivals
 from vcsched.autoscaling.replacements import Replacements
 from vcsched.autoscaling.scale_ups import ScaleUps
-from vcsched.cache.autoscaling.autoscaler import is_leaving
+from vcsched.cache.autoscaling.autoscaler import IGNORED, is_leaving
 from vcsched.cache.gangs.pod_owners import controller_ref, is_batch
 from vcsched.framework.plugin import UNRESOLVABLE, Ask, Nodes, Plugin, Verdict, shared_by
 from vcsched.kube.keys import DO_NOT_DISRUPT, SAFE_TO_EVICT
@@ -17,6 +18,7 @@ from vcsched.search.rules import no_part
 if TYPE_CHECKING:
     from vcsched.conf.arguments import Arguments
     from vcsched.framework.session import Session
+    from vcsched.model.job import Job
     from vcsched.model.task import Task
 
 LEAVING: Final = "node(s) were marked for removal"
@@ -40,7 +42,7 @@ class Autoscaling(Plugin):
             self._scale_ups.end(ssn)
             return
         ssn.scale_ups = self._scale_ups
-        ssn.binding.add(self, protection_of)
+        ssn.binding.add(self, partial(self._at_bind, ssn, set()))
         ssn.predicate.add(self, vector=self.refuse, reads="node")
         self._scale_ups.begin(ssn)
         self._scale_ups.line.open(self, ssn, self._scale_ups.awaiting)
@@ -49,6 +51,13 @@ class Autoscaling(Plugin):
     def close(self, ssn: Session) -> None:
         self._scale_ups.line.close()
         self._replacements.update(ssn)
+
+    def _at_bind(self, ssn: Session, warned: set[Job], task: Task) -> dict[str, str] | None:
+        """Return the annotations for a pod's bind. Warn its job, once a session, if the autoscaler ignores them."""
+        if ssn.cache.autoscaler.ignores(task) and task.job is not None and task.job not in warned:
+            warned.add(task.job)
+            ssn.event(task.job, "Warning", "Expendable", IGNORED)
+        return protection_of(task)
 
     @shared_by(no_part)
     def refuse(self, ask: Ask, nodes: Nodes, verdict: Verdict) -> None:

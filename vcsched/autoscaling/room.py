@@ -6,9 +6,10 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
-from vcsched.cache.autoscaling.autoscaler import created, is_leaving
+from vcsched.cache.autoscaling.autoscaler import REMOVAL_TAINTS, created, is_leaving
 from vcsched.model.podflags import is_daemon
 from vcsched.model.rules.node_affinity import rule_of
+from vcsched.model.rules.taints import untolerated
 from vcsched.search.slots import slots_in
 
 if TYPE_CHECKING:
@@ -86,12 +87,16 @@ def _count(ssn: Session, job: Job, task: Task, label: str) -> Room:
     newest = max([created(node) for node in nodes], default=0.0)
     bought = [node for node in nodes if ssn.cache.autoscaler.may_remove(node)]
     capacity = slots_of(ssn, job, task, state.nodes.alloc[:, :n])
-    leaving = [
-        node.row for node in ssn.cache.autoscaler.leaving.values() if rule_of(task.form).matches(node.labels, "")
-    ]
+    leaving = [node.row for node in ssn.cache.autoscaler.leaving.values() if _suited(node, task)]
     capacity[leaving] = slots_in(state.nodes.alloc[:, leaving], task.form.request.items)
     has_pool = bool(capacity[ssn.cache.autoscaler.removable_rows].any())
     return Room(by_domain(capacity), by_domain(free), newest, bought, has_pool)
+
+
+def _suited(node: Node, task: Task) -> bool:
+    """Return whether a pod could use a leaving node, but for the taints that came with its removal."""
+    own = [each for each in node.obj.spec.taints if not each.key.startswith((*REMOVAL_TAINTS, "node.kubernetes.io/"))]
+    return rule_of(task.form).matches(node.labels, "") and not untolerated(own, task.form.spec.tolerations)
 
 
 class Rooms:

@@ -350,6 +350,18 @@ def test_a_refused_gang_is_told_nothing_of_other_pools_or_of_the_taint_of_leavin
     assert not cluster.cloud.machines
 
 
+def test_a_leaving_node_whose_taint_a_gang_does_not_tolerate_does_not_end_its_pause(cluster_with):
+    cluster = cluster_with(Pool("gpu", 2))
+    other = running(cluster, "other", "b", gpus=8)
+    gang = cluster.submit("etl", "a", size=3, cpu=6)
+    assert cluster.run(2 * MINUTE, lambda: "did not grow" in cluster.why(gang))
+
+    cluster.cancel(other)
+
+    assert not cluster.run(3 * MINUTE, lambda: "waits for nodes" in cluster.why(gang))
+    assert not cluster.cloud.machines
+
+
 def test_a_restart_does_not_take_the_present_nodes_for_the_size_of_the_pool(cluster_with):
     cluster = cluster_with(Pool("gpu", 3), period_s=60)
     other = running(cluster, "other", "b", gpus=8)

@@ -126,8 +126,8 @@ def follow_pause(ssn: Session, job: Job, state: ScaleUp, room: Room) -> bool:
 
 
 def keeps_reserved_nodes(ssn: Session, job: Job, state: ScaleUp, room: Room) -> bool:
-    """Return whether a job may keep empty nodes that no other job wants, because its reservation would end without
-    them. It may for `node_wait_s` after its last attempt began, and indefinitely once it is a day old."""
+    """Return whether a job may keep empty nodes because its reservation would end without them. It may for
+    `node_wait_s` after its last attempt began, and indefinitely once it is a day old."""
     return room.used("") < state.pods and (_is_recent(ssn, state) or ssn.now > job.created + DAY_S)
 
 

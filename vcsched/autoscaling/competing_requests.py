@@ -28,14 +28,6 @@ def precedence(job: Job, state: ScaleUp) -> tuple[bool, int, float, float, str]:
     return not job.partially_bound, -job.priority, state.asked_at, job.created, job.key
 
 
-def is_contested(state: ScaleUp, states: dict[Job, ScaleUp]) -> bool:
-    """Return whether another job asks for nodes which the job with this `state` might use."""
-    return any(
-        theirs is not state and (theirs.is_open or theirs.keeps_asking) and compete(state.task, theirs.task)
-        for theirs in states.values()
-    )
-
-
 def could_use(task: Task | None, labels: dict[str, list[str]]) -> bool:
     """Return whether a pod's node selector and affinity do not contradict the labels of a pool."""
     return task is None or any(

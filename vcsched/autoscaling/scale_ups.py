@@ -10,13 +10,7 @@ from typing import TYPE_CHECKING, Final
 
 from vcsched.autoscaling import attempts
 from vcsched.autoscaling.capability_line import CapabilityLine
-from vcsched.autoscaling.competing_requests import (
-    compete,
-    could_use,
-    is_contested,
-    keeps_arrivals,
-    preemptors_of,
-)
+from vcsched.autoscaling.competing_requests import compete, could_use, keeps_arrivals, preemptors_of
 from vcsched.autoscaling.growth import Growth
 from vcsched.autoscaling.node_pools import Ceiling, ceilings_of
 from vcsched.autoscaling.room import Room, Rooms
@@ -182,7 +176,7 @@ class ScaleUps:
             ssn.committed()
 
     def _observe(self, job: Job, state: ScaleUp, task: Task) -> None:
-        """Tell an open attempt whether nodes are on their way."""
+        """Tell an open attempt whether nodes are on their way, and which have come."""
         ssn = self._ssn
         is_growing = self._growth.suits(ssn.cache, task, is_refused=bool(state.refusal))
         room = self._rooms.of(ssn, job, task, state.label) if keeps_arrivals(job) else None
@@ -212,7 +206,8 @@ class ScaleUps:
             if not (state.asks or state.is_denied):
                 ssn.node_requests.withdraw(job)
             if before != (state.awaits, state.may_evict, state.is_denied, state.is_open):
-                self._check_at = self._check_at if state.is_open or ssn.cache.options.is_live else ssn.steady
+                if not (state.is_open or ssn.cache.options.is_live):
+                    self._check_at = ssn.steady  # no time passes between the sessions of a trial
                 ssn.reconsider(job)
                 ssn.committed()
         ssn.cache.autoscaler.request_pods.want(job, requests + requests_to_keep(ssn, job))
@@ -297,12 +292,11 @@ class ScaleUps:
         )
 
     def _asks(self, job: Job, state: ScaleUp) -> bool:
-        """Return whether a job asks for nodes now. A job with a reservation may ask even after a failed attempt,
-        because the reservation would be useless if other jobs bought the drained nodes. A refused pod makes way
-        for jobs that its capability denies, or else hopeless requests would fill that for ever."""
+        """Return whether a job asks for nodes now. After a failed attempt, one with a reservation may. So may a single
+        pod, unless its capability denies another job; or else hopeless requests would fill that for ever."""
         if state.is_open or (state.keeps_asking and self._wanted.isdisjoint(self._ssn.limits.over(job))):
             return True
         if job.reserved is None or state.task is None or not state.cause or state.is_unhelped or state.is_denied:
             return False
         room = self._rooms.of(self._ssn, job, state.task, "")
-        return is_contested(state, self._states) or attempts.keeps_reserved_nodes(self._ssn, job, state, room)
+        return attempts.keeps_reserved_nodes(self._ssn, job, state, room)

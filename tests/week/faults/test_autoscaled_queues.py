@@ -170,6 +170,31 @@ def test_a_gang_buys_the_last_node_and_reclaims_the_rest_of_its_share(cluster_wi
     assert len(cluster.evicted) == 1
 
 
+def test_its_new_node_stays_while_the_victim_writes_a_checkpoint(cluster_with, monkeypatch):
+    monkeypatch.setattr("tests.week.cluster.kubelets._SHUTDOWN_S", 2 * MINUTE)
+    cluster = cluster_with(Pool("gpu", 4))
+    for name in "xyz":
+        running(cluster, name, gpus=8)
+    gang = cluster.submit("train", "b", size=2, gpus=8)
+    assert cluster.run(2 * PURCHASE_S, lambda: cluster.evicted)
+    bought = len(cluster.cloud.bought)
+
+    assert cluster.starts(gang, 130)
+    assert (len(cluster.evicted), len(cluster.cloud.bought)) == (1, bought)
+
+
+@pytest.mark.parametrize("conf", ["shipped"], indirect=True)
+def test_a_reserved_gang_keeps_a_drained_node_for_hours_while_others_ask_for_it(cluster_with):
+    cluster = cluster_with(Pool("gpu", 3), period_s=5 * MINUTE)
+    for hours in 1, 3, 9:
+        running(cluster, f"for-{hours}", gpus=8, work_s=hours * HOUR, estimate_s=hours * HOUR)
+    gang = cluster.submit("train", "a", size=2, gpus=8)
+    cluster.run(30 * MINUTE)
+    cluster.submit_array("sweep", "a", [5 * HOUR] * 4, gpus=8)
+
+    assert cluster.starts(gang, 3 * HOUR), cluster.why(gang)
+
+
 def test_plan_names_the_victims_for_the_case_that_no_nodes_come(cluster_with):
     cluster = cluster_with(Pool("gpu", 2))
     running(cluster, "borrower", size=2, gpus=8)

@@ -220,3 +220,17 @@ def test_a_reservation_moves_from_a_pod_that_outlasts_all_records_to_one_that_is
     cluster.run(2 * HOUR)
 
     assert usual.pods[0].node in cluster.explain(gang).reservation.nodes
+
+
+def test_of_owners_that_have_become_borrowers_only_the_first_keeps_its_nodes(cluster_of):
+    cluster = cluster_of("shipped", h100=8)
+    cluster.submit("full", "b", size=8, gpus=8, work_s=HOUR, estimate_s=HOUR)
+    cluster.run(MINUTE)
+    gangs = [cluster.submit(f"gang-{number}", "a", size=2, gpus=8) for number in range(2)]
+    cluster.run(20 * MINUTE)
+    assert all(cluster.explain(gang).reservation for gang in gangs)
+
+    cluster.set_weight("b", 100)
+    cluster.run(MINUTE)
+
+    assert sum(cluster.explain(gang).reservation is not None for gang in gangs) == 1

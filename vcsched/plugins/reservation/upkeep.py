@@ -17,7 +17,7 @@ from vcsched.plugins.reservation import budget
 from vcsched.plugins.reservation.kept import ActiveReservation, precedence
 from vcsched.plugins.reservation.plan import Plan
 from vcsched.plugins.reservation.planner import Planner, lacking
-from vcsched.plugins.reservation.rank import OWNED, Rank, Ranking, must_be_displaced
+from vcsched.plugins.reservation.rank import OWNED, Rank, Ranking, must_be_displaced, outranks
 from vcsched.queues.demand import tasks_to_start
 from vcsched.search.summary import EPSILON
 
@@ -89,8 +89,10 @@ class Upkeep:
         """Move reservations to better nodes, and replace those on whose nodes the gang would no longer start."""
         if self._judged_at != self._ssn.cluster.changes:
             self._judged_at = self._ssn.cluster.changes
+            owed = [kept for kept in self._table.all.values() if kept.rank.is_owed]
             for kept in sorted(self._table.all.values(), key=precedence):
                 self._update_rank(kept)
+            self._end_over_budget([kept for kept in owed if not kept.rank.is_owed])
         suspect, old = self._due_for_check()
         retimed = [kept for kept in suspect if kept.plan.ending_in_queue]
         moving: dict[ActiveReservation, None] = {}
@@ -163,6 +165,8 @@ class Upkeep:
         for kept in displaced:
             self._end(kept)
         self._add(job, plan, next(self._numbers) if number is None else number, rank)
+        if number is None:
+            self._end_over_budget([kept for kept in self._table.all.values() if outranks(rank, kept)])
         for kept in displaced:
             self._move_aside(kept)
 
@@ -172,6 +176,11 @@ class Upkeep:
         plan = self._planner.plan(kept.job, self._planner.unreserved_rows(kept.job)) if most >= 1 else None
         if plan is not None and len(plan.parts) <= most:
             self._add(kept.job, plan, kept.number, kept.rank)
+
+    def _end_over_budget(self, reservations: list[ActiveReservation]) -> None:
+        for kept in sorted(reservations, key=precedence, reverse=True):
+            if len(kept.rows) > budget.most_nodes(self._ssn, self._table, kept.job, kept.rank):
+                self._end(kept)
 
     def _add(self, job: Job, plan: Plan, number: int, rank: Rank) -> None:
         ssn = self._ssn

@@ -6,6 +6,7 @@ from tests.harness import SessionWorld
 from tests.week.clock import MINUTE
 from tests.week.cluster.api import VOLCANO
 from tests.week.company.scenario import gpus
+from tests.week.faults.marks import require
 from tests.week.objects import GPU
 
 FLAT = """
@@ -50,3 +51,18 @@ def test_guarantees_shrink_alike_in_an_outage_whatever_the_parent_if_the_hierarc
         world.session()
 
     assert [4 * sum(world.bound(f"{team}{number}") for number in range(4)) for team in "ab"] == [8, 8]
+
+
+@pytest.mark.slow
+def test_a_question_between_two_sessions_hides_no_new_gpu_type_from_the_shares(company_of, caplog):
+    cluster = company_of(2, a=8, b=8)
+    cluster.set_guarantee("a", 8)
+    require(cluster.starts(cluster.submit("gang", "a", size=2, gpus=8), MINUTE), "a gang has borrowed a node")
+    owner = cluster.submit("owner", "b", gpus=8)
+    cluster.run(MINUTE)
+
+    before = cluster.explain(owner)
+    cluster.nodes.add("a0", "a100")
+
+    assert cluster.starts(owner, MINUTE), before
+    assert [record.message for record in caplog.records if record.levelname == "ERROR"] == []

@@ -84,3 +84,16 @@ def is_not_reclaimed(seed):
 @seeds_of(20, 400)
 def test_no_job_evicts_another_only_to_be_reclaimed_by_an_owner_that_was_waiting(seeds):
     assert sum(map(is_not_reclaimed, seeds)) > len(seeds) / 5
+
+
+@seeds_of(20, 400)
+def test_nor_by_an_owner_that_came_in_the_same_session(seeds):
+    for seed in seeds:
+        rng = random.Random(seed)
+        world, _ = busy_cluster(seed, configuration(rng, actions=["preempt", "reclaim"]), "")
+        world.add_job("b-owner", gpus=rng.choice([4, 4, 8]))
+
+        submit(world, "a-new", gpus=rng.choice([2, 4, 8]), priority_class="high")
+
+        assert "a-new-0" not in world.victims(), f"seed {seed}{world.history()}\n{world.conf}"
+        assert world.placed("a-new") or world.placed("b-owner"), f"seed {seed}{world.history()}\n{world.conf}"

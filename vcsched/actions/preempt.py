@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, ClassVar
 import numpy as np
 
 from vcsched.eviction.retry.idle_runs import IdleRuns
-from vcsched.eviction.retry.patience import let_reclaim_go_first, patient_jobs
+from vcsched.eviction.retry.patience import let_reclaim_go_first, waiting_owners
 from vcsched.eviction.search.cost import loss_of
 from vcsched.eviction.search.preemptors import Preemptors, by_queue, pending_jobs
 from vcsched.eviction.search.reference import preempt_search
@@ -110,7 +110,7 @@ class BetweenJobs(VictimRules):
         super().__init__(ssn, action, voters)
         self._lower_jobs = lower_jobs
         self._limit_victims: dict[Hashable, LimitVictims] = {}
-        self._patient: list[Job] | None = None
+        self._owners: list[Job] | None = None
 
     def may_evict_for(self, task: Task) -> bool:
         return not task.never_preempts
@@ -149,9 +149,9 @@ class BetweenJobs(VictimRules):
         return *loss_of(self.ssn, eviction.victims), eviction.breaks_a_gang, len(eviction.victims)
 
     def deferral(self, job: Job, statement: Statement) -> Deferral | None:
-        if self._patient is None:
-            self._patient = patient_jobs(self.ssn)
-        return let_reclaim_go_first(self.ssn, job, statement, self._patient)
+        if self._owners is None:
+            self._owners = waiting_owners(self.ssn)
+        return let_reclaim_go_first(self.ssn, job, statement, self._owners)
 
     def lower_bound(self, bounds: Bounds) -> list[FloatArray]:
         level, priority, work = bounds.level_of_several(), bounds.highest_priority(), bounds.work(self.ssn)

@@ -3,6 +3,7 @@
 import pytest
 
 from tests.week.clock import HOUR, MINUTE
+from tests.week.company.configurations import CONFIGURATIONS
 from tests.week.company.scenario import gpus
 from tests.week.faults.marks import faulty, require
 
@@ -46,6 +47,21 @@ def test_no_job_is_preempted_for_one_that_a_waiting_owner_reclaims_at_its_start(
     cluster.run(HOUR)
 
     assert new not in cluster.evicted, f"evicted: {[job.name for job in cluster.evicted]}"
+
+
+def test_nor_for_a_gang_that_comes_together_with_the_owners(company_of):
+    conf = CONFIGURATIONS["plain"].replace("reclaim, preempt", "preempt, reclaim")
+    cluster = company_of(4, conf, a=8, b=8, c=16)
+    for number in range(4):
+        cluster.submit(f"low-{number}", "c", gpus=8, priority="low")
+    cluster.run(20 * MINUTE)
+
+    owners = [cluster.submit(team, team, gpus=8) for team in "ab"]
+    gang = cluster.submit("gang", "c", size=3, gpus=8, priority="high")
+    cluster.run(10 * MINUTE)
+
+    assert [job.is_running for job in [*owners, gang]] == [True, True, False]
+    assert len(cluster.evicted) == 2, f"evicted: {[job.name for job in cluster.evicted]}"
 
 
 @pytest.mark.parametrize(

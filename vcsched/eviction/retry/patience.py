@@ -19,7 +19,7 @@ from vcsched.model.waiting.words import time_text
 from vcsched.model.work import MINUTE_S, hours_lost, hours_text, min_runtime_s
 from vcsched.placement.fit import has_room
 from vcsched.queues.demand import main_resource, total_of
-from vcsched.shares.borrowing import is_own
+from vcsched.shares.borrowing import borrows, is_own
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
@@ -63,30 +63,38 @@ def deferral_of(ssn: Session, job: Job, statement: Statement, patience_s: float)
     return Deferral(ssn.now, until, note, since + patience_s, loss.work) if until > ssn.now else None
 
 
-def patient_jobs(ssn: Session) -> list[Job]:
-    """Return the jobs within their queues' own shares whose reclaims are deferred; of equal jobs, only one."""
-    jobs = ssn.cluster_state.pending_jobs().values() if ssn.configuration.reclaims else []
-    return list({id(job.deferral): job for job in jobs if _spared_work(ssn, job)}.values())
+def waiting_owners(ssn: Session) -> list[Job]:
+    """Return the pending jobs for which reclaim may act, or waits within their queue's share; of equal jobs, one."""
+    reclaims = ssn.configuration.reclaims and ssn.eviction_policy.reclaim_spares
+    kinds = {
+        (job.queue, next(iter(job.pending.values())).form, job.missing_pods(), bool(_spared_work(ssn, job))): job
+        for job in (ssn.cluster_state.pending_jobs().values() if reclaims else ())
+        if job.pending and job.queue is not None and not job.pending_phase
+    }
+    return [job for job in kinds.values() if _spared_work(ssn, job) or not borrows(ssn, job)]
 
 
 def _spared_work(ssn: Session, job: Job) -> float:
     return job.deferral._spares if job.deferral is not None and job.deferral.holds(ssn.now) else 0.0
 
 
-def let_reclaim_go_first(ssn: Session, job: Job, plan: Statement, patient: list[Job]) -> Deferral | None:
-    """End the wait of a reclaim that a job's preemption would defeat, and return a deferral for this session.
+def let_reclaim_go_first(ssn: Session, job: Job, plan: Statement, owners: list[Job]) -> Deferral | None:
+    """Return a deferral for this session if a job's preemption would defeat a reclaim, and end that reclaim's wait.
 
     The job's own reclaim is defeated if `plan` loses more work than it spares. That of another queue is defeated if
-    it would evict the job at its start, when the job has no work to lose. The plan is in effect.
+    it would evict the job at its start, when the job has no work to lose. An owner whose reclaim does not wait may be
+    new, or unable to reclaim, so it goes first only once. The plan is in effect.
     """
     spared = _spared_work(ssn, job)
     loses_more = spared > 0 and loss_of(ssn, [op.task for op in plan.ops if op.kind == EVICT]).work > spared
-    waiting = job if loses_more else next((owner for owner in patient if _takes(ssn, owner, plan)), None)
-    if waiting is None or waiting.queue is None or waiting.deferral is None:
+    due = (owner for owner in owners if job.deferral is None or _spared_work(ssn, owner))
+    waiting = job if loses_more else next((owner for owner in due if _takes(ssn, owner, plan)), None)
+    if waiting is None or waiting.queue is None:
         return None
-    waiting.queue.first_deferred = waiting.queue.first_deferred[0], 0.0  # as if it had waited for ever
+    if _spared_work(ssn, waiting):
+        waiting.queue.first_deferred = waiting.queue.first_deferred[0], 0.0  # as if it had waited for ever
     ssn.committed()  # reclaim repeats a failed search only after a change
-    return Deferral(ssn.now, ssn.now, waiting.deferral.note)
+    return Deferral(ssn.now, ssn.now, messages.SHARE_USED(queue=job.queue_name))  # it never holds, so is never shown
 
 
 def _takes(ssn: Session, owner: Job, plan: Statement) -> bool:

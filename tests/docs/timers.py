@@ -85,6 +85,7 @@ ROWS = {
         "kube.workloads.after.REPLACEMENT_S": "Time in which a deleted dependency can be replaced under its name",
         "controllers.deferred.FIRST_POD_S": "Time for which quota is kept for a resumed Job that has no pod",
         "model.rules.quota.KEEPS_PLACE_S": "Wait after which a job keeps its place under a ResourceQuota",
+        "plugins.resourcequota.STATUS_LAG_S": "Time for which that place outlasts quota usage that no job explains",
         "plugins.resourcequota.LASTING_S": "Least age of a pod for whose end such a job does not keep its place",
     },
     "Placement and binds": {

@@ -30,7 +30,7 @@ from vcsched.model.waiting import messages
 from vcsched.model.waiting.notes import Why
 from vcsched.model.waiting.words import named
 from vcsched.queues.demand import Needs
-from vcsched.shares.admitted import copies_of_minimum, holds_minimum, lacks_pods
+from vcsched.shares.admitted import copies_of_minimum, lacks_pods
 
 if TYPE_CHECKING:
     from vcsched.conf.arguments import Arguments
@@ -42,6 +42,8 @@ if TYPE_CHECKING:
 LASTING_S: Final = 86400.0
 """The age from which a pod may never end, so that no quota is kept for a job that waits for it. Half of the job's wait
 counts instead if that is longer."""
+STATUS_LAG_S: Final = 30.0
+"""How long a quota's status may still count a pod that has ended."""
 
 
 class Excess(NamedTuple):
@@ -69,12 +71,14 @@ class QuotaAdmission(Plugin):
     def __init__(self, args: Arguments) -> None:
         super().__init__(args)
         self._refused: dict[str, Job] = {}  # by key, those for which the last vote found no room
+        self._unfit_since: dict[str, float] = {}  # by key, those in line that a quota's status alone rules out
 
     def open(self, ssn: Session) -> None:
         self._ssn = ssn
         self._first: dict[tuple[str, str], Job | None] = {}  # in line, by namespace and name of the quota
         for key in ssn.cluster.departed:
             self._refused.pop(key, None)
+            self._unfit_since.pop(key, None)
         self._as_written = ssn.compat.quota_as_written
         self._promised: dict[tuple[str, str], _Promised] = {}  # by namespace and name of the quota
         self._is_counted = self._as_written  # whether `_promised` has the admissions of earlier sessions
@@ -92,8 +96,8 @@ class QuotaAdmission(Plugin):
             return PERMIT
         self._refused[job.key] = job
         ssn.refusals.of_amounts(job, None, _text(found[1]))
+        ssn.retry_on(job, None)
         if any(each.holder is not None and each.holder.pending_phase for each in found[1]):
-            ssn.retry_on(job, None)
             ssn.retry_on(job, ssn.blocked_jobs.later())  # the pods that the holder waits for grow older
         return REJECT
 
@@ -126,9 +130,8 @@ class QuotaAdmission(Plugin):
         quotas = sorted(self._ssn.cluster.quotas.get(job.namespace, {}).items())
         if quotas and not self._is_counted:
             self._is_counted = True
-            for other in {**self._ssn.admitted_jobs.holding, **self._ssn.touched}.values():
-                if holds_minimum(self._ssn, other):
-                    self.admit(other)
+            for other in self._ssn.admitted_jobs.needing_quota(self._ssn):
+                self.admit(other)
         return quotas
 
     def _full(self, job: Job) -> tuple[str, list[Excess]] | None:
@@ -159,19 +162,29 @@ class QuotaAdmission(Plugin):
                     line.push(job)
             jobs = [job for job in ssn.jobs.values() if job.namespace == namespace] if line else []
             while line and self._first[key] is None:
-                if self._will_fit(job := line.pop(), quota, jobs):
+                if self._asked(job := line.pop(), quota) and self._will_fit(job, jobs):
                     self._first[key] = job
         return self._first[key]
 
-    def _will_fit(self, job: Job, quota: ResourceQuota, others: list[Job]) -> bool:
-        """Return whether a job needs a quota, and fits it once the pods of other jobs that are likely to end have."""
-        now, asked = self._ssn.now, self._asked(job, quota)
+    def _will_fit(self, job: Job, others: list[Job]) -> bool:
+        """Return whether a job fits all its quotas once the pods of other jobs that are likely to end have. Usage that
+        no pod of a job explains may be of one that has just ended, so it counts only after `STATUS_LAG_S`."""
+        now, is_unfit = self._ssn.now, False
         since = now - max(LASTING_S, (now - job.created) / 2)
         tasks = [task for other in others for task in other.tasks.values() if task.status not in TERMINATED]
-        freed = _usage([task for task in tasks if task.created > since and not never_ends(task)], quota)
-        hard, used = read(quota.status.hard), read(quota.status.used)
-        staying = {name: max(NONE, used.get(name, NONE) - freed.get(rules.charged_as(name), NONE)) for name in asked}
-        return bool(asked) and all(staying[name] + amount <= hard[name] for name, amount in asked.items())
+        ending = [task for task in tasks if task.created > since and not never_ends(task)]
+        for _, quota in self._quotas(job):
+            hard, used = read(quota.status.hard), read(quota.status.used)
+            known, freed = _usage(tasks, quota), _usage(ending, quota)
+            for name, amount in self._asked(job, quota).items():
+                entry = rules.charged_as(name)
+                most = hard[name] - amount + freed.get(entry, NONE)
+                if known.get(entry, NONE) > most:
+                    return False
+                is_unfit = is_unfit or used.get(name, NONE) > most
+        if not is_unfit:
+            self._unfit_since.pop(job.key, None)
+        return not is_unfit or now < self._unfit_since.setdefault(job.key, now) + STATUS_LAG_S
 
     def _excesses(self, job: Job, quota: ResourceQuota, promised: _Promised) -> list[Excess]:
         listed, status = minimum_of(job), quota.status

@@ -9,7 +9,7 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from vcsched.cache.gangs.job_states import awaits_resume, owner_of
+from vcsched.cache.gangs.job_states import PENDING, awaits_resume, owner_of, state_of
 from vcsched.model import readiness
 from vcsched.model.waiting.hold import Hold
 
@@ -66,6 +66,12 @@ class AdmittedJobs:
                     self.holding.pop(key, None)
         ssn.cache.withheld.report(partial(self._holds, ssn.now - ssn.steady))
 
+    def needing_quota(self, ssn: Session) -> list[Job]:
+        """Return the jobs that reserve their minimum, and the admitted deferred Jobs whose pods are not overdue. These
+        reserve nothing in their queue until the controllers resume them."""
+        jobs = [ssn.jobs[key] for key in {**self.holding, **ssn.touched, **self._expected} if key in ssn.jobs]
+        return [job for job in jobs if holds_minimum(ssn, job) or _is_about_to_resume(ssn, job)]
+
     def _holds(self, clock_offset_s: float) -> list[Hold]:
         """Return a `Hold` for each admitted job whose minimum is reserved, the oldest first."""
         return [
@@ -81,6 +87,11 @@ def holds_minimum(ssn: Session, job: Job) -> bool:
     if job.phase != "Inqueue" or not job.min_resources or job.queue is None:
         return False
     return not job.has_started() and job.key not in ssn.cluster_state.passed_over
+
+
+def _is_about_to_resume(ssn: Session, job: Job) -> bool:
+    is_expected = job.phase == "Inqueue" and job.key not in ssn.cluster_state.passed_over
+    return is_expected and awaits_resume(job) and state_of(ssn.cache, job) == PENDING
 
 
 def lacks_pods(job: Job) -> bool:

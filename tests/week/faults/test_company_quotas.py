@@ -5,6 +5,7 @@ from functools import partial
 import pytest
 
 from tests.week.clock import DAY, HOUR, MINUTE
+from tests.week.cluster import manifests
 from tests.week.company.configurations import CONFIGURATIONS
 from tests.week.company.scenario import gpus
 from tests.week.faults.marks import require
@@ -74,6 +75,61 @@ def test_later_jobs_pass_the_first_in_line_only_with_a_higher_priority(company_o
     assert not cluster.starts(later, 20 * MINUTE)
     assert (cluster.explain(later).why.stage, "large" in cluster.why(later)) == (codes.QUOTA, True)
     assert cluster.starts(large, 25 * MINUTE), cluster.why(large)
+
+
+def line_behind_a_gang(company_of, kind):
+    """Return a cluster with a quota of 16 GPUs, a gang that needs them all and keeps its place, and a later small job.
+    Two jobs run, which end in 20 and 40 minutes."""
+    cluster = company_of(4, a=32)
+    cluster.add_quota("a", 16)
+    for minutes in 40, 60:
+        cluster.submit_vcjob(f"first-{minutes}", "a", gpus=1, work_s=minutes * MINUTE)
+    cluster.run(MINUTE)
+    large = submit(cluster, kind, "large", size=2, gpus=8, priority="high")
+    cluster.run(19 * MINUTE)
+    return cluster, large, cluster.submit_vcjob("later", "a", gpus=1, work_s=DAY)
+
+
+def test_an_admitted_job_keeps_its_quota_until_the_controllers_resume_it(company_of, monkeypatch):
+    monkeypatch.setattr("vcsched.controllers.deferred._GATHER_S", MINUTE)
+    cluster, large, later = line_behind_a_gang(company_of, "Job")
+    cluster.run(35 * MINUTE)
+    for number in range(60):  # each is a change, after which refused jobs are judged again
+        cluster.clock.after(10.0 * number, partial(cluster.submit_vcjob, gpus=1), f"small-{number}", "a")
+
+    assert cluster.starts(large, 15 * MINUTE), cluster.why(large)
+    assert not later.starts
+
+
+def test_a_place_is_kept_while_the_quota_still_counts_an_ended_pod(company_of, monkeypatch):
+    cluster, large, later = line_behind_a_gang(company_of, "vcjob")
+    write = cluster._quotas._write_status
+    monkeypatch.setattr(cluster._quotas, "_write_status", partial(cluster.clock.after, 15.0, write))
+
+    assert cluster.starts(large, 50 * MINUTE), cluster.why(large)
+    assert not later.starts
+
+
+def test_no_place_is_kept_for_a_gang_that_another_quota_rules_out(company_of):
+    cluster, large, later = line_behind_a_gang(company_of, "vcjob")
+    quota = manifests.quota("a", 8)
+    quota["metadata"]["name"] = "smaller"
+    hard = quota["spec"]["hard"]
+    cluster._api.set_status(cluster._api.create(quota), hard=hard, used=dict.fromkeys(hard, "2"))
+
+    assert cluster.starts(later, 2 * MINUTE), cluster.why(later)
+    assert not large.starts
+
+
+def test_nor_for_long_if_pods_that_vcsched_does_not_schedule_use_the_quota(company_of, monkeypatch):
+    cluster, large, later = line_behind_a_gang(company_of, "vcjob")
+    used = cluster._quotas._used
+    monkeypatch.setattr(cluster._quotas, "_used", lambda team: used(team) + 1)
+    cluster._quotas._write_status("a")
+    cluster.period_s = 10.0
+
+    assert cluster.starts(later, 5 * MINUTE), cluster.why(later)
+    assert not large.starts
 
 
 @pytest.mark.parametrize(("obstacle", "within_s"), [("size", MINUTE), ("server", MINUTE), ("endless job", DAY)])

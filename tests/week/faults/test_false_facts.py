@@ -59,3 +59,19 @@ def test_a_reservation_that_waits_only_for_a_pod_beyond_its_estimate_states_no_c
 
     require(cluster.explain(gang).why.stage == "reserved", "the gang has a reservation")
     assert wrong_facts(cluster, gang) == [], cluster.why(gang)
+
+
+def test_a_job_is_not_said_to_wait_for_its_own_reservation(cluster_of):
+    cluster = cluster_of("shipped", h100=8)
+    cluster.set_capability("a", 24)
+    for hours in 1, 5, 6:
+        cluster.submit(f"runs-{hours}", "a", gpus=8, work_s=hours * HOUR, estimate_s=hours * HOUR + MINUTE)
+    cluster.run(MINUTE)
+    older = cluster.submit("older", "a", gpus=8)
+    cluster.run(20 * MINUTE)
+    cluster.submit("urgent", "a", size=2, gpus=8, priority="high")
+    cluster.submit("last", "a", gpus=1, priority="low")
+
+    cluster.run(HOUR)
+
+    assert ("urgent" in cluster.why(older), "older" in cluster.why(older)) == (True, False), cluster.why(older)

@@ -87,13 +87,13 @@ class Rules:
         self._guests = guests
         self._learns = learns
         self._is_asking = False  # the other plugins are being asked about an enlarged request
-        self._share_for: dict[str, Job] = {}  # by queue name, the gang that `why_not` names
+        self._share_for: dict[str, Job] = {}  # by job key, the gang that `why_not` names in this session
         self._entitlements: dict[Demand, int] = {}  # until a node's pods change or the session ends
         self._entitlements_at = -1  # the position in `room_log`
 
     def begin(self, ssn: Session) -> None:
         """Start a session."""
-        self._ssn, self._checks = ssn, PlacementChecks(ssn)
+        self._ssn, self._checks, self._share_for = ssn, PlacementChecks(ssn), {}
         self._entitlements.clear()
 
     def standing(self, task: Task) -> Standing:
@@ -291,12 +291,12 @@ class Rules:
         for capability in self._capabilities_to_check(queue, task):
             beside = self._table.beside_under(self._ssn, asker, capability, task.request)
             if beside is not None and _exceeds(capability, beside.request, task.request):
-                self._share_for[queue.name] = beside.gang
+                self._share_for[task.job_key] = beside.gang
                 return False
         beside = self._table.beside(self._ssn, asker, queue, task.request)
         if beside is None:
             return True
-        self._share_for[queue.name] = beside.gang
+        self._share_for[task.job_key] = beside.gang
         self._is_asking = True
         try:
             return ask_with(beside.request, self._ssn.allocatable, queue, task)
@@ -314,7 +314,7 @@ class Rules:
         if task.job is None or task.job.partially_bound or not self._ssn.allocatable.all_give_hints:
             return None
         task = copy(task)  # the pod's request can change while the hint lasts
-        standing, gang = self.standing(task), self._share_for[queue.name].key
+        standing, gang = self.standing(task), self._share_for[task.job_key].key
 
         def room() -> float:
             """Return infinity if such a task may start, otherwise 0."""
@@ -327,9 +327,9 @@ class Rules:
     def why_not(self, queue: Queue, task: Task) -> Why:
         """Return the reason for a refusal by `leaves_share`. It names the gang of that time, whose reservation may
         have ended since."""
-        gang = as_holder(self._share_for[queue.name], task.namespace)
+        gang = as_holder(self._share_for[task.job_key], task.namespace)
         why = messages.QUEUE_HELD(queue=queue.name, holder=gang, purpose=PURPOSE, until="")
-        why.holder = self._share_for[queue.name].key
+        why.holder = self._share_for[task.job_key].key
         return why
 
 

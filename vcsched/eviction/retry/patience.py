@@ -87,7 +87,7 @@ def let_reclaim_go_first(ssn: Session, job: Job, plan: Statement, owners: list[J
     """
     spared = _spared_work(ssn, job)
     loses_more = spared > 0 and loss_of(ssn, [op.task for op in plan.ops if op.kind == EVICT]).work > spared
-    due = (owner for owner in owners if job.deferral is None or _spared_work(ssn, owner))
+    due = [owner for owner in owners if job.deferral is None or _spared_work(ssn, owner)]
     waiting = job if loses_more else next((owner for owner in due if _takes(ssn, owner, plan)), None)
     if waiting is None or waiting.queue is None:
         return None

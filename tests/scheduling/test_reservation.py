@@ -250,12 +250,12 @@ def test_no_reservation_is_reported_once_the_plugin_is_removed():
     assert "reserved" not in world.scheduler.diagnoser.diagnose(world.job("large")).sentence
 
 
-def test_a_gang_that_fits_after_a_restart_delays_another_job_for_one_session_at_most():
+def test_a_gang_that_fits_after_a_restart_delays_no_other_job():
     world = busy()
     world.gang("large", cpu=1, phase="Inqueue")
     world.gang("small", pods=3, cpu=1, phase="Inqueue")
 
-    world.play(2)
+    world.play()
 
     assert (world.placed("large"), world.placed("small")) == (1, 3)
 

@@ -85,7 +85,7 @@ class Reservation(Plugin):
         self._planner = Planner(self._table, self._ranking, self._guests, stalls, learns)
         self._upkeep = Upkeep(self._table, self._ranking, self._planner, self._guests, stalls)
         self._selection = Selection(self._table, self._ranking, self._planner, self._upkeep, after_s)
-        self._rules = Rules(self._table, self._ranking, self._planner, self._guests, learns)
+        self._rules = Rules(self._table, self._ranking, self._planner, self._upkeep, self._guests, learns)
         self._is_new = True  # no session since the restart or reload has been able to place every kind of pod
 
     def open(self, ssn: Session) -> None:

@@ -41,6 +41,7 @@ if TYPE_CHECKING:
     from vcsched.plugins.reservation.planner import Planner
     from vcsched.plugins.reservation.rank import Ranking
     from vcsched.plugins.reservation.table import ReservationTable
+    from vcsched.plugins.reservation.upkeep import Upkeep
     from vcsched.queues.limits import Capability
     from vcsched.search.openings import Openings
 
@@ -79,11 +80,12 @@ class Rules:
     _checks: PlacementChecks
 
     def __init__(
-        self, table: ReservationTable, ranking: Ranking, planner: Planner, guests: Guests, learns: bool
+        self, table: ReservationTable, ranking: Ranking, planner: Planner, upkeep: Upkeep, guests: Guests, learns: bool
     ) -> None:
         self._table = table
         self._ranking = ranking
         self._planner = planner
+        self._upkeep = upkeep
         self._guests = guests
         self._learns = learns
         self._is_asking = False  # the other plugins are being asked about an enlarged request
@@ -213,6 +215,8 @@ class Rules:
         """Return the version of the filter's answer for a pod."""
         if self._planner.is_planning:
             return None
+        if self._upkeep.restored:
+            self._upkeep.end_started()
         standing = self.standing(ask.task)
         of_share = (ask.queue, self._ssn.uid) if standing.may_be_guest else None
         of_pod = standing, ask.form if self._learns else None, self._closed_domains(ask.task), of_share
@@ -266,6 +270,8 @@ class Rules:
         """Return whether the queue's share covers the task in addition to the reservations that it must respect."""
         if self._is_asking or self._planner.is_planning:
             return True
+        if self._upkeep.restored:
+            self._upkeep.end_started()
         if not self._table.in_queue(queue) and not self._capabilities_to_check(queue, task):
             return True
         standing = self.standing(task)

@@ -176,8 +176,10 @@ class Selection:
                 elif not self._admit(job) or self._fails(job):
                     if failures[name] + 1 < TRIES:
                         going_on[name] = failures[name] + 1
-                elif (kept := self._table.all.get(job.key)) and (kept.rank.is_gang or not kept.was_free):
-                    going_on[name] = failures[name]  # after a pod that found a free node, so do the queue's others
+                elif job.key in self._table.all:
+                    self._upkeep.restored.append(kept := self._table.all[job.key])
+                    if kept.rank.is_gang or not kept.was_free:  # else the queue's pods find free nodes anyway
+                        going_on[name] = failures[name]
             failures = going_on
 
     def _admit(self, job: Job) -> bool:

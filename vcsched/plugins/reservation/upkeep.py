@@ -43,7 +43,10 @@ _SAME: Final = 1e-9
 
 
 class Upkeep:
-    """The owner of the table of reservations."""
+    """The owner of the table of reservations.
+
+    `restored` has the reservations that were made before the first action of this session.
+    """
 
     _ssn: Session
 
@@ -56,7 +59,9 @@ class Upkeep:
         self._guests = guests
         self._planner = planner
         self._numbers = count()
+        self.restored: list[ActiveReservation] = []
         self._has_ended = False  # whether `end_used` has ended one in this session
+        self._changes_seen = -1
         self._judged_at = -1  # `ClusterView.changes` when the reservations were last ranked
         self._freed: list[int] = []  # rows in which resources were freed since the last session
         self._freed_at = -1  # the position in `freed_log` at that time
@@ -66,7 +71,7 @@ class Upkeep:
 
     def begin(self, ssn: Session) -> list[Job]:
         """End the reservations that are no longer needed or have lost a node, and return the jobs of the latter."""
-        self._ssn, self._has_ended = ssn, False
+        self._ssn, self.restored, self._has_ended = ssn, [], False
         if self._ranking.turns.begin(ssn):
             self._judged_at = -1
         self._end_needless(self._table.all.values())
@@ -105,6 +110,14 @@ class Upkeep:
         if rank != kept.rank:
             self._table.set_rank(self._ssn, kept, rank)
 
+    def end_started(self) -> None:
+        """End the restored reservations whose gangs have started in this session. Such a gang may have fitted all
+        along, and must then not delay other jobs until the next session."""
+        if self._changes_seen == self._ssn.cluster.changes or self._planner.is_planning:
+            return
+        self._end_needless(filter(self._stands, self.restored))
+        self._changes_seen = self._ssn.cluster.changes
+
     def end_used(self) -> None:
         """End the reservations whose gangs have started in this session. Until then they withhold their amounts a
         second time."""
@@ -118,6 +131,7 @@ class Upkeep:
         free nodes, and the jobs that have lost a reservation because they did not start although nothing was awaited.
         """
         ssn, failed = self._ssn, []
+        self.restored = []
         self._planner.after_actions()
         self.end_used()
         for kept in [kept for kept in self._table.all.values() if kept.plan.at <= ssn.now]:

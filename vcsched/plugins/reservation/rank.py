@@ -188,14 +188,8 @@ class Ranking:
 
     def _yields_to_owners(self, job: Job, queue: Queue) -> bool:
         """Return whether owners could evict a borrower, and it is not its turn."""
-        if (
-            not self._ssn.configuration.reclaims
-            or not self._ssn.queue_shares.exist
-            or not queue.reclaimable
-            or self.turns.is_of(job)
-        ):
-            return False
-        return all(task.preemptable for task in tasks_to_start(job))
+        is_exposed = self._ssn.configuration.reclaims and self._ssn.queue_shares.exist and queue.reclaimable
+        return is_exposed and not self.turns.is_of(job) and all(task.preemptable for task in tasks_to_start(job))
 
 
 def _has_run(job: Job) -> bool:

@@ -286,8 +286,5 @@ def _may_enter(ssn: Session, job: Job, queue: Queue) -> bool:
 
 def _is_stuck(job: Job) -> bool:
     """Return whether an admitted, valid gang has enough pods but is neither placed nor pipelined."""
-    return (
-        not job.is_pipelined()
-        and job.invalid is None
-        and readiness.valid(job.counts) - job.gated_count >= job.min_available
-    )
+    has_pods = readiness.valid(job.counts) - job.gated_count >= job.min_available
+    return has_pods and job.invalid is None and not job.is_pipelined()

@@ -271,11 +271,8 @@ class Upkeep:
         plan = self._planner.plan(job)
         if plan is not None and self._guests.are_allowed and self._recall(job, plan):
             plan = self._planner.plan(job)
-        if (
-            plan is not None
-            and len(plan.parts) > len(kept.rows)
-            and len(plan.parts) > budget.most_nodes(ssn, self._table, job, kept.rank)
-        ):
+        nodes = 0 if plan is None else len(plan.parts)
+        if nodes > len(kept.rows) and nodes > budget.most_nodes(ssn, self._table, job, kept.rank):
             plan = self._planner.plan(job, kept.rows)
         if plan is not None and plan.parts.keys() != kept.plan.parts.keys():
             plan = self._better_of(kept, plan)
@@ -308,10 +305,8 @@ class Upkeep:
         has_records = bool(ssn.cluster.lengths.seen)
         if lacking(ssn, moved) - lacking(ssn, kept.plan) < (_SAME if has_records else -_SAME):
             return moved
-        staying = self._planner.plan(kept.job, kept.rows)
-        return (
-            moved if staying is None or (has_records and 2 * (moved.at - ssn.now) < staying.at - ssn.now) else staying
-        )
+        same = self._planner.plan(kept.job, kept.rows)
+        return moved if same is None or (has_records and 2 * (moved.at - ssn.now) < same.at - ssn.now) else same
 
     def _has_slipped(self, kept: ActiveReservation, plan: Plan) -> bool:
         """Return whether a borrower's new plan starts far beyond its horizon."""

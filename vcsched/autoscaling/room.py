@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, NamedTuple
 import numpy as np
 
 from vcsched.cache.autoscaling.autoscaler import REMOVAL_TAINTS, created, is_leaving
+from vcsched.kube.keys import TAINTS_OF_NODE_STATE
 from vcsched.model.podflags import is_daemon
 from vcsched.model.rules.node_affinity import rule_of
 from vcsched.model.rules.taints import untolerated
@@ -95,7 +96,7 @@ def _count(ssn: Session, job: Job, task: Task, label: str) -> Room:
 
 def _suited(node: Node, task: Task) -> bool:
     """Return whether a pod could use a leaving node, but for the taints that came with its removal."""
-    own = [each for each in node.obj.spec.taints if not each.key.startswith((*REMOVAL_TAINTS, "node.kubernetes.io/"))]
+    own = [each for each in node.obj.spec.taints if not each.key.startswith((*REMOVAL_TAINTS, TAINTS_OF_NODE_STATE))]
     return rule_of(task.form).matches(node.labels, "") and not untolerated(own, task.form.spec.tolerations)
 
 

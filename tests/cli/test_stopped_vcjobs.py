@@ -1,6 +1,5 @@
 """What the commands say of jobs that have no PodGroup, and at most some ended pods."""
 
-import re
 import time
 
 import pytest
@@ -35,7 +34,8 @@ def vcjob(name, status, *phases):
 
 @pytest.fixture(scope="module")
 def run(tmp_path_factory):
-    folder, batch = tmp_path_factory.mktemp("stopped"), Batch()
+    # With `seen` ahead of the tests, neither the beginning of the history nor a gap follows the clock.
+    folder, batch = tmp_path_factory.mktemp("stopped"), Batch(seen=time.time() + HOUR)
     recorded = add_job(batch, "default/crashed", time.time() - HOUR, time.time())
     recorded.kind, recorded.state = "vcjob", "Failed"
     objects = [
@@ -76,10 +76,7 @@ def test_the_phase_of_a_vcjob_comes_before_the_pods_that_it_has_left(run, comman
 
 
 def test_a_failed_vcjob_whose_pod_is_left_has_a_timeline(run):
-    answers = [run(f"explain {flag}vcjob/crashed") for flag in ("", "--history ")]
-    live, past = [re.sub("begins at [^,]*", "begins now", each) for each in answers]  # this history never recorded
-
-    assert live == past
+    assert run("explain vcjob/crashed") == run("explain --history vcjob/crashed")
     assert "submitted" in run("explain crashed")
 
 

@@ -165,7 +165,6 @@ class Session(SessionAliases):
         start = time.perf_counter()
         self.cache.begin_session()
         self.cache.withheld.begin()
-        self.usable.expire()
         self.total = self.cluster_state.total("alloc")
         news, left_out, self.faults.left_out = self.touched, self.faults.left_out, set()
         for opening, plugin in self._plugins:

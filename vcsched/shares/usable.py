@@ -76,7 +76,6 @@ class Usable:
         self._nodes_version: tuple[int, ...] = ()
         self._version: tuple[object, ...] = ()
         self._touched: dict[str, Job] | None = None  # `ClusterState.touched` of the last refresh
-        self._width = 0  # the number of resources then
         self._of_job: dict[str, dict[Demand, int]] = {}  # without pods that may run on just the untainted nodes
         self._pods: dict[Demand, int] = {}  # the sum of `_of_job`
         self._is_summed = False
@@ -90,17 +89,12 @@ class Usable:
         self.in_service: FloatArray = np.zeros(0)
         self.guarantee_scale: FloatArray = np.zeros(0)
 
-    def expire(self) -> None:
-        """Let the next `refresh` read the changes. A session calls this first, as a question may have refreshed."""
-        self._width = 0
-
     def refresh(self) -> None:
         """Update usable capacity and demand from the latest changes. Only the first call in a session does so."""
         state = self._cluster_state
-        if self._touched is state.touched and self._width == state.space.width:
+        if self._touched is state.touched:
             return
-        is_next = self._touched is state.earlier[0] or self._touched is state.touched
-        self._touched, self._width = state.touched, state.space.width
+        is_next, self._touched = self._touched is state.earlier[0], state.touched
         self.unusable = self.out_of_service = np.zeros(state.space.width)
         self.guarantee_scale = np.ones(state.space.width)
         if not self._is_on:

@@ -222,6 +222,7 @@ class PreemptionContext:
                 victims, vote = entry.function(self._evictor, gang)
                 if vote != ABSTAIN and len(victims) < len(gang):
                     return False
+        self.ssn.usable.refresh()
         return not (self.between_queues and is_guaranteed(self.ssn.cache, self.ssn.usable, gang, self.ask.task))
 
     # ------------------------------------------------------------------ rules that no plugin overrules

@@ -59,7 +59,7 @@ def test_while_gangs_keep_starting_the_next_ones_reserve_at_intervals():
         world.gang(f"gang-{pool}", cpu=4, queue="a", pods=2, phase="Inqueue")  # they compete for the same nodes
     after(world, 120)
     finish(world, *running["a"])
-    after(world, 1)
+    after(world, LOOK_S)
     assert world.job("gang-b").reserved is not None
 
     finish(world, *running["b"])

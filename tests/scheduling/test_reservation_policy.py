@@ -9,17 +9,21 @@ import pytest
 from tests.actions.playing import LiveWorld
 from tests.plugins.test_reservation import CONF, START
 from tests.scheduling.test_reservation import reserved
-from vcsched.kube.keys import GUEST_OF
+from vcsched.kube.keys import GUEST_OF, HOSTNAME, RUNNING_ESTIMATE
 from vcsched.kube.link import Bind
+from vcsched.plugins.reservation.upkeep import CHECK_S
 
 HOUR = 3600
 OWNER = {"apiVersion": "batch/v1", "kind": "Job", "name": "owner", "uid": "owner", "controller": True}
 
 
-def full(nodes=3, arguments="", more="", plugins=""):
+def full(nodes=3, arguments="", more="", plugins="", preempts=False):
     """Nodes of 4 CPUs with two jobs of 2 CPUs each, `a-N` and `b-N`. No run time is known, and 11 minutes have
     passed."""
-    world = LiveWorld(CONF % f"{plugins}, {{name: reservation, arguments: {{{arguments}}}}}" + more, come_back=False)
+    conf = CONF % f"{plugins}, {{name: reservation, arguments: {{{arguments}}}}}" + more
+    if preempts:
+        conf = conf.replace("allocate", "allocate, preempt").replace("gang}", "gang, enablePreemptable: false}")
+    world = LiveWorld(conf, come_back=False)
     world.now = START + 660
     for number in range(nodes):
         world.node(f"n-{number}", cpu=4)
@@ -94,7 +98,7 @@ def test_a_node_that_becomes_empty_elsewhere_is_reserved_before_small_jobs_take_
     assert world.placed("small") == (fixed == "true")
 
 
-def test_the_next_gang_reserves_in_the_session_in_which_the_first_starts():
+def test_the_next_gang_reserves_soon_after_the_first_starts():
     world = full(4)
     submit(world, "first", HOUR, pods=2, cpu=4)
     world.gang("large", pods=2, cpu=4, phase="Inqueue")
@@ -102,9 +106,46 @@ def test_the_next_gang_reserves_in_the_session_in_which_the_first_starts():
     assert reserved(world) == set()
 
     finish(world, "a-0", "b-0", "a-1", "b-1")
-    world.play()
+    world.play(12)
 
     assert (world.placed("first"), len(reserved(world))) == (2, 2)
+
+
+def test_a_gang_does_not_leave_what_it_has_drained_for_a_node_that_is_freed_for_a_preemptor():
+    world = full(preempts=True)
+    world.priority_class("high", 10)
+    world.gang("large", pods=2, cpu=4, phase="Inqueue")
+    finish(world, "a-0", "b-0", "a-1")
+    world.play(2)
+    submit(world, "small", cpu=2)
+    submit(world, "urgent", cpu=4, priority_class="high", node_selector={HOSTNAME: "n-2"})
+
+    world.play(12)
+
+    assert (world.placed("urgent"), world.placed("small"), reserved(world)) == (1, 0, {"n-0", "n-1"})
+
+
+def test_a_shortened_estimate_frees_what_the_gang_no_longer_needs():
+    world = LiveWorld(CONF % ", {name: reservation}", come_back=False)
+    world.now = START + 660
+    world.node("n-0", cpu=8)
+    awaited = world.running("awaited", on="n-0", cpu=4, annotations={RUNNING_ESTIMATE: "2h"})
+    other = world.running("other", on="n-0", cpu=2)
+    other.group["metadata"]["annotations"] = {RUNNING_ESTIMATE: "10h"}
+    for pod in (*awaited.pods, *other.pods):
+        pod["status"]["startTime"] = "2026-01-01T00:00:00Z"
+    world.gang("large", cpu=6, phase="Inqueue")
+    world.play(2)
+    submit(world, "small", cpu=2)
+    world.play(2)
+    assert world.placed("small") == 0
+
+    other.group["metadata"]["annotations"] = {RUNNING_ESTIMATE: "1h"}
+    world.upsert([other.group])
+    world.now += CHECK_S
+    world.play(2)
+
+    assert world.placed("small") == 1
 
 
 @pytest.mark.slow
@@ -232,7 +273,7 @@ def test_an_evicted_job_is_not_a_guest_again():
     submit(world, "next", 620, pods=2, cpu=4)
     world.play(2)
     finish(world, "a-1", "b-1")
-    world.play(4)
+    world.play(14)
     finish(world, "a-2", "b-2")
     world.play(3)
     assert "n-2" in reserved(world, "next")

@@ -140,7 +140,6 @@ class Reservation(Plugin):
 
     def close(self, ssn: Session) -> None:
         """Renew the reservations whose expected time has passed, and reserve for jobs that have waited too long."""
-        has_ended, failed = self._upkeep.finish()
-        self._selection.suspend(failed)
-        self._selection.look(at_once=has_ended)
+        self._selection.suspend(self._upkeep.finish())
+        self._selection.look()
         ssn.report_holds(self._table.holds)

@@ -72,7 +72,7 @@ class Selection:
         self._after_s = after_s
         self._ranking = ranking
         self.admits: set[str] = set()
-        self._look_at = self._hurry_at = 0.0
+        self._look_at = 0.0
         self._back_offs: dict[str, Pause] = {}  # by job uid
         # By queue name, after the plan of a single pod was not worth it. Those of a whole backlog would be no better.
         self._pauses: dict[str, Pause] = {}
@@ -96,13 +96,10 @@ class Selection:
         for job in jobs:
             self._back_offs[job.uid] = Pause("its plan has failed", self._ssn.steady + AGAIN_S)
 
-    def look(self, *, at_once: bool) -> None:
-        """Every `LOOK_S`, or `at_once`, reserve for the next overdue gang and the next overdue single pod of each
-        queue. In a large cluster some gang starts in every session, so `at_once` counts once in `LOOK_S`."""
+    def look(self) -> None:
+        """Every `LOOK_S`, reserve for the next overdue gang and the next overdue single pod of each queue."""
         steady = self._ssn.steady
-        if at_once and steady >= self._hurry_at:
-            self._hurry_at = steady + LOOK_S
-        elif steady < self._look_at:
+        if steady < self._look_at:
             return
         self._look_at = steady + LOOK_S
         self.admits.clear()

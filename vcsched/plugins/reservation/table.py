@@ -7,7 +7,6 @@ across sessions, and a reservation's entries are recomputed when one of its node
 from __future__ import annotations
 
 import sys
-from collections import deque
 from collections.abc import Container, Mapping, Sequence
 from math import inf
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -40,10 +39,6 @@ infinity for a node that is not reserved."""
 
 ANY_OTHER = 1 << 30
 """Stands for the row of a queue without reservations, so that the pods of all such queues share answers."""
-
-REVIEWED = 4
-"""The number of unchanged reservations that each session refreshes in turn after any change, because no log
-announces new run times."""
 
 
 class ReservationQuery(NamedTuple):
@@ -82,8 +77,6 @@ class ReservationTable:
         self._in_queue: dict[Queue | None, list[ActiveReservation]] = {}
         self._sensitive: dict[ActiveReservation, None] = {}  # those whose pods may conflict with any other
         self._weighs_entitlements: bool | None = None  # until the table changes
-        self._in_turn: deque[ActiveReservation] = deque()
-        self._turns_at = -1  # `ClusterView.changes` when that round began
         self._at_row: dict[int, tuple[ActiveReservation, list[float]]] = {}  # with what is to spare there
         self._terms: FloatArray = np.zeros((0, 0))  # [terms, rows]
         self._made_for: tuple[int, ...] = ()
@@ -101,7 +94,7 @@ class ReservationTable:
 
     def begin(self, ssn: Session) -> list[str]:
         """Refresh the reservations that may be stale when a session opens. Returns the keys of jobs that lost a
-        node."""
+        node. No log announces a new run time, but a reservation's periodic trial counts as a change of its nodes."""
         log = ssn.cluster.room_log
         rows, self._seen = log.all_since(self._seen) if self.all else None, log.position
         log = ssn.cluster.node_log
@@ -115,23 +108,11 @@ class ReservationTable:
         if rows is None or changed is None:
             due = dict.fromkeys(self.all.values())
         else:
-            due = self._due(rows.tolist() + changed.tolist(), ssn.cluster.changes)
+            due = {self._at_row[row][0]: None for row in rows.tolist() + changed.tolist() if row in self._at_row}
         self.changes += 1  # the time has advanced
         self._sums.clear()
         self._missing.clear()
         return [kept.job.key for kept in due if not self._refresh(ssn, kept)]
-
-    def _due(self, rows: list[int], changes: int) -> dict[ActiveReservation, None]:
-        """Return the reservations to refresh: those on these rows, and the next `REVIEWED` in turn."""
-        due = {self._at_row[row][0]: None for row in rows if row in self._at_row}
-        if not self._in_turn and self._turns_at != changes:
-            self._turns_at = changes
-            self._in_turn.extend(self.all.values())
-        for _ in range(min(REVIEWED, len(self._in_turn))):
-            kept = self._in_turn.popleft()
-            if self.all.get(kept.job.key) is kept:
-                due[kept] = None
-        return due
 
     def _refresh(self, ssn: Session, kept: ActiveReservation) -> bool:
         self._clear(kept)

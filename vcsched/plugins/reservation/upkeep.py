@@ -60,7 +60,6 @@ class Upkeep:
         self._planner = planner
         self._numbers = count()
         self.restored: list[ActiveReservation] = []
-        self._has_ended = False  # whether `end_used` has ended one in this session
         self._changes_seen = -1
         self._judged_at = -1  # `ClusterView.changes` when the reservations were last ranked
         self._freed: list[int] = []  # rows in which resources were freed since the last session
@@ -71,7 +70,7 @@ class Upkeep:
 
     def begin(self, ssn: Session) -> list[Job]:
         """End the reservations that are no longer needed or have lost a node, and return the jobs of the latter."""
-        self._ssn, self.restored, self._has_ended = ssn, [], False
+        self._ssn, self.restored = ssn, []
         if self._ranking.turns.begin(ssn):
             self._judged_at = -1
         self._end_needless(self._table.all.values())
@@ -121,15 +120,12 @@ class Upkeep:
     def end_used(self) -> None:
         """End the reservations whose gangs have started in this session. Until then they withhold their amounts a
         second time."""
-        if not self._ssn.compat.fixed_reservations and self._end_needless(self._table.all.values()):
-            self._has_ended = True
+        if not self._ssn.compat.fixed_reservations:
+            self._end_needless(self._table.all.values())
 
-    def finish(self) -> tuple[bool, list[Job]]:
-        """After the last action, renew the reservations whose expected time has passed.
-
-        Returns whether a gang has started, so that its part of the budget can be given out before other jobs take the
-        free nodes, and the jobs that have lost a reservation because they did not start although nothing was awaited.
-        """
+    def finish(self) -> list[Job]:
+        """After the last action, renew the reservations whose expected time has passed. Returns the jobs that have lost
+        theirs because they did not start although nothing was awaited."""
         ssn, failed = self._ssn, []
         self.restored = []
         self._planner.after_actions()
@@ -144,17 +140,15 @@ class Upkeep:
             if kept.was_free and renewed is not None and renewed.was_free:
                 self._end(renewed)
                 failed.append(kept.job)
-        return self._has_ended, failed
+        return failed
 
-    def _end_needless(self, among: Iterable[ActiveReservation]) -> bool:
-        """End the reservations of gangs that no longer wait, and return whether there were any."""
-        needless = [kept for kept in among if not _still_waits(self._ssn, kept)]
-        for kept in needless:
+    def _end_needless(self, among: Iterable[ActiveReservation]) -> None:
+        """End the reservations of gangs that no longer wait."""
+        for kept in [kept for kept in among if not _still_waits(self._ssn, kept)]:
             self._end(kept)
             self._guests.keep_for_good(kept.uid)
             self._stalls.forget(kept.job.key)
             self._ranking.turns.end(kept)
-        return bool(needless)
 
     # ------------------------------------------------------------------ making and ending
 

@@ -72,6 +72,7 @@ class QuotaAdmission(Plugin):
         super().__init__(args)
         self._refused: dict[str, Job] = {}  # by key, those for which the last vote found no room
         self._unfit_since: dict[str, float] = {}  # by key, those in line that a quota's status alone rules out
+        self._is_new = True  # nothing has been voted on since the restart or reload
 
     def open(self, ssn: Session) -> None:
         self._ssn = ssn
@@ -88,6 +89,10 @@ class QuotaAdmission(Plugin):
 
     def vote(self, job: Job) -> int:
         """Whether every quota of the namespace has room for the job's minimum."""
+        if self._is_new:  # the first in line may be voted on last, as a borrower is
+            waiting, self._is_new = self._ssn.cluster.waiting_admission, False
+            self._refused = {key: each for key, each in waiting.items() if self._has_waited(each) and self._full(each)}
+            self._first.clear()
         found = self._full(job)
         ssn, was_refused = self._ssn, self._refused.pop(job.key, None) is job
         if was_refused != (found is not None) and self._has_waited(job):

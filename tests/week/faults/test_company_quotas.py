@@ -77,10 +77,10 @@ def test_later_jobs_pass_the_first_in_line_only_with_a_higher_priority(company_o
     assert cluster.starts(large, 25 * MINUTE), cluster.why(large)
 
 
-def line_behind_a_gang(company_of, kind):
+def line_behind_a_gang(company_of, kind, **deserved):
     """Return a cluster with a quota of 16 GPUs, a gang that needs them all and keeps its place, and a later small job.
     Two jobs run, which end in 20 and 40 minutes."""
-    cluster = company_of(4, a=32)
+    cluster = company_of(4, **(deserved or {"a": 32}))
     cluster.add_quota("a", 16)
     for minutes in 40, 60:
         cluster.submit_vcjob(f"first-{minutes}", "a", gpus=1, work_s=minutes * MINUTE)
@@ -88,6 +88,18 @@ def line_behind_a_gang(company_of, kind):
     large = submit(cluster, kind, "large", size=2, gpus=8, priority="high")
     cluster.run(19 * MINUTE)
     return cluster, large, cluster.submit_vcjob("later", "a", gpus=1, work_s=DAY)
+
+
+@pytest.mark.parametrize("kind", ["vcjob", "Job"])
+def test_a_job_within_the_share_does_not_pass_a_borrowing_gang_at_a_restart(company_of, kind):
+    cluster, large, later = line_behind_a_gang(company_of, kind, a=8, b=24)
+    cluster.submit("other", "b", gpus=1, work_s=DAY)
+    cluster.run(25 * MINUTE)
+
+    cluster.restart_scheduler()
+
+    assert cluster.starts(large, 25 * MINUTE), cluster.why(large)
+    assert not later.starts
 
 
 def test_an_admitted_job_keeps_its_quota_until_the_controllers_resume_it(company_of, monkeypatch):

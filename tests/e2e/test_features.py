@@ -55,6 +55,8 @@ def test_gates_namespace_queues_loads_and_history_work_together(cluster, daemon)
             "min_resources": None,
         }
         cluster.gang("a-stuck", node_selector={"pool": "new"}, **gated)
+        cluster.submit()
+        cluster.wait(lambda: cluster.condition("a-stuck-0").get("reason") == "Unschedulable")
         cluster.gang("job", pods=2, min_member=1, **gated)
         cluster.submit()
         cluster.wait(

@@ -161,6 +161,7 @@ def test_a_pod_joins_a_claim_whose_status_has_json_in_any_format(cluster, daemon
     cluster.running("first", on="n-0", cpu=1, devices=["c"])
     cluster.gang("second", cpu=1, devices=["c"])
     cluster.submit()
+    cluster.wait(lambda: cluster.pods("first"))
     claim, first = create_configured_claim(cluster, "c"), cluster.pods("first")[0]["metadata"]
     device = {"driver": DRIVER, "pool": "n-0", "device": "gpu-0"}
     devices = {"results": [{"request": claim["spec"]["devices"]["requests"][0]["name"], **device}]}

@@ -114,17 +114,8 @@ def submit(follow: bool, dry_run: bool, output: str, **wanted: Any) -> None:
     """
     if follow and (dry_run or output in ("json", "yaml", "name")):
         raise click.UsageError("--follow prints logs; leave out --dry-run and -o")
-    wanted |= {"script": take_script(wanted), "log_file": ""}
-    if wanted["script"]:
-        warn_of_late_options(wanted["command"])
-    options.expand_gpu_type(wanted)
-    apply_directives(wanted)
-    options.complete(wanted)
-    for warning in path_warnings(wanted):
-        say(f"Warning: {warning}")
-    if on_outage := fence.decide(wanted):
-        say(on_outage)
-    objects = manifest.objects(wanted)
+    wanted["script"] = take_script(wanted)
+    objects = prepare(wanted)
     if dry_run:
         _try(objects, wanted["daemon"], wanted["token"], output)
         return
@@ -137,6 +128,21 @@ def submit(follow: bool, dry_run: bool, output: str, **wanted: Any) -> None:
     except KeyboardInterrupt:
         say(f"{found} goes on; `vcsched cancel {found} -n {wanted['namespace']}` ends it")
         raise SystemExit(130) from None
+
+
+def prepare(wanted: Obj) -> list[Obj]:
+    """Complete the options, whose script is already read, and return the job's objects. Raises `ClickException`."""
+    wanted["log_file"] = ""
+    if wanted["script"]:
+        warn_of_late_options(wanted["command"])
+    options.expand_gpu_type(wanted)
+    apply_directives(wanted)
+    options.complete(wanted)
+    for warning in path_warnings(wanted):
+        say(f"Warning: {warning}")
+    if on_outage := fence.decide(wanted):
+        say(on_outage)
+    return manifest.objects(wanted)
 
 
 def _follow(found: Found) -> None:

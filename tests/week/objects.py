@@ -36,6 +36,7 @@ class Job:
     tolerates_all: bool = False
     one_rack: bool = False
     one_zone: bool = False
+    one_model: bool = False
     zone: str = ""  # selects nodes by zone
     zones: tuple[str, ...] = ()  # the same with a node affinity
     models: tuple[str, ...] = ()  # each in its own term of a node affinity
@@ -72,7 +73,7 @@ class Job:
     @property
     def topology(self):
         """The label in which all its nodes must agree, or ""."""
-        return RACK if self.one_rack else ZONE * self.one_zone
+        return RACK if self.one_rack else ZONE if self.one_zone else MODEL * self.one_model
 
     @property
     def pending(self):

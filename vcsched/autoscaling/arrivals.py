@@ -69,34 +69,41 @@ class Arrivals:
                 exhausted.add(kind)
             elif had < state.pods:
                 ssn.reconsider(job)  # it starts now, or learns that these nodes do not suit it
-                for preemptor in scale_ups.give_way(job):
+                for preemptor in [] if scale_ups.refuses_mixture(job, state) else scale_ups.give_way(job):
                     self._ceded[preemptor] = *self._ceded.get(preemptor, ()), job
                     self._before.pop(job, None)  # its own hold keeps it from starting
+            if state.types and state.fitting < state.pods:
+                self._before.pop(job, None)
 
     def _take(self, job: Job, state: ScaleUp, free: FloatArray) -> int:
         """Hold slots for a gang's needed pods, from the last (usually newest) node backwards, and subtract the slots
         from `free`. Return how many of its dearest pods got a slot."""
         ssn, fitting, main = self._ssn, 0, None if state.task is None else state.task.request
         held: dict[int, FloatArray] = {}
+        values = ssn.cluster_state.label(state.label).select(slice(ssn.node_table.n))
+        in_domain = values.where({state.domain}.__contains__) if state.domain else True
         alike: dict[Hashable, list[Task]] = {}
         for task in needed_tasks(job):
             alike.setdefault(task.form, []).append(task)
         for tasks in sorted(alike.values(), key=lambda tasks: tasks[-1].request is not main):
             task, left = tasks[-1], len(tasks)
             slots = slots_of(ssn, job, task, free)
-            if domain := state.domain:
-                slots *= ssn.cluster_state.label(state.label).select(slice(len(slots))).where({domain}.__contains__)
             if ssn.is_one_per_node is not None and ssn.is_one_per_node(task):
                 slots = np.minimum(slots, 1.0)
+            inside = slots * in_domain
+            found = min(left, int(inside.sum()))
+            rows = np.flatnonzero(inside)[::-1].tolist()
+            if state.types:  # it keeps the mixture, in case it gets no single type
+                rows += np.flatnonzero(slots - inside)[::-1].tolist()
             each = np.array([task.form.request.get(name) for name in ssn.space.names])
-            for row in np.flatnonzero(slots)[::-1][:left].tolist():
+            for row in rows[:left]:
                 if count := min(left, int(slots[row])):
                     held[row] = held.get(row, 0.0 * each) + count * each
                     free[:, row] -= count * each
                     left -= count
             if task.request is main:
-                fitting += len(tasks) - left
-            if left and is_gpu(dearest_resource(task)):  # a pod without GPUs could take the CPUs of its new nodes
+                fitting += found
+            if found < len(tasks) and is_gpu(dearest_resource(task)):  # a CPU pod could take its new nodes
                 for row in [node.row for node in ssn.cache.autoscaler.unfinished_nodes()]:
                     if ssn.usable.pools().reach(task.form, ssn.usable.groups_of(job)).allowed[row] and row not in held:
                         held[row], free[:, row] = free[:, row].copy(), 0.0

@@ -10,6 +10,7 @@ import logging
 from math import floor, inf
 from typing import TYPE_CHECKING, Final
 
+from vcsched.kube.keys import GPU_PRODUCT
 from vcsched.kube.printable import printable
 from vcsched.model import readiness
 from vcsched.model.scale_up import BACK_OFF, DAY_S, Phase
@@ -40,6 +41,14 @@ def begin(ssn: Session, job: Job, state: ScaleUp) -> None:
     state.refusal, state.is_ordered, state.fitting = "", False, 0
 
 
+def ask_for_types(ssn: Session, job: Job, state: ScaleUp, types: list[str]) -> None:
+    """Begin an attempt for the first of some GPU types, or for any nodes if no type is left."""
+    state.enter(Phase.IDLE)
+    begin(ssn, job, state)
+    state.types, state.due = types, 0.0
+    state.label, state.domain = (GPU_PRODUCT, types[0]) if types else ("", "")
+
+
 def observe(ssn: Session, job: Job, state: ScaleUp, room: Room | None, *, is_growing: bool) -> None:
     """Take in the nodes, and have the job judged if they are news to its attempt. Only a gang needs its `room`."""
     if is_growing != (state.active_at == inf):
@@ -64,7 +73,8 @@ def follow(ssn: Session, job: Job, state: ScaleUp, shortfall: Shortfall, room: R
     if state.has_started and (running := readiness.holding(job.counts)) > state.running:
         state.running, state.deadline = running, ssn.steady + wait_s
     late = f"its nodes were not ready within {wait_text(wait_s)}"
-    if ssn.steady >= state.deadline and is_growing and not shortfall.has_choice and state.enter(Phase.OVERDUE):
+    has_choice = shortfall.has_choice or bool(state.types)
+    if ssn.steady >= state.deadline and is_growing and not has_choice and state.enter(Phase.OVERDUE):
         state.cause, state.deadline = late, ssn.steady + wait_s  # the autoscaler may be about to try another pool
     expects_answer = autoscaler.adds_nodes_for(shortfall.task) and room.free.get(state.domain, 0.0) < state.pods
     has_arrived = (
@@ -88,6 +98,9 @@ def follow(ssn: Session, job: Job, state: ScaleUp, shortfall: Shortfall, room: R
 
 def let_go(ssn: Session, job: Job, state: ScaleUp, room: Room, cause: str, has_choice: bool = False) -> None:
     """Record what an attempt has shown and cost. Then ask for another domain if there is a choice, or else pause."""
+    if state.types:
+        ask_for_types(ssn, job, state, state.types[1:] if ssn.steady < state.deadline else [])
+        return
     if not state.is_ordered or room.free.get(state.domain, 0.0) < state.pods:  # otherwise size is not what it lacks
         state.sizes[state.domain] = room.capacity.get(state.domain, 0.0)
     of_others = [hold.rows for hold in ssn.cache.withheld.table().holds if hold.job is not job]

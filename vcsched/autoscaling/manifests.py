@@ -5,11 +5,11 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, Final
 
 from vcsched.cache.autoscaling.request_pods import NodeRequest, label_of
-from vcsched.kube.keys import HOSTNAME, NODE_REQUEST, PODS
+from vcsched.kube.keys import GPU_PRODUCT, HOSTNAME, NODE_REQUEST, PODS
 from vcsched.kube.objects.base import REQUIRED
 from vcsched.model.amounts.resources import quantities
 from vcsched.model.rules.node_affinity import rule_of
-from vcsched.model.rules.selectors import IN, Requirement
+from vcsched.model.rules.selectors import DOES_NOT_EXIST, IN, Requirement, requirement
 from vcsched.model.rules.volumes.reach import NEWER
 
 if TYPE_CHECKING:
@@ -44,11 +44,15 @@ def terms_of(ssn: Session, task: Task) -> list[list[Requirement]]:
     return [always] if rule.terms is None else [[*always, *term.labels] for term in rule.terms if not term.names]
 
 
-def request_for(ssn: Session, job: Job, task: Task, further: list[Requirement]) -> NodeRequest:
-    """Return a request pod for a node that can run `task` and meets the `further` label requirements."""
+def request_for(
+    ssn: Session, job: Job, task: Task, further: list[Requirement], *, or_untyped: bool = False
+) -> NodeRequest:
+    """Return a request pod for a node that can run `task` and meets the `further` label requirements. With
+    `or_untyped`, a node without a GPU type meets those on the type."""
+    untyped = [each for each in further if each.key != GPU_PRODUCT] + [requirement(GPU_PRODUCT, DOES_NOT_EXIST)]
     amounts = quantities({name: n for name, n in task.form.as_asked().request.by_name.items() if n and name != PODS})
     affinity: dict[str, Any] = {}
-    if all(terms := [term + further for term in terms_of(ssn, task)]):
+    if all(terms := [term + each for each in [further, untyped][: 1 + or_untyped] for term in terms_of(ssn, task)]):
         affinity["nodeAffinity"] = {REQUIRED: {"nodeSelectorTerms": [_term(term) for term in terms]}}
     if ssn.is_one_per_node is not None and ssn.is_one_per_node(task):
         siblings = {"matchLabels": {NODE_REQUEST: label_of(job)}}

@@ -15,10 +15,12 @@ from vcsched.autoscaling.growth import Growth
 from vcsched.autoscaling.node_pools import Ceiling, ceilings_of
 from vcsched.autoscaling.room import Room, Rooms
 from vcsched.autoscaling.shortfall import Shortfall, requests_to_keep
+from vcsched.kube.keys import GPU_PRODUCT
+from vcsched.model.amounts.gpu_types import is_gpu
 from vcsched.model.scale_up import Phase, ScaleUp
 from vcsched.model.status import ALLOCATED, PIPELINED
 from vcsched.model.waiting import codes, messages
-from vcsched.queues.demand import total_of
+from vcsched.queues.demand import dearest_resource, total_of
 from vcsched.reporting.scale_ups import NODES_MAY_HELP
 
 if TYPE_CHECKING:
@@ -87,6 +89,18 @@ class ScaleUps:
         if state is not None and state.is_capped and self.line.holds_back(job):
             return True
         return bool(self._ssn.diagnoser.over_capabilities(job))
+
+    def refuses_mixture(self, gang: Job, state: ScaleUp) -> bool:
+        """Return whether a gang whose last node is ready asks for one GPU type, because several were bought and none
+        suffices. It does so once. An autoscaler turns to another type when a group is full, and knows no gangs."""
+        if state.task is None or state.types is not None or state.label or state.cause or gang.partially_bound:
+            return False
+        room = self._rooms.of(self._ssn, gang, state.task, GPU_PRODUCT)
+        types = sorted({node.labels.get(GPU_PRODUCT, "") for node in room.bought} - {""})
+        if len(types) < 2 or max(room.free.values()) >= state.pods or not is_gpu(dearest_resource(state.task)):
+            return False
+        attempts.ask_for_types(self._ssn, gang, state, sorted(types, key=room.free.__getitem__, reverse=True))
+        return True
 
     def give_way(self, gang: Job) -> list[Job]:
         """Delay a gang whose last node is ready by one session, if other jobs might evict it right after its start.
@@ -239,7 +253,10 @@ class ScaleUps:
         if not helps or state.is_denied:
             state.enter(Phase.IDLE)
             return []
+        types = state.types
         self._update_attempt(job, state, shortfall, room, is_held=found.code == codes.HELD)
+        if state.types != types:  # its shortfall is of the previous type
+            return self._advance(job, state)
         if not state.asks:
             return []
         for name in job.reserved.nodes[:1] if job.reserved is not None and not state.is_open else ():
@@ -250,7 +267,7 @@ class ScaleUps:
         asking = job.pending.values() if state.is_open else ()
         state.granted = [task for task in asking if denied is None or task.uid not in denied.pods]
         allowed = [task for task in shortfall.tasks if denied is None or task.uid not in denied.pods]
-        return shortfall.requests(allowed, state.domain, tried)
+        return shortfall.requests(allowed, room, state.domain, tried)
 
     def _update_attempt(self, job: Job, state: ScaleUp, shortfall: Shortfall, room: Room, *, is_held: bool) -> None:
         """Begin, continue or end a job's attempt to get nodes, and set `state.asks`. Call only if nodes would help."""

@@ -100,6 +100,7 @@ class Shortfall:
         self.tasks = list(dict.fromkeys(self.needed + further))
         is_forbidden = job.scale_up is not None and ssn.steady < job.scale_up.forbidden_until
         self.can_request = not is_forbidden and all(can_be_requested(task) for task in self.needed)
+        self._is_for_groups = ssn.cache.autoscaler.found.names == (keys.CLUSTER_AUTOSCALER,)
         self.label = ""
         self._homes: dict[Task, str] = {}
         self._groups: list[Requirement] = []
@@ -112,6 +113,9 @@ class Shortfall:
         )
         if self.can_request:
             self.label, self._homes = domains_of(ssn, job)
+            if job.scale_up is not None and (types := job.scale_up.types):
+                alike = [task for task in self.tasks if task.request is self.task.request]
+                self.label, self._homes = keys.GPU_PRODUCT, dict.fromkeys(alike, types[0])
             self._groups = self._node_groups() + self._other_than(deceptive)
             self._count_types()
         self.is_steered: bool = bool(self.label or self._groups or self.pods_of_type or self._awaits_removal)
@@ -132,7 +136,7 @@ class Shortfall:
 
         return max(sorted(known), key=merit, default="")
 
-    def requests(self, tasks: list[Task], domain: str, refused: set[str]) -> list[NodeRequest]:
+    def requests(self, tasks: list[Task], room: Room, domain: str, refused: set[str]) -> list[NodeRequest]:
         """Return request pods for those `tasks` that are placeholders, or have constraints that an autoscaler cannot
         see. While no domain is known, return one request pod for any node, whose label then reveals a domain."""
         ssn, job = self._ssn, self._job
@@ -141,8 +145,11 @@ class Shortfall:
         if self.has_choice and not domain:
             elsewhere = [requirement(self.label, NOT_IN, refused)] if refused else []
             return [request_for(ssn, job, self.task, self._of_queue(0) + elsewhere)]
-        return [
-            request_for(ssn, job, task, self.conditions(task, domain, number))
+        # The Cluster Autoscaler may not know a group's GPU type until a minute after its first node is ready.
+        may_lack = self.label == keys.GPU_PRODUCT and self._is_for_groups and not job.partially_bound
+        may_lack = may_lack and "" not in room.capacity  # or it would see room on those nodes
+        return self._keeping_mixture(room, domain) + [
+            request_for(ssn, job, task, self.conditions(task, domain, number), or_untyped=may_lack)
             for number, task in enumerate(tasks if self.can_request else [])
             if self.is_steered or task.is_placeholder
         ]
@@ -151,6 +158,14 @@ class Shortfall:
         """Return the node labels that the queue and topology require for `task`, which is at `number` in `tasks`."""
         value = (self._homes[task] or domain) if task in self._homes else ""
         return self._of_queue(number) + ([Requirement(self.label, IN, (value,))] if value else [])
+
+    def _keeping_mixture(self, room: Room, domain: str) -> list[NodeRequest]:
+        """Return request pods that keep the nodes of other types, on which a gang starts if it gets no single type."""
+        if not (self.can_request and self._job.scale_up is not None and self._job.scale_up.types):
+            return []
+        others = [*self._groups, requirement(self.label, NOT_IN, [domain])]
+        count = min(self.pods, sum(room.free.values())) - room.free.get(domain, 0.0)
+        return [request_for(self._ssn, self._job, self.task, others)] * int(count)
 
     def _accepts(self, task: Task, label: str, value: str) -> bool:
         return any(all(part.accepts(value) for part in term if part.key == label) for term in terms_of(self._ssn, task))
@@ -168,9 +183,12 @@ class Shortfall:
 
     def _other_than(self, nodes: list[Node]) -> list[Requirement]:
         """Return the requirement that a node is none of `nodes`, if the autoscaler accepts that."""
-        is_accepted = self._ssn.cache.autoscaler.found.names == (keys.CLUSTER_AUTOSCALER,)
         names = [node.labels.get(keys.HOSTNAME, node.name) for node in nodes]
-        return [requirement(keys.HOSTNAME, NOT_IN, names)] if is_accepted and 0 < len(names) <= MOST_EXCLUDED else []
+        return (
+            [requirement(keys.HOSTNAME, NOT_IN, names)]
+            if self._is_for_groups and 0 < len(names) <= MOST_EXCLUDED
+            else []
+        )
 
     def _count_types(self) -> None:
         """Work out how many pods may ask for each limited GPU type that the pods accept but do not name."""

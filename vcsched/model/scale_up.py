@@ -88,6 +88,7 @@ class ScaleUp:
         self.running = 0  # its pods on nodes when the deadline was set
         self.fitting = 0  # for how many of its pods nodes are held
         self.domain = ""
+        self.types: list[str] | None = None  # of a mixture that has come: the GPU types that it has yet to ask for
         self.sizes: dict[str, float] = {}  # by each domain that it has let go: the slots that it had then
 
         # Its failures.
@@ -111,7 +112,7 @@ class ScaleUp:
     @property
     def holds(self) -> bool:
         """Whether the nodes that arrive are kept for it, if it is a gang."""
-        return self.is_open and self.is_ordered
+        return self.is_open and (self.is_ordered or bool(self.types))
 
     @property
     def has_turn(self) -> bool:
@@ -137,6 +138,7 @@ class ScaleUp:
             self.is_ordered = self.has_pool = True
         elif not self.is_open:
             self.asks, self.keeps_asking, self.granted, self.due = False, False, [], inf
+            self.types = self.types and []
         return True
 
     def fail(self, cause: str, steady: float) -> None:

@@ -85,6 +85,24 @@ def test_a_gang_keeps_its_first_nodes_from_small_jobs_until_the_last_is_ready(st
     cloud.expect_settled(bought=4)
 
 
+@pytest.mark.parametrize("larger", ["A100", "H100"])
+def test_a_gang_without_a_type_gets_the_one_whose_pool_can_hold_it(start, larger):
+    pools = [k.pool(4 if name == larger else 2, name.lower(), labels={k.GPU_TYPE: name}) for name in ("A100", "H100")]
+    cloud = start(*pools)
+
+    cloud.run(k.job("train", 4))
+
+    assert cloud.domains("train", k.GPU_TYPE) == {larger}
+
+
+def test_a_gang_without_a_type_starts_on_a_mixture_if_no_pool_can_hold_it(start):
+    cloud = start(*[k.pool(2, name.lower(), labels={k.GPU_TYPE: name}) for name in ("A100", "H100")])
+
+    cloud.run(k.job("train", 4))
+
+    assert cloud.domains("train", k.GPU_TYPE) == {"A100", "H100"}
+
+
 def test_a_gang_buys_its_gpu_type_while_the_other_type_is_at_its_maximum(start):
     a100, h100 = {k.GPU_TYPE: "A100"}, {k.GPU_TYPE: "H100"}
     cloud = start(k.pool(2, "a100", labels=a100), k.pool(4, "h100", labels=h100))

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 
 from tests.week.clock import MINUTE
 from tests.week.cluster import manifests
+from tests.week.objects import MODEL
 from tests.week.scaling.events import Recorder
 from tests.week.scaling.packing import Bin, is_unschedulable, place
 
@@ -91,6 +92,9 @@ class Autoscaler(ABC):
         """Return its labels for a node that registers, and for one that has booted."""
         return {}, {}
 
+    def _knows_model(self, pool):
+        return pool.shows_model
+
     def _counts_nominated_pods(self):
         return False
 
@@ -155,6 +159,8 @@ class Autoscaler(ABC):
     def _new_bin(self, pool, zone, name="template", pods=()):
         node = pool.template(zone, name)
         node["metadata"]["labels"] |= self._labels(pool)[0]
+        if not self._knows_model(pool):
+            del node["metadata"]["labels"][MODEL]
         return Bin(node, [manifests.daemon_pod(name), *pods])
 
     def _scale_up(self, pods, bins):

@@ -23,6 +23,7 @@ class Pool:
     boots_s: tuple[int, ...] = (90,)  # from the purchase until a node is ready and has its GPUs
     racks: tuple[str, ...] = ("rack-0",)  # not known before that
     group: str = ""  # for the plugin nodegroup
+    shows_model: bool = True  # or else the autoscaler does not know it before a purchase
     limited: str = ""  # the resource in which a NodePool states its maximum; by default GPUs, or else CPUs
 
     @property

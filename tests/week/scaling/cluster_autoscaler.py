@@ -77,6 +77,11 @@ class ClusterAutoscaler(Autoscaler):
     def _buy(self, pool, zone):
         return super()._buy(pool, pool.zones[sum(each.pool is pool for each in self._cloud.bought) % len(pool.zones)])
 
+    def _knows_model(self, pool):
+        """A node that has been ready for a minute becomes its group's template, also for after its removal."""
+        ready = [machine.ready_at for machine in self._cloud.bought if machine.pool is pool and machine.ready_at]
+        return pool.shows_model or any(at + MINUTE <= self._clock.now for at in ready)
+
     def _counts_nominated_pods(self):
         return True
 

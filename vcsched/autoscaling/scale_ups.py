@@ -12,7 +12,6 @@ from vcsched.autoscaling import attempts
 from vcsched.autoscaling.capability_line import CapabilityLine
 from vcsched.autoscaling.competing_requests import compete, could_use, keeps_arrivals, preemptors_of
 from vcsched.autoscaling.growth import Growth
-from vcsched.autoscaling.node_pools import Ceiling, ceilings_of
 from vcsched.autoscaling.room import Room, Rooms
 from vcsched.autoscaling.shortfall import Shortfall, requests_to_keep
 from vcsched.kube.keys import GPU_PRODUCT
@@ -121,10 +120,6 @@ class ScaleUps:
         is_full = any(compete(task, full) for full in self._at_maximum)
         return not is_full and self._ssn.cache.autoscaler.may_buy_for(job)
 
-    def ceilings(self, job: Job) -> list[Ceiling]:
-        """Return, for each form among a job's needed pods, how many such pods the node pools could hold at most."""
-        return ceilings_of(self._ssn.cache, self._ssn.usable, job)
-
     def has_order(self, job: Job) -> bool:
         """Return whether capabilities let a job ask, and nodes are ordered or likely. Not every order has an event."""
         state = job.scale_up
@@ -205,7 +200,7 @@ class ScaleUps:
         ssn, requests = self._ssn, []
         if job.queue is None or not (job.pending or job.counts[PIPELINED] or job.counts[ALLOCATED]):
             self._drop(job)
-            ssn.node_requests.withdraw(job)
+            ssn.node_requests.withdraw(job.key)
         else:
             state = self._state_of(job)
             before = state.awaits, state.may_evict, state.is_denied, state.is_open
@@ -218,7 +213,7 @@ class ScaleUps:
             else:
                 self.line.leave(job)
             if not (state.asks or state.is_denied):
-                ssn.node_requests.withdraw(job)
+                ssn.node_requests.withdraw(job.key)
             if before != (state.awaits, state.may_evict, state.is_denied, state.is_open):
                 if not (state.is_open or ssn.cache.options.is_live):
                     self._check_at = ssn.steady  # no time passes between the sessions of a trial

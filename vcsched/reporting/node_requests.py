@@ -87,7 +87,7 @@ class NodeRequests:
             self._start_again(ssn, capabilities)
         if self._of_job:
             for key in (*state.departed, *ssn.touched):
-                self._release(key)
+                self.withdraw(key)
         for job in ssn.touched.values() if ssn.scale_ups is not None else ():
             if job.scale_up is not None and job.scale_up.granted and ssn.limits.over(job):
                 self.ask(ssn, job, [task for task in job.scale_up.granted if task.uid in job.pending])
@@ -97,7 +97,7 @@ class NodeRequests:
         or None. The pods that a gang lacks for its minimum ask together or not at all."""
         if not (caps := self._over(ssn, job)):
             return None
-        self._release(job.key)
+        self.withdraw(job.key)
         tasks = [task for task in (job.pending.values() if only is None else only) if not task.gated]
         lefts = [cap.left() for cap in caps]
         if tasks and ssn.scale_ups is not None and not job.partially_bound:
@@ -141,9 +141,12 @@ class NodeRequests:
         left: list[float] = np.min([cap.left() for cap in caps], axis=0).tolist() if caps else []
         return left or [0.0] * ssn.space.width
 
-    def withdraw(self, job: Job) -> None:
+    def withdraw(self, key: str) -> None:
         """Release a job's node requests, so that other jobs can use that part of the capability."""
-        self._release(job.key)
+        for cap in self._of_job.pop(key, []):
+            cap.denied.pop(key, None)
+            if (amounts := cap.granted.pop(key, None)) is not None:
+                cap.asked = cap.asked - amounts
 
     def caps_that_changed(self, ssn: Session) -> list[Cap]:
         """Return each `Cap` that has granted or denied requests and covers a queue that changed in this session."""
@@ -154,12 +157,6 @@ class NodeRequests:
 
     def _over(self, ssn: Session, job: Job | str) -> list[Cap]:
         return [self._caps.get(each) or self._caps.setdefault(each, Cap(each)) for each in ssn.limits.over(job)]
-
-    def _release(self, key: str) -> None:
-        for cap in self._of_job.pop(key, []):
-            cap.denied.pop(key, None)
-            if (amounts := cap.granted.pop(key, None)) is not None:
-                cap.asked = cap.asked - amounts
 
     def _start_again(self, ssn: Session, capabilities: dict[str, list[Capability]]) -> None:
         """Forget all node requests after capabilities change, and mark the affected pending jobs for another check."""

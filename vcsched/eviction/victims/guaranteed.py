@@ -22,10 +22,10 @@ def is_guaranteed(cache: SchedulerCache, usable: Usable, gang: Sequence[Task], r
     if queue is None or (reclaimer is not None and _has_lent_guarantee(cache, reclaimer)):
         return False
     cells, index = cache.cluster_state.queue_table.cells, cache.cluster_state.space.index
-    scale = dict(enumerate(usable.guarantee_scale.tolist()))  # as of the last session, which may know fewer resources
+    scale = usable.guarantee_scale  # as of the last session, which may know fewer resources
     for name, amount in total_by_name([task.request for task in gang]).items():
         column = index[name]
-        due = cells.guarantee[column][queue.row] * scale.get(column, 1.0)
+        due = cells.guarantee[column][queue.row] * (scale[column] if column < len(scale) else 1.0)
         if due > 0 and cells.charged[column][queue.row] - amount < due - EPSILON:
             return True
     return False

@@ -9,7 +9,7 @@ from math import inf
 from operator import attrgetter
 from typing import TYPE_CHECKING
 
-from vcsched.autoscaling.node_pools import obstacle_of
+from vcsched.autoscaling.node_pools import ceilings_of, obstacle_of
 from vcsched.framework.faults import FAULTS
 from vcsched.model import readiness
 from vcsched.model.status import RELEASING
@@ -152,7 +152,7 @@ class Planner:
         """Return the pods that must end for the NodePools' limits to allow a job, or None if they never do. A starving
         job asks unless that is certain, and one that may reclaim need not wait for them."""
         ssn = self._ssn
-        ceilings = [] if ssn.scale_ups is None else ssn.scale_ups.ceilings(job)
+        ceilings = [] if ssn.scale_ups is None else ceilings_of(ssn.cache, ssn.usable, job)
         if (obstacle := obstacle_of(ceilings)) is not None:
             return {} if self._ranking.is_starving(job) and not obstacle.is_certain else None
         if self._ranking.is_starving(job) or (ssn.configuration.reclaims and self.rank_of(job).is_owed):

@@ -215,8 +215,7 @@ class Rules:
         """Return the version of the filter's answer for a pod."""
         if self._planner.is_planning:
             return None
-        if self._upkeep.restored:
-            self._upkeep.end_started()
+        self._upkeep.end_started()
         standing = self.standing(ask.task)
         of_share = (ask.queue, self._ssn.uid) if standing.may_be_guest else None
         of_pod = standing, ask.form if self._learns else None, self._closed_domains(ask.task), of_share
@@ -270,8 +269,7 @@ class Rules:
         """Return whether the queue's share covers the task in addition to the reservations that it must respect."""
         if self._is_asking or self._planner.is_planning:
             return True
-        if self._upkeep.restored:
-            self._upkeep.end_started()
+        self._upkeep.end_started()
         if not self._table.in_queue(queue) and not self._capabilities_to_check(queue, task):
             return True
         standing = self.standing(task)

@@ -112,10 +112,9 @@ class Upkeep:
     def end_started(self) -> None:
         """End the restored reservations whose gangs have started in this session. Such a gang may have fitted all
         along, and must then not delay other jobs until the next session."""
-        if self._changes_seen == self._ssn.cluster.changes or self._planner.is_planning:
-            return
-        self._end_needless(filter(self._stands, self.restored))
-        self._changes_seen = self._ssn.cluster.changes
+        if self.restored and self._changes_seen != self._ssn.cluster.changes:
+            self._end_needless(filter(self._stands, self.restored))
+            self._changes_seen = self._ssn.cluster.changes
 
     def end_used(self) -> None:
         """End the reservations whose gangs have started in this session. Until then they withhold their amounts a

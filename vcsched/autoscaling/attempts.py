@@ -56,6 +56,9 @@ def observe(ssn: Session, job: Job, state: ScaleUp, room: Room | None, *, is_gro
     if room is not None and room.newest >= state.asked_at and state.enter(Phase.ORDERED):
         state.due = 0.0  # not every order has an event
         ssn.reconsider(job)
+    for name, free in room.free.items() if room is not None and state.types else ():
+        if name and free >= state.pods:  # a group that showed no type may have brought another
+            state.types, state.domain = [name], name
     if state.label and not state.domain:
         state.due = 0.0  # its first node may have shown a domain
 

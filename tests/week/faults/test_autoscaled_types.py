@@ -53,6 +53,7 @@ def test_it_does_so_if_the_templates_have_no_type(cluster_with, models, is_requi
     assert models_of(cluster, gang) == {models[1]}
     purchases = {machine.bought_at for machine in cluster.cloud.bought if machine.pool.name == "second"}
     assert (len(purchases), len(cluster.cloud.bought)) == (2, 6)
+    assert gang.running_since <= cluster.cloud.bought[-1].ready_at + 10
 
 
 def test_a_gang_keeps_the_mixture_and_starts_on_it_if_no_type_has_enough_nodes(cluster_with):

@@ -306,7 +306,7 @@ class PodGroupController:
             elif is_from_template:
                 await self._cluster.patch(kinds.POD_GROUP, group, _for_first_pod(group, sample, owner))
             else:
-                await self._update(group, pod_group(sample, owner), owner)
+                await self._update(group, pod_group(sample, owner), owner, annotations_of(sample).get(keys.QUEUE_NAME))
 
     async def _group_for(self, pod: Obj, job: Obj) -> Obj | None:
         if has_own_group(pod) or annotations_of(pod).get(keys.GROUP_NAME):
@@ -337,8 +337,12 @@ class PodGroupController:
                 with suppress(ApiError):  # it is repeated with the creation
                     await self._cluster.patch(kinds.POD, entry.pod, {"metadata": meta, "status": status}, "status")
 
-    async def _update(self, group: Obj, wanted: Obj, owner: Obj | None) -> None:
-        if patch := changes(group, wanted):
+    async def _update(self, group: Obj, wanted: Obj, owner: Obj | None, queue: str | None = None) -> None:
+        """Update the group of a ReplicaSet or StatefulSet. It moves to the `queue` that a new pod names."""
+        patch = changes(group, wanted)
+        if queue and queue != group["spec"].get("queue"):
+            patch.setdefault("spec", {})["queue"] = queue
+        if patch:
             self._warn_if_clamped(await self._cluster.patch(kinds.POD_GROUP, group, patch), owner)
 
     def _warn_if_clamped(self, group: Obj, owner: Obj | None) -> None:

@@ -22,8 +22,8 @@ GROUP_NAME = "scheduling.k8s.io/group-name"
 GROUP_MIN_MEMBER = "scheduling.volcano.sh/group-min-member"
 """Pod or owner annotation: The minimum of a gang that has no PodGroup."""
 QUEUE_NAME = "scheduling.volcano.sh/queue-name"
-"""Pod, owner or namespace annotation: The queue of pods that have no PodGroup. On a namespace, also that of vcjobs
-that name none."""
+"""Pod, owner or namespace annotation: The queue of pods that have no PodGroup. A pod that has it starts in no
+other queue. On a namespace, also the queue of vcjobs that name none."""
 QUEUE_ALLOCATION_GATE = "scheduling.volcano.sh/queue-allocation-gate"
 """Pod annotation: `"true"` lets the scheduler remove the scheduling gate of this name when the queue can hold the
 pod."""
@@ -275,9 +275,9 @@ CREATED_BY_FLOW = "volcano.sh/createdByJobFlow"
 CLOSED_BY_PARENT = "volcano.sh/closed-by-parent"
 """Queue annotation, written by vcsched: Whether the queue is closed because its parent is."""
 TOPOLOGY_MODE = "volcano.sh/network-topology-mode"
-"""Pod annotation: `hard` or `soft`, for the `networkTopology` of the PodGroup that the controller creates."""
+"""Pod or owner annotation: `hard` or `soft`, for the `networkTopology` of a gang without a PodGroup of its own."""
 TOPOLOGY_HIGHEST_TIER = "volcano.sh/network-topology-highest-tier"
-"""Pod annotation: The `highestTierAllowed` of the PodGroup that the controller creates."""
+"""Pod or owner annotation: The `highestTierAllowed` of such a gang."""
 TOPOLOGY_SOURCE = "volcano.sh/network-topology-source"
 """HyperNode label, written by vcsched: The discovery source that created the HyperNode."""
 RESOURCE_GROUP = "volcano.sh/resource-group"
@@ -420,6 +420,7 @@ REASON_SCHEDULER_ERROR = "SchedulerError"
 REASON_FAILED_SCHEDULING = "FailedScheduling"
 REASON_RESIZE_INFEASIBLE = "Infeasible"
 REASON_INVALID = "Invalid"
+REASON_NOT_READ = "RequirementNotRead"
 REASON_DEPENDENCY = "Dependency"
 REASON_DEPENDENCIES_MET = "DependenciesMet"
 REASON_DELETED_AFTER_END = "DeletedAfterEnd"
@@ -471,6 +472,9 @@ TASK_TOPOLOGY_ANTI_AFFINITY = "volcano.sh/task-topology-anti-affinity"
 """PodGroup annotation: Roles that should not share nodes, for the plugin `task-topology`."""
 TASK_TOPOLOGY_ORDER = "volcano.sh/task-topology-task-order"
 """PodGroup annotation: The order in which roles are placed, for the plugin `task-topology`."""
+KAI_TOPOLOGY = "kai.scheduler/topology"  # names KAI's tree of levels; the placements have the node labels themselves
+SCHEDULER_PREFIXES = ("vcsched.io/", VOLCANO_PREFIX, "kueue.x-k8s.io/", "kai.scheduler/")
+NETWORK_TOPOLOGY_ANNOTATIONS = (TOPOLOGY_MODE, TOPOLOGY_HIGHEST_TIER)
 TOPOLOGY_ANNOTATIONS = (
     TOPOLOGY_REQUIRED,
     TOPOLOGY_PREFERRED,

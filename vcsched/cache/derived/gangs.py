@@ -20,10 +20,12 @@ from vcsched.kube import keys
 from vcsched.kube.generated_groups import generated_name
 from vcsched.kube.link import Event, Reference
 from vcsched.kube.objects import KINDS, Object, Pod, PodGroup, Workload, key_of
+from vcsched.kube.printable import printable
 from vcsched.kube.workloads import kinds
 from vcsched.kube.workloads.admission import AdmissionRules
 from vcsched.model import podflags
 from vcsched.model.derived import Derived
+from vcsched.model.job_names import kind_of
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -180,7 +182,8 @@ class DerivedGangs:
             self.unused_groups.group_changed(key)
             generated = self._cache.cluster_state.jobs.get(key)
             groups.set_stopped(meta, [generated, *self._readers.get(name, ())], is_stopped=workload.is_stopped)
-        if workload.note and (old is None or old.note != workload.note):
+        is_group = kinds.BY_NAME[workload.source].family == kinds.GROUPS  # an owner may be another scheduler's
+        if is_group and workload.note and (old is None or old.note != workload.note):
             self._cache.outbox.send(Event(_about(workload), "Warning", keys.REASON_INVALID, workload.note))
 
     def upsert_replicated(self, obj: Object) -> None:
@@ -230,7 +233,8 @@ class DerivedGangs:
     # ---------------------------------------------------------------- deriving
 
     def settle(self) -> None:
-        """Regroup the pods of the workloads that changed, and derive the PodGroups that may have changed."""
+        """Regroup the pods of the workloads that changed, derive the PodGroups that may have changed, and check the
+        waiting pods of jobs that have got another queue."""
         if self._changed:
             jobs: dict[Job, bool] = {}
             for name, regroups in self._changed.items():
@@ -242,13 +246,15 @@ class DerivedGangs:
                     self._regroup(job)
                 if job.derived is not None or job in self._given:
                     self._stale[job] = None
-        while self._stale:
+        pod_queues = self._cache.groups.pod_queues
+        while self._stale or pod_queues.moved:
             stale, self._stale = self._stale, {}
             for job in stale:
                 try:
                     self._derive(job)
                 except Exception:
                     log.exception("the gang %s could not be derived", job.key)
+            pods.read_again(self._cache, pod_queues.outdated())
 
     def _regroup(self, job: Job) -> None:
         names = self._cache.options.scheduler_names
@@ -274,8 +280,10 @@ class DerivedGangs:
             if job.obj is None:
                 self._regroup(job)
             return
-        origin = member.origin
+        origin, noted = member.origin, derived.note
         describe(derived, member)
+        if derived.note not in ("", noted) and derived.about is not None and _is_of_owner(member):
+            cache.outbox.send(Event(derived.about, "Warning", keys.REASON_NOT_READ, printable(derived.note)))
         self._track(job)
         try:
             is_kubernetes = origin is not None and origin.source in (kinds.POD_GROUP.name, kinds.COMPOSITE.name)
@@ -314,6 +322,10 @@ def _state(workload: Workload | None) -> str:
     return workload.summary.state if workload is not None and workload.summary is not None else ""
 
 
+def _is_of_owner(member: Member) -> bool:
+    return member.origin is not None and kinds.BY_NAME[member.origin.source].family == kinds.OWNERS
+
+
 def _existing(job: Job) -> list[Task]:
     return [task for task in job.tasks.values() if not task.is_placeholder]
 
@@ -324,6 +336,8 @@ def describe(derived: Derived, member: Member) -> None:
     source = kinds.BY_NAME.get(member.name[0])
     derived.kind, derived.name = source.kind if source is not None else "Pods", member.name[2]
     derived.names = (derived.name, *(each.metadata.name for each in member.chain))
+    if member.owner is not None:
+        derived.kind = kind_of(member.owner)
     if origin is None:
         return
     shown = next((each for each in member.chain if each.source in kinds.WRAPPERS), origin)
@@ -332,7 +346,8 @@ def describe(derived: Derived, member: Member) -> None:
     if origin.gangs > 1:
         derived.name += f"-{member.key.rpartition(':')[2]}"
         derived.names += (derived.name,)
-    derived.about, derived.note, derived.labels = _about(shown), origin.note, member.chain[-1].metadata.labels
+    derived.about, derived.labels = _about(shown), member.chain[-1].metadata.labels
+    derived.note = next((each.note for each in (origin, *member.chain) if each.note), "")
     derived.needs_admission = origin.min_resources is not None
 
 

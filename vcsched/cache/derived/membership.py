@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from sys import intern
+from zlib import crc32
 
 from vcsched.kube import keys
-from vcsched.kube.objects import Object, Pod, Workload
+from vcsched.kube.objects import Object, OwnerReference, Pod, Workload
 from vcsched.kube.workloads import kinds, owners
 from vcsched.kube.workloads.references import (
     Name,
@@ -22,6 +23,7 @@ from vcsched.model import podflags
 from vcsched.model.generated_group import network_topology
 
 TOPOLOGY = frozenset(keys.TOPOLOGY_ANNOTATIONS)
+_OF_OWNERS = TOPOLOGY.union(keys.NETWORK_TOPOLOGY_ANNOTATIONS)
 _DEEPEST = 8  # owners and parents may form a cycle
 _NOT_ADOPTING = (owners.plain, owners.ray_cluster)  # the Job of a RayCluster only cleans up after it
 _STEPS = frozenset(source.name for source in kinds.STEPS)
@@ -33,7 +35,7 @@ class Member:
 
     `origin` is the object that defines the gang: None if it does not exist, or if the pods' labels define the gang.
     `chain` has the objects that the gang inherits from, nearest first. With `has_podgroup` the pod stays in the
-    PodGroup that it names, and these objects only complete that.
+    PodGroup that it names, and these objects only complete that. `owner` is a controller of an unknown kind.
     """
 
     key: str
@@ -42,6 +44,7 @@ class Member:
     origin: Workload | None
     chain: list[Workload]
     has_podgroup: bool = False
+    owner: OwnerReference | None = None
 
 
 def name_of(workload: Workload) -> Name:
@@ -154,7 +157,7 @@ class Workloads:
             if origin is None or kinds.BY_NAME[each.source].rule not in _NOT_ADOPTING:
                 origin = each
         if origin is None:
-            return None if is_annotated else _of_labels(pod)
+            return None if is_annotated else _of_labels(pod) or _of_unknown_owner(pod)
         is_step = origin.source in _STEPS and not is_annotated
         if not _adds_something(pod, origin, chain, is_own_job=is_step or is_labelled):
             return None
@@ -181,14 +184,15 @@ def parent_of(group: Workload) -> Name:
 
 def topology_of(chain: list[Workload]) -> dict[str, str]:
     """Return the annotations with which owners ask for a topology."""
-    return {key: text for each in reversed(chain) for key, text in each.metadata.annotations.items() if key in TOPOLOGY}
+    stated = [each.metadata.annotations for each in reversed(chain)]
+    return {key: text for annotations in stated for key, text in annotations.items() if key in _OF_OWNERS}
 
 
 def _adds_something(pod: Pod, origin: Workload, chain: list[Workload], *, is_own_job: bool) -> bool:
     """Whether a derived gang differs from the group that the pod has without it. Gangs that the annotation
     `group-min-member` forms stay as they are, unless an owner asks for a topology, a queue or a minimum run time."""
     given = pod.metadata.annotations
-    if topology_of(chain):
+    if topology_of(chain) or any(each.note for each in chain):
         return True
     is_generated = keys.GROUP_NAME in given
     if not is_generated and network_topology(given) is not None:
@@ -212,3 +216,21 @@ def _of_labels(pod: Pod) -> Member | None:
             role = podflags.role(pod) or meta.labels.get(keys.SPARK_ROLE, "")
             return Member(f"{meta.namespace}/{source}:{name}", role, (source, meta.namespace, name), None, [])
     return None
+
+
+def _of_unknown_owner(pod: Pod) -> Member | None:
+    """Return the place of a pod whose controller is a custom resource of an unknown kind. Such pods need not be alike:
+    each step of a workflow is a job, and the pods of other owners form one for each queue and priority class."""
+    meta = pod.metadata
+    owner = next((each for each in meta.owner_references if each.controller), None)
+    if owner is None or "." not in owner.api_version or (owner.api_version, owner.kind) in kinds.BY_KIND:
+        return None
+    queue, priority = meta.annotations.get(keys.QUEUE_NAME, ""), pod.spec.priority_class_name
+    if owner.kind.endswith("Workflow"):
+        part = meta.name
+    elif queue or priority:
+        part = f"{crc32(f'{queue} {priority}'.encode()):08x}"  # an annotation is any text, and a key has a form
+    else:
+        return None
+    key = f"{meta.namespace}/owner:{owner.name}:{owner.uid[-8:]}:{part}"
+    return Member(intern(key), podflags.role(pod), ("", meta.namespace, owner.name), None, [], owner=owner)

@@ -80,8 +80,12 @@ def derive(job: Job, tasks: list[Task], member: Member, groups: list[Workload], 
         minimum, roles = _of_group(origin, groups, tasks[0])
     else:
         minimum, roles = _of_owner(job, origin, chain, inherited, tasks)
+    is_updated = source is not None and source in kinds.REPLICATED  # its template may have changed
+    deciding = [max(tasks, key=lambda task: task.created)] if is_updated else tasks
     try:
-        queue = queue_of([task.pod.metadata.annotations.get(keys.QUEUE_NAME) for task in tasks], chain, default_queue)
+        queue = queue_of(
+            [each.pod.metadata.annotations.get(keys.QUEUE_NAME) for each in deciding], chain, default_queue
+        )
     except FieldError as error:
         raise Obstacle(str(error)) from None
     first = min(tasks, key=lambda task: task.created).pod.metadata
@@ -107,7 +111,7 @@ def derive(job: Job, tasks: list[Task], member: Member, groups: list[Workload], 
             priority_class_name=next((each.priority_class for each in chain if each.priority_class), "")
             or _priority_class_of(tasks),
             min_resources=stated or _min_resources(job, max(1, minimum), roles),
-            network_topology=next(filter(None, asking), None),
+            network_topology=next(filter(None, asking), None) or generated_group.network_topology(inherited),
             sub_group_policy=replica_policies(origin, tasks) if origin is not None else (),
         ),
         status=PodGroupStatus(succeeded=origin.succeeded if origin is not None else 0),
@@ -127,7 +131,9 @@ def completed(group: PodGroup, job: Job, tasks: list[Task], member: Member) -> P
         spec = replace(spec, min_member=max(1, minimum), min_task_member=roles)
     if origin is not None and origin.source == kinds.LEADER_WORKER_SET.name:  # its operator has no field for one
         spec = replace(spec, priority_class_name=spec.priority_class_name or _priority_class_of(tasks))
-    return replace(group, metadata=replace(meta, annotations=topology_of(member.chain) | meta.annotations), spec=spec)
+    asked = topology_of(member.chain)
+    spec = replace(spec, network_topology=spec.network_topology or generated_group.network_topology(asked))
+    return replace(group, metadata=replace(meta, annotations=asked | meta.annotations), spec=spec)
 
 
 def _priority_class_of(tasks: list[Task]) -> str:

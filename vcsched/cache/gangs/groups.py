@@ -11,6 +11,8 @@ from sys import intern
 from typing import TYPE_CHECKING
 
 from vcsched.cache.gangs.succeeded_pods import History
+from vcsched.cache.queues.pod_queues import PodQueues
+from vcsched.kube.generated_groups import SCALED_OWNERS
 from vcsched.kube.keys import GROUP_NAME, QUEUE_NAME
 from vcsched.kube.workloads.queues import queue_of
 from vcsched.model import podflags
@@ -41,6 +43,7 @@ class Groups:
         self._accounting = accounting
         self._default_queue = default_queue
         self.history = History(accounting)
+        self.pod_queues = PodQueues(cluster_state)
         self.namespace_queues: dict[str, str] = {}  # the default queue of namespaces that name one
         self.stopped_owners: dict[str, str] = {}  # namespaces by uid; the `minResources` of their groups do not count
         self.on_drop: Callable[[Job], None] | None = None
@@ -158,6 +161,10 @@ class Groups:
             self.rebuild_subjobs(job)
             self._accounting.index(job)
             self._accounting.touch(job)
+        named = meta.annotations.get(QUEUE_NAME)
+        if named and queue_name(named, job.namespace) != job.named_queue and _decides_queue(job, task):
+            self.pod_queues.moved[job] = None
+            self.name_queue(job, named)
 
     def lower_minimum(self, job: Job, most: int, *, is_superseded: bool) -> None:
         """Cap a job's minimum at `most` pods (0: no cap), and scale its `minResources` down in proportion."""
@@ -193,6 +200,8 @@ class Groups:
         """Put a job into the queue that it asks for, unless that was denied. `QueueAccess` judges a new request before
         the next session."""
         name = queue_name(reference, job.namespace)
+        if name != job.named_queue and job.pending:
+            self.pod_queues.moved[job] = None
         if name != job.named_queue or not job.denial:
             job.named_queue = name
             self.place_in_queue(job, name)
@@ -295,6 +304,12 @@ class Groups:
         for name, amount in minimum.items():
             table.cells.minimum[index[name]][job.row] = amount
         job.min_resources = minimum if job.obj.spec.min_resources is not None else None
+
+
+def _decides_queue(job: Job, task: Task) -> bool:
+    """Return whether a pod that joins a job without a PodGroup is its only one, or has the latest template."""
+    is_scaled = any(each.controller and each.kind in SCALED_OWNERS for each in task.pod.metadata.owner_references)
+    return all(is_scaled and task.created >= other.created for other in job.tasks.values())
 
 
 def _state_minimum(job: Job, minimum: int) -> None:

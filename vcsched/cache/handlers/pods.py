@@ -287,6 +287,7 @@ def build(cache: SchedulerCache, pod: Pod, ours: bool) -> Task:
     elif not job_key and ours and cache.options.bare_pods:
         job_key = f"{pod.metadata.namespace}/{podflags.bare_group_name(pod)}"
         flaw = flaw or podflags.bare_group_flaw(pod)
+    flaw = flaw or cache.groups.pod_queues.flaw(pod, job_key)
     task = Task(pod, request, cache.forms.form(read, request, extra))
     task.is_stray = is_stray
     task.priority = podflags.task_priority(pod)

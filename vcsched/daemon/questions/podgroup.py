@@ -67,6 +67,7 @@ def podgroup(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any
         warnings=pause_warnings(cache)
         + device_warnings(cache.cluster_state, job)
         + _mixed_types(cache, job)
+        + ([job.derived.note] if job.derived is not None and job.derived.note else [])
         + scaling_warnings(cache, scheduler, job),
         domain=domain_of(scheduler, job),
         devices=_devices(job) if cache.cluster_state.devices.is_in_use else [],

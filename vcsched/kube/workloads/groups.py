@@ -39,11 +39,14 @@ def _group(obj: Obj, minimum: int) -> Outline:
     spec = mapping(obj, "spec")
     mode = spec.get("disruptionMode")
     unknown = [name for name in mapping(spec, "schedulingPolicy") if name not in ("gang", "basic")]
-    topology = next(iter(items(spec, "schedulingConstraints.topology")), {})
+    levels = items(spec, "schedulingConstraints.topology")
+    topology = levels[0] if levels else {}
+    read = [f"spec.schedulingPolicy.{name}" for name in mapping(spec, "schedulingPolicy")]  # see `note`
     return Outline(
         minimum=minimum,
         priority_class=text(spec, "priorityClassName"),
         annotations={keys.TOPOLOGY_REQUIRED: text(topology, "key")},
+        read=(*read, "spec.schedulingConstraints.topology") if len(levels) == 1 else tuple(read),
         fields={
             "parent": text(spec, "parentCompositePodGroupName"),
             "is_evicted_whole": mode == "PodGroup" or at(mode, "all") is not None,

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from vcsched.kube import keys
 from vcsched.kube.objects import Object, ObjectMeta, Resource, Workload
 from vcsched.kube.objects.workload import Role
-from vcsched.kube.workloads import deferred, groups, owners, status
+from vcsched.kube.workloads import deferred, groups, owners, status, unread
 from vcsched.kube.workloads.admission import traits_of
 from vcsched.kube.workloads.outline import MOST, FieldError, Obj, Outline, PodSet, at, items, mapping, text
 from vcsched.kube.workloads.spark import spark_template
@@ -193,6 +193,8 @@ def read(source: Source, api_version: str, raw: bytes | msgspec.Raw) -> Workload
         outline = source.rule(obj)
     except FieldError as error:
         outline = Outline(minimum=1, fields={"flaw": str(error)})
+    if not (outline.fields.get("flaw") or outline.fields.get("note")):
+        outline.fields["note"] = unread.note_on(obj, outline.read)
     pod_sets = outline.pod_sets
     said = source.status_of(obj) if source.family == OWNERS else status.Status()
     minimum = sum(pods.least for pods in pod_sets) if outline.minimum is None else outline.minimum
@@ -277,7 +279,8 @@ def is_inherited(annotation: str) -> bool:
 
 def from_metadata(source: Source, api_version: str, meta: ObjectMeta) -> Workload:
     """Return the normal form of an owner that forms no gang itself."""
-    return Workload(metadata=_trimmed(source, meta, {}), source=source.name, api_version=api_version)
+    note = unread.note_on({"metadata": {"annotations": meta.annotations}}, ())
+    return Workload(metadata=_trimmed(source, meta, {}), source=source.name, api_version=api_version, note=note)
 
 
 def _trimmed(source: Source, meta: ObjectMeta, translated: dict[str, str]) -> ObjectMeta:
@@ -286,6 +289,8 @@ def _trimmed(source: Source, meta: ObjectMeta, translated: dict[str, str]) -> Ob
     found = {keys.QUEUE_NAME: of_ray or meta.labels.get(keys.QUEUE_NAME, "")}
     found |= {name: value for name, value in translated.items() if value}
     found |= {name: value for name, value in meta.annotations.items() if is_inherited(name)}
+    if source.group == RAY:  # KubeRay documents these as labels
+        found = {name: meta.labels.get(name, "") for name in keys.NETWORK_TOPOLOGY_ANNOTATIONS} | found
     controllers = tuple(owner for owner in meta.owner_references if owner.controller)
     return replace(
         meta,

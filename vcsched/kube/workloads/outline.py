@@ -57,6 +57,7 @@ class Outline:
 
     `minimum` defaults to the sum over the pod sets. `gangs` is the number of such gangs that the object has.
     `annotations` translates fields into the annotations that mean the same. `fields` are further ones of `Workload`.
+    `read` has the paths of the scheduling requirements that the rule follows; `unread` reports any others.
     """
 
     pod_sets: list[PodSet] = field(default_factory=list)
@@ -65,6 +66,7 @@ class Outline:
     priority_class: str = ""
     annotations: dict[str, str] = field(default_factory=dict)
     fields: Obj = field(default_factory=dict)
+    read: tuple[str, ...] = ()
 
 
 def at(value: Any, path: str) -> Any:

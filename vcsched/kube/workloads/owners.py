@@ -39,6 +39,10 @@ def plain(_: Obj) -> Outline:
     return Outline(minimum=1)
 
 
+def _within(section: str, *names: str) -> tuple[str, ...]:
+    return tuple(f"{section}.{name}" for name in names)
+
+
 def _at_once(spec: Obj) -> int:
     parallelism = count(spec, "parallelism", 1)
     return min(parallelism, count(spec, "completions", parallelism))
@@ -183,6 +187,7 @@ def kubeflow_job(obj: Obj) -> Outline:
         priority_class=text(policy, "priorityClass"),
         annotations={keys.QUEUE_NAME: text(policy, "queue")},
         fields={"spare_failures": None if _restarts_evicted_pods(field, replicas) else 0},
+        read=_within("spec.runPolicy.schedulingPolicy", "minAvailable", "priorityClass", "queue"),
     )
 
 
@@ -247,6 +252,7 @@ def spark_application(obj: Obj) -> Outline:
         [PodSet("driver", 1, mapping(spec, "driver")), executors],
         priority_class=text(spec, "batchSchedulerOptions.priorityClassName"),
         annotations={keys.QUEUE_NAME: text(spec, "batchSchedulerOptions.queue")},
+        read=_within("spec.batchSchedulerOptions", "priorityClassName", "queue"),
     )
 
 
@@ -260,8 +266,16 @@ def revision(obj: Obj) -> Outline:
 
 
 def pod_gang(obj: Obj) -> Outline:
-    """A PodGang of Grove has a role for each clique."""
+    """A PodGang of Grove has a role for each clique. Its topology names node labels."""
+    levels = "spec.topologyConstraint.packConstraint"
     return Outline(
         [PodSet(text(each, "name"), count(each, "minReplicas", 1), {}) for each in items(obj, "spec.podgroups")],
         priority_class=text(obj, "spec.priorityClassName"),
+        annotations={
+            keys.TOPOLOGY_REQUIRED: text(obj, f"{levels}.required"),
+            keys.TOPOLOGY_PREFERRED: text(obj, f"{levels}.preferred"),
+        },
+        read=("spec.topologyConstraint",)
+        if list(mapping(obj, "spec.topologyConstraint")) == ["packConstraint"]
+        else (),
     )

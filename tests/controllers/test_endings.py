@@ -12,6 +12,7 @@ from vcsched.controllers import cronjob, gc, kinds
 from vcsched.controllers.job import dead_ends, lifecycle, validation
 from vcsched.controllers.objects import owned_meta, timestamp
 from vcsched.controllers.pods import Pods
+from vcsched.kube.workloads.status import vcjob
 
 RUNS = {"state": {"running": {}}}
 EVICTED = {"conditions": [{"type": "DisruptionTarget", "status": "True"}]}
@@ -183,6 +184,19 @@ def test_a_job_that_has_ended_is_cleaned_up_and_lets_the_next_run_start(phase, b
     planned = cronjob.plan(owner, [made], START + 60)
 
     assert [bool(each) for each in (planned.create, planned.delete, gc.expiry_s(made))] == [is_over] * 3
+
+
+def test_a_client_that_writes_the_phase_aborted_cancels_the_job_until_it_is_resumed():
+    written = read(job(ttlSecondsAfterFinished=5), "Aborted", conditions=[{"status": "Running"}])
+    assert (vcjob(written.obj).state, gc.expiry_s(written.obj)) == ("Cancelled", None)
+
+    seen = read(written.obj, **step(written).status)
+    assert (vcjob(seen.obj).state, lifecycle.phase_of(seen.obj)) == ("Cancelled", "Aborted")
+    assert gc.expiry_s(seen.obj) is not None
+    assert step(seen, group=None).status["version"] == 1
+
+    suspended = act(act(seen, "ResumeJob"), "AbortJob")
+    assert vcjob({"status": step(suspended, group=None).status}).state == "Suspended"
 
 
 def test_an_aborted_job_stays_if_it_is_a_step_or_was_resumed_and_then_suspended():

@@ -18,7 +18,7 @@ from vcsched.controllers.job import disruptions, finished, policies
 from vcsched.controllers.job.spec import MOST_PODS, Job, Task
 from vcsched.controllers.objects import INVALID_SPEC, Note, Obj, at, created_s, timestamp, without_empty
 from vcsched.controllers.pods import FAILED, PENDING, RUNNING, SUCCEEDED, JobPod
-from vcsched.kube.workloads.status import BY_POLICY
+from vcsched.kube.workloads.status import BY_CLIENT, BY_POLICY, has_unseen_abort
 
 RESTARTING, ABORTING, ABORTED = "Restarting", "Aborting", "Aborted"
 COMPLETING, COMPLETED, TERMINATING, TERMINATED = "Completing", "Completed", "Terminating", "Terminated"
@@ -94,6 +94,7 @@ def apply_action(
     elif disrupted_s:
         set_resource(status, disruptions.ENTRY, str(disrupted_s))
     set_resource(status, BY_POLICY, "")
+    set_resource(status, BY_CLIENT, "")
     set_resource(status, RESTART, ",".join(sorted(replaced)))
     _enter(job, status, new_phase, now, action, why)
     return status
@@ -113,6 +114,10 @@ def next_step(job: Job, status: Obj, pods: Collection[JobPod], group: Obj | None
     """
     phase = at(status, "state", "phase") or ""
     step = Step(status)
+    if has_unseen_abort({"status": status}):
+        set_resource(status, BY_POLICY, "")
+        set_resource(status, BY_CLIENT, "true")
+        _finish(job, status, ABORTED, now, "Cancelled", "a client has set its phase to Aborted")
     if phase in ACTIVE:
         peers = disruptions.failed_peers(job, status, pods)
         step.delete = [pod for pod in pods if pod.marked or (valid and (pod.name in peers or _is_unwanted(job, pod)))]

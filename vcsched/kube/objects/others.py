@@ -95,6 +95,7 @@ class VolcanoJobState(Wire, frozen=True, kw_only=True):
 
 class VolcanoJobResources(Wire, frozen=True, kw_only=True):
     aborted_by_policy: str = msgspec.field(default="", name="aborted-by-policy")
+    aborted_by_client: str = msgspec.field(default="", name="aborted-by-client")
 
 
 class VolcanoJobStatus(Wire, frozen=True, kw_only=True):

@@ -14,6 +14,8 @@ from vcsched.kube.workloads.outline import Obj, items, mapping, text
 SUSPENDED, COMPLETED, FAILED, CANCELLED = "Suspended", "Completed", "Failed", "Cancelled"
 BY_POLICY = "aborted-by-policy"
 """The entry of a vcjob's `status.controlledResources` that marks an abort or termination as a failure."""
+BY_CLIENT = "aborted-by-client"
+"""The entry that marks an abort as a cancellation: a client has written the phase itself, as TorchX does."""
 
 _CONDITIONS = {"Failed": FAILED, "Complete": COMPLETED, "Completed": COMPLETED, "Succeeded": COMPLETED}
 _EARLY_CONDITIONS = {"FailureTarget": FAILED, "SuccessCriteriaMet": COMPLETED}
@@ -56,15 +58,29 @@ def by_convention(obj: Obj) -> Status:
 
 
 def vcjob(obj: Obj) -> Status:
-    """Read a vcjob. A Command suspends it by an abort and cancels it by a termination; its own policy fails it."""
+    """Read a vcjob. A Command suspends it by an abort and cancels it by a termination; its own policy fails it.
+    A client that writes the phase Aborted cancels it."""
     said = mapping(obj, "status.state")
     phase = text(said, "phase")
     is_aborted = phase in ("Aborting", "Aborted")
+    if is_aborted and text(obj, f"status.controlledResources.{BY_CLIENT}"):
+        return _with_details(CANCELLED, said)._replace(is_aborted=True)
+    if has_unseen_abort(obj):
+        return Status(CANCELLED, is_early=True, is_aborted=True)
     if (is_aborted or phase in ("Terminating", "Terminated")) and text(obj, f"status.controlledResources.{BY_POLICY}"):
         return _with_details(FAILED, said)._replace(
             is_aborted=is_aborted, is_early=phase in ("Aborting", "Terminating")
         )
     return _with_details(SUSPENDED if is_aborted else _PHASES.get(phase, ""), said)._replace(is_aborted=is_aborted)
+
+
+def has_unseen_abort(obj: Obj) -> bool:
+    """Return whether a client has written the phase Aborted on a vcjob, and its controller has yet to see that. A
+    controller adds a condition for each phase that it writes."""
+    if text(obj, "status.state.phase") != "Aborted":
+        return False
+    conditions = items(obj, "status.conditions")
+    return bool(conditions) and text(conditions[-1], "status") != "Aborted"
 
 
 def ray_job(obj: Obj) -> Status:

@@ -123,6 +123,16 @@ def test_p1_p3_p5_p6_p10_the_pods_of_a_workload_share_one_group_that_follows_it(
     wait(lambda: user.all(kinds.POD_GROUP), {})
 
 
+def test_the_group_of_a_stateful_set_moves_to_the_queue_that_its_new_pod_names(user):
+    owner = workload(user, kinds.STATEFUL_SET, {})
+    for name in ("old", "new"):
+        user.create(queue(name))
+        state_becomes(user, name, "Open")
+        plain_pod(user, name, owner, kinds.STATEFUL_SET, {keys.QUEUE_NAME: name})
+
+        assert group_of(user, name)["spec"]["queue"] == name
+
+
 def batch_job(user, annotations):
     spec = {"template": {"spec": pod_spec(restartPolicy="Never")}}
     return user.create(obj(kinds.BATCH_JOB, "owner", spec, annotations=annotations))

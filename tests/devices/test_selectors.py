@@ -167,6 +167,25 @@ def test_a_claim_with_too_much_text_in_its_selectors_is_refused_before_they_are_
     assert (spec.flaw, spec.options) == ("its selectors have more than 32,768 characters in all", ())
 
 
+WITHOUT_RUNTIME = """
+import sys
+sys.modules["cel_expr_python"] = None
+from tests.devices.world import DeviceWorld
+w = DeviceWorld()
+w.gpu_nodes(1, 2)
+w.resource_claim("c")
+w.gang("claims", cpu=1, devices=["c"])
+w.gang("plain", cpu=1)
+w.run(2)
+print(w.bound("plain"), w.bound("claims"), "cel-expr-python" in w.why("claims"))
+"""
+
+
+@pytest.mark.slow
+def test_without_the_cel_runtime_only_pods_with_selectors_wait_and_their_reason_names_it():
+    assert subprocess.check_output([sys.executable, "-c", WITHOUT_RUNTIME], text=True) == "1 0 True\n"
+
+
 @pytest.mark.slow
 def test_a_cluster_without_devices_does_not_load_the_cel_runtime():
     script = "import sys; from tests.harness import SessionWorld; w = SessionWorld(); w.nodes(1); w.gang('g', cpu=1); "

@@ -15,6 +15,7 @@ from zipfile import ZipFile
 
 import pytest
 from click.testing import CliRunner
+from packaging.requirements import Requirement
 
 from tests.docs.generated import ROOT
 from vcsched.cli.main import main
@@ -30,6 +31,26 @@ def test_every_dependency_is_locked() -> None:
     locked = (ROOT / "deploy" / "requirements.txt").read_text().splitlines()
 
     assert names(project["dependencies"]) - names(locked) == set()
+
+
+def requirement(name: str) -> Requirement:
+    project = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]
+    return next(each for each in map(Requirement, project["dependencies"]) if each.name == name)
+
+
+def test_the_versions_of_kubernetes_that_torchx_and_the_kubeflow_sdk_get_are_allowed() -> None:
+    assert list(requirement("kubernetes").specifier.filter(["35.0.0", "36.0.0", "36.0.3"])) == ["35.0.0", "36.0.3"]
+
+
+@pytest.mark.parametrize(
+    ("python", "machine", "has_wheel"),
+    [("3.11", "x86_64", True), ("3.11", "aarch64", True), ("3.14", "arm64", True), ("3.15", "x86_64", False),
+     ("3.11", "ppc64le", False)],
+)  # fmt: skip
+def test_the_cel_runtime_is_required_where_it_has_a_wheel(python: str, machine: str, has_wheel: bool) -> None:
+    marker = requirement("cel-expr-python").marker
+
+    assert marker.evaluate({"python_version": python, "platform_machine": machine}) == has_wheel
 
 
 @pytest.mark.slow

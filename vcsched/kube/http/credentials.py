@@ -159,6 +159,6 @@ def _from_provider(provider: dict[str, Any]) -> str:
         load(only, client_configuration=made, persist_config=False)
     except Exception as error:  # the providers raise whatever their own libraries do
         raise LoginError(f"{name} failed: {error}") from error
-    if not (header := made.api_key.get("BearerToken")):
+    if not (header := made.api_key.get("BearerToken") or made.api_key.get("authorization")):  # the key before 36
         raise LoginError(f"{name} gave no token; use an exec plugin in its place")
     return header_value("the token", header)

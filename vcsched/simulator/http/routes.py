@@ -30,7 +30,7 @@ class Route:
     def verb(self, method: str) -> str:
         """The verb as RBAC names it."""
         if method in ("GET", "HEAD"):
-            if self.query.get("watch") in ("true", "1"):
+            if self.query.get("watch", "").lower() in ("true", "1"):
                 return "watch"
             return "get" if self.name else "list"
         if method == "DELETE":

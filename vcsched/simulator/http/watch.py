@@ -43,7 +43,7 @@ class Stream:
         self._test = self._in_view(test, route)
         self._render = render
         query = route.query
-        self._bookmarks = query.get("allowWatchBookmarks") in ("true", "1")
+        self._bookmarks = query.get("allowWatchBookmarks", "").lower() in ("true", "1")
         self._initial = query.get("sendInitialEvents") in ("true", "1")
         self._from = self._version(query.get("resourceVersion", ""))
         seconds = query.get("timeoutSeconds", "")

@@ -27,6 +27,7 @@ ALLOWANCE, PER_DEVICE = 40_000_000, 20_000
 FEW = 4
 MOST_KINDS = 200_000
 TOO_COSTLY = "exceeds the cost limit"
+NO_RUNTIME = "CEL needs the package cel-expr-python; install it, or run the scheduler on a Python for which it is built"
 
 
 class Budget:
@@ -56,13 +57,18 @@ class Selector:
     __slots__ = ("__weakref__", "_program", "_results", "evaluations", "flaw", "text")
 
     def __init__(self, expression: str) -> None:
-        from vcsched.model.rules.devices.cel.program import CelError, Program
-
         self.text = expression
         self.flaw = TOO_COSTLY if len(expression) > LONGEST else ""
         self.evaluations = 0
         self._results: dict[Hashable, bool | str] = {}
         self._program: Program | None = None
+        try:
+            from vcsched.model.rules.devices.cel.program import CelError, Program
+        except ModuleNotFoundError as error:
+            if error.name != "cel_expr_python":
+                raise
+            self.flaw = NO_RUNTIME
+            return
         try:
             self._program = None if self.flaw else Program(expression)
         except CostError:

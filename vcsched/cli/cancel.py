@@ -15,6 +15,7 @@ from vcsched.cli.workloads.finding import (
     PLAIN,
     POD,
     WORKLOADS,
+    Change,
     Found,
     change_all,
     controller_of,
@@ -38,7 +39,12 @@ _MAY_STILL_WRITE = (
 @WORKLOADS
 def cancel(**given: Any) -> None:
     """Delete jobs of any kind, with their pods and their logs. Ends with status 1 if one is not found."""
-    change_all(partial(_delete, cache(_hit_by_outages)), "cancelled", **given)
+    change_all(cancellation(), "cancelled", **given)
+
+
+def cancellation() -> Change:
+    """Return the change that deletes a job. It reads the events of each namespace once."""
+    return partial(_delete, cache(_hit_by_outages))
 
 
 def _hit_by_outages(cluster: Cluster, namespace: str) -> set[str]:
@@ -74,7 +80,7 @@ def _delete(
     if keeps_output:
         say(f"{found}: {job.kept_output()}")
     if others := [str(each) for each in objects if each is not found]:
-        click.echo(f"{found} {deleted} together with {listed(others[::-1], 10)}", err=True)  # controllers first
+        say(f"{found} {deleted} together with {listed(others[::-1], 10)}")  # controllers first
     if hit_by_outages(cluster, job.namespace) & {each.obj["metadata"]["uid"] for each in objects}:
         say(f"Warning: {found} {_MAY_STILL_WRITE}")
 

@@ -23,6 +23,7 @@ _COMMANDS = {
     "submit": "Submit a gang of pods.",
     "shell": "Open a shell in a running job, or in a new one that ends with it.",
     "logs": "Print or follow the logs of all pods of a job.",
+    "wait": "Wait until jobs have started or ended, and exit with their result.",
     "jobs": "List jobs with queue, position, expected start and reason; --all adds ended ones.",
     "usage": "Sum GPU-hours, CPU-hours, waits and work lost over a period.",
     "update": "Change the queue, priority or time limit of a waiting job.",

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import json
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
@@ -11,6 +10,7 @@ from typing import Any
 import click
 
 from vcsched.cli.client.asking import WrongUseError
+from vcsched.cli.client.loops import Runner, new_runner
 from vcsched.cli.client.options import given, given_groups
 from vcsched.kube.http import kubeconfig
 from vcsched.kube.http.client import JSON, MERGE_PATCH, Client
@@ -22,7 +22,7 @@ from vcsched.kube.printable import printable
 class Cluster:
     """A connection. Its requests raise `ApiError`."""
 
-    def __init__(self, login: Login, runner: asyncio.Runner) -> None:
+    def __init__(self, login: Login, runner: Runner) -> None:
         self.client = Client(login)
         self.run = runner.run
 
@@ -65,7 +65,7 @@ def log_in() -> Login:
 def connected(login: Login | None = None) -> Iterator[Cluster]:
     """Connect to the cluster. An error of the login or of a request ends the command with one line."""
     try:
-        with asyncio.Runner() as runner:
+        with new_runner() as runner:
             cluster = Cluster(login or log_in(), runner)
             runner.run(cluster.client.open())
             try:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import os
 import time
 from collections.abc import Callable
@@ -9,6 +10,7 @@ from typing import NamedTuple
 
 import click
 
+from vcsched.cli.text.notes import say
 from vcsched.kube.printable import printable
 
 STANDBY = "this replica stands by"
@@ -18,6 +20,7 @@ _PAUSE_S = 1.0
 _SILENT_TRIES = 2
 _HISTORY_IS_DOWN = b"the history is unavailable"  # a scheduler has answered, and commands go on without the history
 _GAVE_UP = "vcsched.gave_up"
+_DEADLINE = "vcsched.deadline"
 
 Answer = tuple[int, bytes]
 """Status and body."""
@@ -37,7 +40,7 @@ def patiently(send: Callable[[], Answer]) -> Answer:
     """
     ctx = click.get_current_context(silent=True)
     notes = ctx.meta if ctx is not None else {}
-    give_up_at = time.monotonic() + (0 if notes.get(_GAVE_UP) else _retry_s())
+    give_up_at = min(time.monotonic() + (0 if notes.get(_GAVE_UP) else _retry_s()), notes.get(_DEADLINE, math.inf))
     tries = 0
     while True:
         status, body = send()
@@ -46,8 +49,13 @@ def patiently(send: Callable[[], Answer]) -> Answer:
             return status, body
         tries += 1
         if tries == _SILENT_TRIES + 1 and ctx is not None and not ctx.resilient_parsing:
-            click.echo("waiting for a scheduler to lead", err=True)
+            say("waiting for a scheduler to lead")
         time.sleep(_PAUSE_S)
+
+
+def give_up_by(deadline: float) -> None:
+    """Repeat no request of the running command after this monotonic time."""
+    click.get_current_context().meta[_DEADLINE] = deadline
 
 
 def _retry_s() -> int:

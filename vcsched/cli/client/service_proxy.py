@@ -14,6 +14,7 @@ import click
 
 from vcsched.cli.client.cluster import Cluster, connected
 from vcsched.cli.client.failover import STANDBY, Answer, Request
+from vcsched.cli.text.notes import say
 from vcsched.kube import caller_tokens
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.http.login import Login
@@ -104,5 +105,5 @@ class ServiceProxy:
         if scheme != "Bearer" or api.client.login.impersonation:
             raise click.ClickException(f"{_OLD_GRANT}, and you have none to send; give --token, or {_ASK_TO_UPGRADE}")
         if (ctx := click.get_current_context(silent=True)) is not None and not ctx.resilient_parsing:
-            click.echo(f"Warning: {_OLD_GRANT}, so yours is sent over plain HTTP; {_ASK_TO_UPGRADE}", err=True)
+            say(f"Warning: {_OLD_GRANT}, so yours is sent over plain HTTP; {_ASK_TO_UPGRADE}")
         return own

@@ -57,28 +57,48 @@ def explain(
         show(ask(daemon, token, "/explain", {"kind": "waiting", "key": namespace}), output, waiting.lines)
 
 
-def _explain_one(about: Target, word: str, namespace: str, daemon: str, token: str, output: str) -> None:
-    """Print the scheduler's answer, or the timeline of a job that has ended. JSON and YAML keep the scheduler's form
-    as long as it knows the job, and wait for the advice."""
-    trial = os.urandom(8).hex() if output in ("table", "wide") else ""
+def look_up(about: Target, word: str, namespace: str, daemon: str, token: str, *, trial: str, ended: bool) -> Any:
+    """Return the scheduler's answer, or the timeline of a job that it does not know. With `ended`, the timeline is
+    also preferred for a job that has ended. Without a `trial`, the answer waits for the advice."""
     try:
         answer = answer_about(lambda each: _about(each, trial, daemon, token), about, word, namespace, daemon, token)
     except (NotFoundError, NotAllowedError) as unknown:
         try:
-            _show_timeline(find_timeline(about, namespace, daemon, token), daemon, output)
+            return find_timeline(about, namespace, daemon, token)
         except UnavailableError as error:
             raise click.ClickException(f"{unknown.message}; it may have ended, but {error.message}") from None
         except click.ClickException:
             raise unknown from None
-        return
-    job = (answer.get("group") or {}) if about.kind == "pod" else answer
-    is_whole = about.kind != "pod" or job.get("kind") == "Pod"
-    if is_whole and job.get("state") in _ENDED and output in ("table", "wide"):
+    job, is_whole = _job_in(answer, about)
+    if is_whole and job.get("state") in _ENDED and ended:
         with suppress(click.ClickException):
             timeline = find_timeline(Target("job", job["name"], job["kind"]), namespace, daemon, token)
             if timeline["job"]["state"] in _ENDED:  # the history may lag behind, but only it reads a vcjob's phase
-                _show_timeline(timeline, daemon, output)
-                return
+                return timeline
+    return answer
+
+
+def is_timeline(answer: Any) -> bool:
+    """Return whether an answer of `look_up` is the history's."""
+    return "job" in answer
+
+
+def _job_in(answer: Any, about: Target) -> tuple[Any, bool]:
+    """Return the part of the scheduler's answer that is about a job, and whether the target is all of that job."""
+    job = (answer.get("group") or {}) if about.kind == "pod" else answer
+    return job, about.kind != "pod" or job.get("kind") == "Pod"
+
+
+def _explain_one(about: Target, word: str, namespace: str, daemon: str, token: str, output: str) -> None:
+    """Print the scheduler's answer, or the timeline of a job that has ended. JSON and YAML keep the scheduler's form
+    as long as it knows the job, and wait for the advice."""
+    is_text = output in ("table", "wide")
+    trial = os.urandom(8).hex() if is_text else ""
+    answer = look_up(about, word, namespace, daemon, token, trial=trial, ended=is_text)
+    if is_timeline(answer):
+        _show_timeline(answer, daemon, output)
+        return
+    job, is_whole = _job_in(answer, about)
     is_failing = is_whole and job.get("state") in ("Failed", "Failing")
     failed = _failed_job(job["kind"], job["name"], "", daemon, output) if is_failing else None
     if failed and job.get("trouble"):

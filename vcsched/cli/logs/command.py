@@ -14,7 +14,7 @@ from vcsched.cli.logs.streams import Logs
 from vcsched.cli.workloads.finding import Found, find_one, served_kinds
 from vcsched.cli.workloads.targets import kind_of
 from vcsched.kube.http.errors import ApiError
-from vcsched.kube.workloads.kinds import CREATORS
+from vcsched.kube.workloads.kinds import CREATORS, Source
 
 
 @click.command(epilog="Example: vcsched logs -f job/train --rank 0")
@@ -52,10 +52,12 @@ def kind_and_name(words: tuple[str, ...]) -> tuple[str, str]:
     return kind, checked_name(name, "name")
 
 
-def find_job(cluster: Cluster, kind: str, namespace: str, name: str) -> Found:
+def find_job(
+    cluster: Cluster, kind: str, namespace: str, name: str, versions: dict[Source, str] | None = None
+) -> Found:
     """Return a job by its object, or else by its pods. Raises `click.ClickException` or `ApiError`."""
     try:
-        return find_one(cluster, served_kinds(cluster), kind, namespace, name)
+        return find_one(cluster, versions or served_kinds(cluster), kind, namespace, name)
     except NotFoundError:
         found, missing = None if kind else find_by_pods(cluster, "", namespace, name), "no"
     except ApiError as error:

@@ -16,15 +16,15 @@ import msgspec
 
 from vcsched.cli.explain.words import listed
 from vcsched.cli.logs.by_pods import BY_PODS, NAME_LABELS, jobs_of
+from vcsched.cli.text.notes import say as say
 from vcsched.cli.workloads import deferral
-from vcsched.cli.workloads.finding import POD, VCJOB, Found
+from vcsched.cli.workloads.finding import POD, VCJOB, Found, is_replacement
 from vcsched.cli.workloads.pod_groups import GROUPS, LABELLED, group_name
 from vcsched.history.task_lists import failed_tasks_text, ranges_of
 from vcsched.kube import keys
 from vcsched.kube.http.client import Client
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.objects import KINDS, ObjectMeta, Pod
-from vcsched.kube.printable import printable
 from vcsched.kube.workloads import arrays, deferred, kinds, status
 from vcsched.kube.workloads.after import REPLACEMENT_S
 from vcsched.kube.workloads.failures import Exit, failed_first, failures_text
@@ -50,11 +50,6 @@ def _index(pod: Obj) -> int | None:
     """Return the index that a pod has in its Job or role, or None."""
     found = rank_of(msgspec.convert(pod["metadata"], ObjectMeta))
     return found[1] if found else None
-
-
-def say(message: str) -> None:
-    """Print a line about the job on stderr, apart from its logs."""
-    click.echo(printable(message), err=True)
 
 
 class Progress:
@@ -184,9 +179,7 @@ class Progress:
         while not (obj or has_started) and time.monotonic() < give_up:
             await asyncio.sleep(POLL_S)
             obj = await self._read()
-        carrier = obj if self.found.source is VCJOB else mapping(obj, "spec.template")
-        # The uid is not compared, since there may have been several updates since the last read.
-        return obj if keys.REPLACED_JOB in mapping(carrier, "metadata.annotations") else {}
+        return obj if is_replacement(self.found.source, obj) else {}
 
     async def say_why_it_waits(self) -> None:
         """Print why a pod has not started or none exists, whenever that changes."""

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import asyncio
 import re
+from collections.abc import Callable
 from contextlib import nullcontext
+from functools import partial
 
 import click
 
@@ -29,12 +31,18 @@ _REMOVED = re.compile(
 _COLOUR = re.compile(r"(\x1b\[[0-9;]*m)")
 _STAMPED = re.compile(r"(\d{4}-\S+) (.*)", re.DOTALL)
 
+Write = Callable[[str, str], None]
+
 
 class Logs:
-    """Reads each run of each container once: one after the other, or with `follow` all at once."""
+    """Reads each run of each container once: one after the other, or with `follow` all at once.
 
-    def __init__(self, job: Progress, *, follow: bool, tail: int | None = None) -> None:
+    `write` gets the rank or pod and each line, which by default are printed.
+    """
+
+    def __init__(self, job: Progress, *, follow: bool, tail: int | None = None, write: Write | None = None) -> None:
         self._job, self._follow, self._tail = job, follow, tail
+        self._write = write or (lambda source, line: echo(f"[{source}] ", line))
         self._streams = asyncio.Semaphore(MOST_STREAMS)
         self._turn = nullcontext() if follow else asyncio.Lock()
         self._slow_nodes: set[str] = set()
@@ -49,8 +57,9 @@ class Logs:
         self._deleted: dict[str, Obj] = {}  # by uid, the pods that were deleted while they ran
         self._disrupted: dict[str, Obj] = {}  # by uid, the pods whose disruption was announced
 
-    async def print(self) -> bool:
-        """Wait for the job's start, and print its logs; with `follow`, until its end. Return whether any was read."""
+    async def print(self, *, waits: bool = True) -> bool:
+        """Wait for the job's start, and print its logs; with `follow`, until its end. Return whether any was read.
+        Without `waits`, a job that has not started counts as read."""
         job = self._job
         if self._follow:
             self._readers.append(asyncio.create_task(self._report_dead_nodes()))
@@ -58,6 +67,8 @@ class Logs:
             while not job.end and (self._follow or not self._tasks):
                 await job.refresh(follows_update=True)
                 self._start_streams()
+                if not (waits or self._tasks or job.end):
+                    return True
                 self._say_disruptions()
                 self._say_retries()
                 await job.say_why_it_waits()
@@ -150,7 +161,7 @@ class Logs:
 
     async def _read_in_turn(self, pod: Obj, key: tuple[str, str, int], prefix: str, tail: int | None) -> None:
         """Print one log, and let the next one begin when it has ended or its node is slow to answer."""
-        log, node = _Printer(prefix), text(pod, "spec.nodeName")
+        log, node = _Printer(partial(self._write, prefix)), text(pod, "spec.nodeName")
         async with self._streams:
             async with self._turn:
                 reading = asyncio.create_task(self._read(pod, key, log, tail))
@@ -230,8 +241,8 @@ def _no_answer(pod: Obj) -> str:
 class _Printer:
     """Prints one log over several connections, and nothing twice. The steps of a progress bar all have one time."""
 
-    def __init__(self, prefix: str) -> None:
-        self._prefix = f"[{prefix}] "
+    def __init__(self, write: Callable[[str], None]) -> None:
+        self._write = write
         self.last, self._count = "", 0  # the latest time, and how many lines were printed with it
         self._resumed_at, self._to_skip = "", 0
         self.remark = ""  # a line without a time is the kubelet's, about a container that is gone
@@ -254,7 +265,7 @@ class _Printer:
                 if found[1] > self.last:
                     self.last, self._count = found[1], 0
                 self._count += found[1] == self.last
-                echo(self._prefix, part)
+                self._write(part)
 
 
 def echo(prefix: str, line: str) -> None:

@@ -25,6 +25,15 @@ _UNRECORDED |= dict.fromkeys(("gpus", "cpus", "gpuHours", "cpuHours", "evictions
 
 def show_history(daemon: str, token: str, output: str, query: dict[str, str], limit: int) -> None:
     """Ask for the recorded jobs that match a query, and print them."""
+    answer = recorded_jobs(daemon, token, query, limit)
+    show(answer, output, partial(_lines, query["namespace"]))
+    warn_of_gaps(answer, query["since"] or first_submission(answer["jobs"]))
+    if answer["next"]:
+        click.echo("There are more jobs; give --limit 0 for all, or narrow the list with --state or --since.", err=True)
+
+
+def recorded_jobs(daemon: str, token: str, query: dict[str, str], limit: int) -> Any:
+    """Return the history's answer to a query, with the scheduler's state of the jobs that have not ended."""
     states = ",".join(ENDED) if query["state"] == "Ended" else query["state"]
     try:
         answer = paged(daemon, token, "/history/jobs", query | {"state": states}, limit)
@@ -37,10 +46,7 @@ def show_history(daemon: str, token: str, output: str, query: dict[str, str], li
             has_all_open = not answer["next"] or jobs[-1]["ended"] is not None
             if has_all_open and not (query["user"] or query["until"]):  # the scheduler cannot apply these filters
                 jobs[:0] = unrecorded
-    show(answer, output, partial(_lines, query["namespace"]))
-    warn_of_gaps(answer, query["since"] or first_submission(jobs))
-    if answer["next"]:
-        click.echo("There are more jobs; give --limit 0 for all, or narrow the list with --state or --since.", err=True)
+    return answer
 
 
 def _update(records: list[dict[str, Any]], live: list[dict[str, Any]]) -> list[dict[str, Any]]:

@@ -4,11 +4,9 @@ from __future__ import annotations
 
 from typing import Any
 
-import click
-
 from vcsched.cli.client.asking import ask
 from vcsched.cli.past.times import moment
-from vcsched.kube.printable import printable
+from vcsched.cli.text.notes import say
 
 PAGE = 2_000
 _NAMED_GAPS = 3
@@ -49,4 +47,4 @@ def first_submission(jobs: list[dict[str, Any]]) -> str:
 def warn_of_gaps(answer: dict[str, Any], since: str = "") -> None:
     """Print the `gap_notes` on stderr."""
     for note in gap_notes(answer, since):
-        click.echo(printable(f"Warning: {note}"), err=True)
+        say(f"Warning: {note}")

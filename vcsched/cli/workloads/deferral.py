@@ -5,9 +5,8 @@ from __future__ import annotations
 import time
 from contextlib import suppress
 
-import click
-
 from vcsched.cli.client.cluster import Cluster
+from vcsched.cli.text.notes import say
 from vcsched.kube import keys
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.objects import KINDS, PodGroup
@@ -45,12 +44,12 @@ def confirmed(cluster: Cluster, job: Obj) -> Obj:
                 return dict(current)
             time.sleep(0.1)
     cause = "no `podgroup` controller of this version has answered"
-    click.echo(f"Warning: {cause}, so the job waits with pods, which count in a ResourceQuota", err=True)
+    say(f"Warning: {cause}, so the job waits with pods, which count in a ResourceQuota")
     try:
         if deferred.resumes_itself(cluster.request("GET", _path(job))):
             return dict(cluster.request("PATCH", _path(job), deferred.RESUME))
     except ApiError as error:
-        click.echo(f"Warning: the job may stay suspended until `vcsched resume`: {error.message}", err=True)
+        say(f"Warning: the job may stay suspended until `vcsched resume`: {error.message}")
     return job
 
 
@@ -63,7 +62,7 @@ def set_suspended(cluster: Cluster, job: Obj, query: dict[str, str], *, value: b
         is_free = not deferred.after_of(job) or deferred.is_released(job, group)
         awaited = _full_quota(cluster, job) if is_free else f"the jobs in its {keys.AFTER}"
         if awaited:
-            click.echo(f"job/{job['metadata']['name']} still waits{':' if is_free else ' for'} {awaited}", err=True)
+            say(f"job/{job['metadata']['name']} still waits{':' if is_free else ' for'} {awaited}")
         if awaited or not deferred.resumes_itself(job):  # the controller resumes it in its turn
             patch = {"metadata": {"labels": {keys.AUTO_RESUME: "true"}}}
     cluster.request("PATCH", _path(job), patch, query)

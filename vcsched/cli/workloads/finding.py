@@ -21,12 +21,13 @@ from vcsched.cli.client.options import (
 )
 from vcsched.cli.workloads import deferral, kueue_workloads, pod_groups
 from vcsched.cli.workloads.targets import SHORT_NAMES, kind_of, suggested_kind
+from vcsched.kube import keys
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.objects import KINDS, Pod, Resource
 from vcsched.kube.printable import printable
 from vcsched.kube.workloads import deferred, kinds, status
 from vcsched.kube.workloads.discovery import served
-from vcsched.kube.workloads.outline import Obj, at, items, number_in
+from vcsched.kube.workloads.outline import Obj, at, items, mapping, number_in
 
 VCJOB = kinds.VCJOB
 COMMAND = Resource("bus.volcano.sh", "v1alpha1", "commands", True, "Command")
@@ -83,13 +84,19 @@ def end_of(found: Found) -> str:
     return _ENDS.get(found.source.status_of(found.obj).state, "")
 
 
+def is_replacement(source: kinds.Source, obj: Obj) -> bool:
+    """Return whether `update` has made a job. Which one it replaces says little, as there may have been several."""
+    carrier = obj if source is VCJOB else mapping(obj, "spec.template")
+    return keys.REPLACED_JOB in mapping(carrier, "metadata.annotations")
+
+
 Change = Callable[[Cluster, Found, dict[str, str]], None]
 """Changes one workload; the last argument is the query of its requests."""
 
 
 def change_all(change: Change, done: str, /, **given: Any) -> None:
     """Apply a change to each workload that the arguments name. One that fails does not stop the others."""
-    kind, names = _named(given["words"], given["selector"])
+    kind, names = named(given["words"], given["selector"])
     selector, everywhere = given["selector"], given["all_namespaces"]
     if bool(names) == bool(selector) or (names and everywhere):
         raise click.UsageError("give either names, such as job/train, or a selector with -l; -A needs a selector")
@@ -123,7 +130,7 @@ def change_all(change: Change, done: str, /, **given: Any) -> None:
         raise SystemExit(1)
 
 
-def _named(words: Sequence[str], selector: str) -> tuple[str, list[tuple[str, str]]]:
+def named(words: Sequence[str], selector: str) -> tuple[str, list[tuple[str, str]]]:
     """Return the kind that is given for all, and each name with its kind; "" stands for any kind."""
     is_name = len(words) == 1 and not selector and words[0] in SHORT_NAMES
     kind = kind_of(words[0]) if words and "/" not in words[0] and not is_name else ""
@@ -136,7 +143,7 @@ def _named(words: Sequence[str], selector: str) -> tuple[str, list[tuple[str, st
     if kind and not names and kind not in _SOURCES:
         raise click.UsageError(f"give the name of the {kind}; to select by labels, use kubectl")
     if others := sorted({own for own, _ in names} & {"queue", "node"}):
-        raise click.UsageError(f"a {others[0]} is no job that this command changes; use kubectl")
+        raise click.UsageError(f"a {others[0]} is no job; use kubectl")
     return kind, names
 
 

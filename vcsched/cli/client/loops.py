@@ -1,0 +1,58 @@
+"""An event loop for synchronous code, also in a thread that runs one already, as that of a notebook does."""
+
+from __future__ import annotations
+
+import asyncio
+import threading
+from collections.abc import Coroutine, Iterator
+from concurrent.futures import Future
+from contextlib import contextmanager
+from typing import Any, Protocol, TypeVar
+
+T = TypeVar("T")
+
+
+class Runner(Protocol):
+    def run(self, coro: Coroutine[Any, Any, T], /) -> T:
+        """Run a coroutine with the caller's context variables, and return its result. An interrupt cancels it."""
+
+
+@contextmanager
+def new_runner() -> Iterator[Runner]:
+    """Yield a runner whose coroutines all share one new loop."""
+    with _OtherThread() if _is_in_a_loop() else asyncio.Runner() as runner:
+        yield runner
+
+
+def _is_in_a_loop() -> bool:
+    try:
+        asyncio.get_running_loop()
+    except RuntimeError:
+        return False
+    return True
+
+
+class _OtherThread:
+    def __enter__(self) -> _OtherThread:
+        started: Future[asyncio.AbstractEventLoop] = Future()
+        self._stop = asyncio.Event()
+
+        async def serve() -> None:
+            started.set_result(asyncio.get_running_loop())
+            await self._stop.wait()
+
+        self._thread = threading.Thread(target=asyncio.run, args=(serve(),), daemon=True)
+        self._thread.start()
+        self._loop = started.result()
+        return self
+
+    def run(self, coro: Coroutine[Any, Any, T], /) -> T:
+        future = asyncio.run_coroutine_threadsafe(coro, self._loop)
+        try:
+            return future.result()
+        finally:
+            future.cancel()
+
+    def __exit__(self, *_: object) -> None:
+        self._loop.call_soon_threadsafe(self._stop.set)
+        self._thread.join()

@@ -1,0 +1,31 @@
+"""The warnings and progress lines of a command. They go to stderr, unless `vcsched.client` takes them."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
+
+import click
+
+from vcsched.kube.printable import printable
+
+_receiver: ContextVar[Callable[[str], None] | None] = ContextVar("receiver", default=None)
+
+
+def say(message: str) -> None:
+    """Print a line on stderr, apart from the command's result."""
+    if (receive := _receiver.get()) is not None:
+        receive(printable(message))
+    else:
+        click.echo(printable(message), err=True)
+
+
+@contextmanager
+def notes_to(receive: Callable[[str], None]) -> Iterator[None]:
+    """Pass what this thread and its tasks `say` to a function."""
+    token = _receiver.set(receive)
+    try:
+        yield
+    finally:
+        _receiver.reset(token)

@@ -1,0 +1,80 @@
+"""The command: its arguments, its output and its exit status."""
+
+from __future__ import annotations
+
+import math
+from typing import Any
+
+import click
+
+from vcsched.cli.client import suggestions
+from vcsched.cli.client.asking import asks, show
+from vcsched.cli.client.options import NAMESPACE, checked_name, default_namespace
+from vcsched.cli.logs.command import kind_and_name
+from vcsched.cli.text.durations import Seconds
+from vcsched.cli.text.notes import say
+from vcsched.cli.wait.results import Result
+from vcsched.cli.wait.waiting import GOALS, wait_for
+from vcsched.cli.workloads.finding import named
+from vcsched.cli.workloads.identity import Job
+from vcsched.history.answers import COMPLETED, RUNNING
+from vcsched.kube.printable import printable
+
+TIMED_OUT = 124
+"""The status of `timeout` in coreutils."""
+
+
+@click.command(epilog="Example: vcsched wait job/train job/evaluate --timeout 2h")
+@click.argument(
+    "words", nargs=-1, required=True, shell_complete=suggestions.jobs, metavar="KIND/NAME... | [KIND] NAME..."
+)
+@click.option(
+    "--for", "goal", type=click.Choice(list(GOALS)), default="end", show_default=True, help="What to wait for."
+)
+@click.option(
+    "--timeout", "timeout_s", type=Seconds(0), help="Give up after this time, such as 90s or 2h; 0 looks once."
+)
+@NAMESPACE
+@asks
+def wait(
+    words: tuple[str, ...], goal: str, timeout_s: float | None, namespace: str, daemon: str, token: str, output: str
+) -> None:
+    """Wait until all of these jobs have ended, or started. The result of a deleted job comes from the job history.
+
+    The status is 0 if all have completed, or run, and 124 if the time is up. Otherwise it is that of the first job
+    named that has not completed: the exit code of its failed pod, or 1.
+    """
+    if timeout_s is not None and not math.isfinite(timeout_s):
+        raise click.BadParameter("write a length of time, such as 90s or 2h", param_hint="--timeout")
+    namespace = checked_name(namespace or default_namespace(), "namespace")
+    names = [kind_and_name((f"{kind}/{name}",)) for kind, name in named(words, "")[1]]
+    if not names:
+        raise click.UsageError(f"give the name of the {words[0]}")
+    is_text = output in ("table", "wide")
+
+    def on_done(result: Result) -> None:
+        if is_text:
+            click.echo(printable(result.message))
+
+    try:
+        results = wait_for([Job(namespace, *each) for each in names], goal, timeout_s, daemon, token, on_done)
+    except KeyboardInterrupt:
+        raise SystemExit(130) from None
+    if not is_text:
+        show(list(map(_fields, results)), output, lambda *_: [])
+    if late := [each for each in results if each.state not in GOALS[goal]]:
+        for each in late:
+            say(f"Error: the time is up, and {each.message}")
+        raise SystemExit(TIMED_OUT)
+    if failed := [each for each in results if each.state not in (COMPLETED, RUNNING)]:
+        raise SystemExit(_status(failed[0].exit_code))
+
+
+def _status(code: int | None) -> int:
+    """Return a status that is not 0. A process has only 8 bits for it, but a container on Windows has more."""
+    return code if code is not None and 0 < code < 256 else 1
+
+
+def _fields(result: Result) -> dict[str, Any]:
+    names = {"namespace": result.job.namespace, "name": str(result.job)}
+    return names | {"state": result.state, "exitCode": result.exit_code, "message": result.message}

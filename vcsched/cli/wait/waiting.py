@@ -1,0 +1,164 @@
+"""Waits for jobs. Each is read from the API server while its object exists, and from the history afterwards."""
+
+from __future__ import annotations
+
+import asyncio
+import math
+import time
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from dataclasses import replace
+
+import click
+
+from vcsched.cli.client import failover
+from vcsched.cli.client.asking import NotFoundError, UnavailableError
+from vcsched.cli.client.cluster import Cluster, connected
+from vcsched.cli.logs import progress
+from vcsched.cli.logs.by_pods import BY_PODS
+from vcsched.cli.logs.command import find_job
+from vcsched.cli.logs.progress import Progress
+from vcsched.cli.wait.results import Result, live_result, recorded_result
+from vcsched.cli.workloads.finding import served_kinds
+from vcsched.cli.workloads.identity import Job, job_of, same_job, timeline_of
+from vcsched.history.answers import ENDED, FAILED, PENDING, RUNNING, UNKNOWN
+from vcsched.kube.workloads.kinds import Source
+from vcsched.kube.workloads.outline import text
+from vcsched.model.work import unix_time
+
+GOALS = {"end": ENDED, "start": (RUNNING, *ENDED)}
+"""The states that end a wait."""
+HISTORY_S = 30.0
+"""How long the history may lack a deleted job, or be unavailable, before the result counts as unknown."""
+JOBS_PER_POLL = 10
+"""With more jobs than this, each is read less often."""
+
+
+def wait_for(
+    jobs: Sequence[Job],
+    goal: str,
+    timeout_s: float | None,
+    daemon: str,
+    token: str,
+    on_done: Callable[[Result], None] = lambda _: None,
+) -> list[Result]:
+    """Return the result of each job, once all have reached one of `GOALS` or the time is up. Each job is read at least
+    once. Raises `click.ClickException`, and does so at once for a job that nobody knows."""
+    deadline = math.inf if timeout_s is None else time.monotonic() + timeout_s
+    failover.give_up_by(deadline)
+    with connected() as cluster:
+        versions = served_kinds(cluster)
+        left = everyone = [_Awaited(cluster, versions, job, daemon, token) for job in jobs]
+        cluster.run(_refresh(left))
+        while True:
+            for each in left:
+                each.ask_history()
+                if each.is_done(goal):
+                    on_done(each.result)
+            left = [each for each in left if not each.is_done(goal)]
+            if not left or time.monotonic() >= deadline:
+                return [each.result for each in everyone]
+            cluster.run(_next_round(left, None if timeout_s is None else deadline - time.monotonic()))
+
+
+async def _refresh(jobs: list[_Awaited]) -> None:
+    tasks = [asyncio.ensure_future(each.refresh()) for each in jobs]
+    try:
+        await asyncio.gather(*tasks)
+    finally:
+        for task in tasks:
+            task.cancel()
+
+
+async def _next_round(jobs: list[_Awaited], timeout_s: float | None) -> None:
+    with suppress(TimeoutError):
+        async with asyncio.timeout(timeout_s):
+            if (first := jobs[0]).live is not None and first.result.state != RUNNING:
+                await first.live.say_why_it_waits()
+            pauses_itself = any(each.live is not None for each in jobs)
+            await asyncio.sleep(progress.POLL_S * (max(1, len(jobs) / JOBS_PER_POLL) - pauses_itself))
+            await _refresh(jobs)
+
+
+class _Awaited:
+    """One job. `live` reads its objects, and is None once they have no more to say."""
+
+    def __init__(self, cluster: Cluster, versions: dict[Source, str], job: Job, daemon: str, token: str) -> None:
+        self._daemon, self._token = daemon, token
+        self.live: Progress | None = None
+        self.result = Result(job, UNKNOWN, None, f"{job} was deleted")
+        self._fallback: Result | None = None  # while the history is asked: the result if it has no answer
+        self._missed_since: float | None = None
+        self._created = 0.0
+        try:
+            found = same_job(job, find_job(cluster, job.kind, job.namespace, job.name, versions))
+        except (NotFoundError, click.UsageError) as error:  # the latter for a kind that only its pods make known
+            if not job.uid:
+                self.result = replace(self.result, job=self._latest(job, error))
+            self._hand_over(self.result)
+        else:
+            self.live = Progress(cluster.client, found)
+            self._created = unix_time(text(found.obj, "metadata.creationTimestamp"))
+            self.result = Result(job_of(found), PENDING, None, f"{found} is pending")
+
+    def is_done(self, goal: str) -> bool:
+        return self.result.state in GOALS[goal]
+
+    async def refresh(self) -> None:
+        """Read the job's objects. The result stays as it was if this is cancelled."""
+        if self.live is None:
+            return
+        await self.live.refresh(follows_update=True)
+        result = live_result(self.live)
+        is_guess = result.state in ENDED and self.live.found.source.family == BY_PODS  # more pods may follow
+        if result.state == UNKNOWN or is_guess:
+            self._hand_over(result)
+        else:
+            self.result = result
+
+    def _hand_over(self, fallback: Result) -> None:
+        self.live, self._fallback = None, fallback
+        self.result = Result(fallback.job, PENDING, None, f"the history has not yet recorded the end of {fallback.job}")
+
+    def ask_history(self) -> None:
+        """Read the record of a job whose objects are gone, or whose failed pods are."""
+        if self._fallback is not None:
+            self._await_record(self._fallback)
+        elif self.live is not None and self.result.state == FAILED and not self.live.first_failures():
+            with suppress(click.ClickException):
+                if (recorded := self._record(self.result.job)).state == FAILED:
+                    self.result = recorded
+
+    def _await_record(self, fallback: Result) -> None:
+        try:
+            recorded = self._record(fallback.job)
+        except click.ClickException as error:
+            self._missed_since = self._missed_since or time.monotonic()
+            may_come = isinstance(error, NotFoundError | UnavailableError)
+            if fallback.state != UNKNOWN:
+                self.result = fallback
+            elif not may_come or time.monotonic() - self._missed_since >= HISTORY_S:
+                self.result = replace(fallback, message=f"{fallback.message}; its result is unknown: {error.message}")
+        else:
+            self._missed_since = None
+            if recorded.state in ENDED:
+                self.result = recorded
+
+    def _record(self, job: Job) -> Result:
+        record = timeline_of(job, self._daemon, self._token)["job"]
+        if not job.uid and (record["ended"] or math.inf) < self._created:
+            raise NotFoundError(f"the history has only an earlier {job}")
+        return recorded_result(record)
+
+    def _latest(self, job: Job, missing: click.ClickException) -> Job:
+        """Return the latest job of a name that the history has. Raises `click.ClickException`."""
+        absent = f"there is no {job.kind or 'job'} {job.name} in namespace {job.namespace}"
+        try:
+            return self._record(job).job
+        except NotFoundError:
+            if isinstance(missing, click.UsageError):
+                raise missing from None
+            raise NotFoundError(f"{absent}, nor in the history; see `vcsched jobs --all`") from None
+        except click.ClickException as error:
+            kind = UnavailableError if isinstance(error, UnavailableError) else NotFoundError
+            raise kind(f"{absent}; it may have ended, but {error.message}") from None

@@ -1,0 +1,62 @@
+"""Tells a job from an earlier or later one of its name, and finds it among the objects or in the history."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Any
+
+from vcsched.cli.client.asking import NotFoundError, ask
+from vcsched.cli.explain.timeline import find_timeline
+from vcsched.cli.workloads.finding import VCJOB, Found, is_replacement
+from vcsched.cli.workloads.targets import Target
+from vcsched.kube.workloads import kinds
+
+_RECORDED_BY_UID = (kinds.JOB.name, VCJOB.name)
+"""The history may record any other kind under the key of its gang."""
+
+
+@dataclass(frozen=True, slots=True)
+class Job:
+    """Names a job. With a `uid` it never means another job that reuses the name. An empty `kind` stands for any."""
+
+    namespace: str
+    kind: str
+    name: str
+    uid: str = ""
+
+    def __str__(self) -> str:
+        return f"{self.kind}/{self.name}" if self.kind else self.name
+
+
+def job_of(found: Found) -> Job:
+    """Return the identity of an object."""
+    meta = found.obj["metadata"]
+    kind, _, name = str(found).partition("/")
+    return Job(meta["namespace"], kind, name, meta["uid"] if kind in _RECORDED_BY_UID else "")
+
+
+def same_job(job: Job, found: Found) -> Found:
+    """Return the object of a job's name if it is that job, or what `update` made of it. Raises `NotFoundError`."""
+    if job.uid not in ("", job_of(found).uid) and not is_replacement(found.source, found.obj):
+        raise NotFoundError(f"{job} was deleted from namespace {job.namespace}, and another job has its name")
+    return found
+
+
+def timeline_of(job: Job, daemon: str, token: str) -> Any:
+    """Return the history's answer about a job, or without a uid about the latest of its name. Raises
+    `click.ClickException`."""
+    if job.uid:
+        return ask(daemon, token, "/history/job", {"namespace": job.namespace, "uid": job.uid})
+    return find_timeline(target_of(job), job.namespace, daemon, token)
+
+
+def target_of(job: Job) -> Target:
+    """Return a job as the scheduler is asked about it."""
+    key = f"{job.namespace}/{job.name}"
+    return Target(job.kind, key) if job.kind in ("", "podgroup", "pod") else Target("job", key, job.kind)
+
+
+def recorded_job(record: dict[str, Any]) -> Job:
+    """Return the identity of a job in an answer of the scheduler or the history."""
+    kind = record["kind"].lower()
+    return Job(record["namespace"], kind, record["name"], record.get("uid", "") if kind in _RECORDED_BY_UID else "")

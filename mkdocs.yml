@@ -49,6 +49,7 @@ nav:
   - Run jobs:
       - Submit with kubectl: docs/tasks/kubectl.md
       - Run a script: docs/tasks/scripts.md
+      - Shell scripts and Python: docs/tasks/python.md
       - Troubleshoot a pending job: docs/tasks/troubleshoot.md
       - When nodes fail: docs/tasks/node-failures.md
       - PyTorch: docs/tasks/pytorch.md
@@ -78,6 +79,7 @@ nav:
   - Reference:
       - Command line: docs/reference/cli.md
       - Job commands: docs/reference/job-commands.md
+      - Python client: docs/reference/client.md
       - explain, when, plan and replay: docs/reference/questions.md
       - Configuration: docs/reference/configuration.md
       - Plugin arguments: docs/reference/plugin-arguments.md

@@ -27,7 +27,7 @@ from pathlib import Path
 
 import griffe
 
-MODULES = ("framework.api", "simulator.world", "simulator.faults")
+MODULES = ("client", "framework.api", "simulator.world", "simulator.faults")
 
 # Classes that a plugin reaches through a session without importing them.
 REACHED = ("ClusterView", "Filters", "Scores", "Victims", "Order", "Statement")
@@ -105,7 +105,7 @@ def _python(tree: Path) -> Iterator[str]:
         except KeyError:
             continue
         for name, member in module.members.items():
-            is_ours = not member.is_alias or member.target_path.startswith("vcsched.")
+            is_ours = member.target_path.startswith("vcsched.") if member.is_alias else not member.is_module
             if is_ours and not name.startswith("_"):
                 yield from _member(f"{path}.{name}", member)
     for found in _classes(package):

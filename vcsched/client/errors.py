@@ -1,0 +1,66 @@
+"""The client's exceptions, and which of them stands for an error of a command."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+import click
+
+from vcsched.cli.client import asking
+from vcsched.cli.client.leader import NoSchedulerError
+from vcsched.cli.client.service_proxy import NoAccessError
+from vcsched.cli.wait.results import Result
+from vcsched.kube.http.errors import ApiError, LoginError
+
+
+class Error(Exception):
+    """The base class of the client's exceptions."""
+
+
+class InvalidError(Error, ValueError):
+    """An argument or a script is wrong."""
+
+
+class NotFoundError(Error):
+    """The job does not exist, or no longer does."""
+
+
+class AccessError(Error):
+    """The kubeconfig cannot be used, or the user lacks a right."""
+
+
+class RefusedError(Error):
+    """The job was not submitted, because it could never run or its name is taken."""
+
+
+class UnavailableError(Error):
+    """The API server, the scheduler or the history does not answer."""
+
+
+class WaitTimeoutError(Error, TimeoutError):
+    """The time is up. The jobs go on, and `results` has the present state of each."""
+
+    def __init__(self, message: str, results: Sequence[Result] = ()) -> None:
+        super().__init__(message)
+        self.results = list(results)
+
+
+_BY_CLASS: tuple[tuple[tuple[type[BaseException], ...], type[Error]], ...] = (
+    ((click.UsageError, asking.WrongUseError), InvalidError),
+    ((asking.NotFoundError,), NotFoundError),
+    ((asking.NotAllowedError, NoAccessError, LoginError), AccessError),
+    ((asking.UnavailableError, NoSchedulerError, OSError), UnavailableError),
+)
+
+
+def class_of(error: BaseException | None, otherwise: type[Error]) -> type[Error]:
+    """Return the class for a command's error. One that only has a message is judged by the error that it words."""
+    while isinstance(error, click.ClickException | LoginError | OSError):
+        if found := next((ours for theirs, ours in _BY_CLASS if isinstance(error, theirs)), None):
+            return found
+        error = error.__context__
+    if not isinstance(error, ApiError):
+        return otherwise
+    if error.status == 401 or error.forbidden_by_role:
+        return AccessError
+    return UnavailableError if error.worth_a_retry and error.status != 409 else otherwise

@@ -1,0 +1,74 @@
+"""Turns the arguments of `Client.submit` into the words of `vcsched submit`, and creates the job from those."""
+
+from __future__ import annotations
+
+import os
+import random
+import threading
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import contextmanager
+from pathlib import Path
+
+import click
+
+from vcsched.cli.submit.command import prepare
+from vcsched.cli.submit.creation import create, say_start
+from vcsched.cli.submit.script import is_script, take_script
+from vcsched.cli.workloads.identity import Job, job_of
+from vcsched.kube.workloads.outline import Obj
+
+_RANDOM = threading.Lock()
+
+
+def words_of(options: Mapping[str, object]) -> list[str]:
+    """Return a command line. None leaves an option out, and a mapping or a collection repeats it."""
+    return [f"--{name}={each}" for name, value in options.items() for each in _values(value)]
+
+
+def _values(value: object) -> list[object]:
+    if isinstance(value, Mapping):
+        return [f"{key}={each}" for key, each in value.items()]
+    if isinstance(value, Iterable) and not isinstance(value, str):
+        return list(value)
+    return [] if value is None else [value]
+
+
+def command_of(command: Iterable[str | float | os.PathLike[str]]) -> list[str]:
+    """Return the words of a job's command. Raises `click.UsageError`."""
+    if isinstance(command, str | bytes | os.PathLike):
+        raise click.UsageError(f"the command {command!r} is not a list of words; write ['python', 'train.py']")
+    return list(map(str, command))
+
+
+def submitted(wanted: Obj) -> Job:
+    """Create the job for the parsed options of `submit`. Raises `click.ClickException`."""
+    if wanted["follow"] or wanted["dry_run"]:
+        raise click.UsageError("--follow and --dry-run are only for the command `vcsched submit`")
+    if "-" in (wanted["script"], *wanted["command"][:1]):
+        raise click.UsageError("the client reads no script from standard input; name a file")
+    wanted["script"] = take_script(wanted) if _may_name_a_script(wanted) else None
+    with _unseeded():
+        objects = prepare(wanted)
+    found, planned = create(objects, wanted)
+    if planned.get("never") or "unchecked" in planned or (planned.get("note") and not planned["starts"]):
+        say_start(wanted, planned)  # otherwise it has no warning, and its estimate takes seconds
+    return job_of(found)
+
+
+def _may_name_a_script(wanted: Obj) -> bool:
+    """For no command, or a bare interpreter, `take_script` would read the standard input of the calling program."""
+    words = wanted["command"]
+    has_operand = any(not word.startswith("-") for word in words[1:])
+    return bool(wanted["script"] or has_operand or (words and is_script(Path(words[0]))))
+
+
+@contextmanager
+def _unseeded() -> Iterator[None]:
+    """Job names end at random. A program that seeds `random` must not get one twice, nor lose numbers to them."""
+    with _RANDOM:
+        state = random.getstate()
+        random.seed()
+        try:
+            yield
+        finally:
+            random.setstate(state)

@@ -63,6 +63,11 @@ def _names(_: click.Context, __: click.Parameter, texts: tuple[str, ...]) -> tup
 @click.option("--default-queue", default="default", help="Queue of jobs that name none, as for the scheduler.")
 @click.option("--gangs-from", multiple=True, callback=_names, help="Sources of gangs, as for the scheduler.")
 @click.option("--workload-kinds", default="", help="Further kinds of workloads, as for the scheduler.")
+@click.option(
+    "--launcher-users/--no-launcher-users",
+    default=True,
+    help="Take the user of a pod that has no vcsched.io/user from JupyterHub's annotation.",
+)
 @LOGGING_FORMAT
 def history(kubeconfig: str, logging_format: str, **flags: Any) -> None:
     """Run the process that records job history. `vcsched jobs --all` and `vcsched usage` read it."""

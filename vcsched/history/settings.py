@@ -26,3 +26,4 @@ class Settings:
     workload_kinds: str = ""
     delete_finished_after_days: int = 0
     database_file: str = ""
+    launcher_users: bool = True

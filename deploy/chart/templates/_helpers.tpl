@@ -380,3 +380,12 @@ spec:
 {{- with $custom.scheduler_plugins_dir }} --plugins-dir={{ . }}{{ end }}
 {{- print " --feature-gates=" (include "vcsched.featureGates" .) " " (join " " $custom.scheduler_extra_args) }}
 {{- end }}
+
+{{- /* Not empty if the chart installs the policy for user names. */}}
+{{- define "vcsched.checksUsers" }}
+{{- if include "vcsched.isOn" (dict "value" .Values.custom.admission_enable "otherwise" .Values.custom.controller_enable) }}
+{{- range (include "vcsched.schedulerConf" . | fromYaml).tiers }}{{ range .plugins }}
+{{- if and (eq .name "fairshare") (eq (toString (get (.arguments | default dict) "fairshare.tenants")) "users") }}true{{ end }}
+{{- end }}{{ end }}
+{{- end }}
+{{- end }}

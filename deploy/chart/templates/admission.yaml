@@ -6,11 +6,9 @@
 {{- $switches := $conf.compatibility | default dict }}
 {{- $ignoresLists := dig "ignoresAllowedNamespaces" (eq (toString $switches.profile) "reference") $switches }}
 {{- $files := (.Files.Get "files/admission/kustomization.yaml" | fromYaml).resources }}
-{{- range $conf.tiers }}{{ range .plugins }}
-{{- if and (eq .name "fairshare") (eq (toString (get (.arguments | default dict) "fairshare.tenants")) "users") }}
-{{- $files = append $files "users/policy.yaml" | uniq }}
+{{- if include "vcsched.checksUsers" . }}
+{{- $files = append $files "users/policy.yaml" }}
 {{- end }}
-{{- end }}{{ end }}
 {{- range $file := $files }}
 {{- $text := $.Files.Get (print "files/admission/" $file) | replace "in ['volcano']" (printf "in ['%s']" (join "', '" $names)) }}
 {{- $text = replace "volcano-system:vcsched-scheduler" (printf "%s:%s-scheduler" $.Release.Namespace $.Release.Name) $text }}

@@ -58,6 +58,9 @@ spec:
             {{- end }}
             - --delete-finished-after-days={{ int . }}
             {{- end }}
+            {{- if not (include "vcsched.isOn" (dict "value" $custom.history_launcher_users "otherwise" (not (include "vcsched.checksUsers" .)))) }}
+            - --no-launcher-users
+            {{- end }}
             {{- with $custom.history_retention_days }}
             - --retention-days={{ int . }}
             {{- end }}

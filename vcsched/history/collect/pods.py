@@ -6,6 +6,7 @@ from collections.abc import Callable
 from contextlib import suppress
 
 from vcsched.history.answers import COMPLETED, FAILED
+from vcsched.history.collect import sessions
 from vcsched.history.collect.catalogue import Catalogue
 from vcsched.history.collect.gpus import gpu_type_of, gpus_of
 from vcsched.history.collect.objects import DetailedPod, Terminated, seconds
@@ -61,6 +62,7 @@ class TrackedPod:
         self._is_measured = run is not None
         self._is_stopped = False  # it was deleted before it had ended
         self._is_driver = False
+        self._session_end: Terminated | None = None  # how it ends if it is deleted
         self._checkpoint = self._disrupted = 0.0
 
     @property
@@ -94,6 +96,8 @@ class TrackedPod:
         statuses = pod.status.container_statuses + pod.status.init_container_statuses
         missing = (each.image for each in statuses if each.state.waiting.reason in _PULL_ERRORS)
         self.missing_image = as_text(next(missing, ""))
+        if not has_ended and (not is_deleted or self._session_end is None):  # what follows a stop says nothing
+            self._session_end = sessions.end_if_stopped(pod)
         if has_ended:
             self._end_as_reported(run, pod, [end for each in statuses if (end := each.state.terminated)], now)
         elif crashes := [end for each in statuses if (end := each.last_state.terminated) and end.exit_code]:
@@ -112,6 +116,10 @@ class TrackedPod:
             if not self.is_running:
                 return
             at = run.ended = max(at, run.started)
+            if reason == DELETED and not run.cause and (end := self._session_end) is not None:
+                reason, run.exit_code = as_text(end.reason or "Error") if end.exit_code else COMPLETED, end.exit_code
+                if end.exit_code:
+                    self._note_failure(run, at, reason, end.exit_code)
             reason = run.reason = EVICTED if run.cause and reason != COMPLETED else reason
             progress.succeeded += reason == COMPLETED
             if self._is_driver:

@@ -12,7 +12,7 @@ from uuid import NAMESPACE_OID, uuid5
 from msgspec.structs import replace
 
 from vcsched.history.answers import ENDED, UNKNOWN
-from vcsched.history.collect import identity, jobs, lost_nodes
+from vcsched.history.collect import identity, jobs, lost_nodes, sessions
 from vcsched.history.collect.catalogue import Catalogue
 from vcsched.history.collect.cluster import exported
 from vcsched.history.collect.moves import Moves
@@ -142,6 +142,8 @@ class Tracker:
             return
         job = self._job(found, pod, now)
         job.limit_seconds = pod.spec.active_deadline_seconds or job.limit_seconds
+        if self._settings.launcher_users:
+            job.user = job.user or as_text(sessions.user_of(pod))
         if old is not None and old.job is not job:
             del self._members[_key(old.job)][uid]
             self._changed.add(_key(old.job))

@@ -1,0 +1,26 @@
+"""Interactive sessions, such as the servers of JupyterHub: they end by being stopped, and a hub names their user."""
+
+from __future__ import annotations
+
+from vcsched.history.collect.objects import DetailedPod, Terminated
+from vcsched.kube import keys
+from vcsched.kube.workloads.references import controller_uid
+
+_LABELS = frozenset((keys.HUB_USER, keys.NOTEBOOK_NAME, keys.DEV_WORKSPACE_NAME))
+
+
+def user_of(pod: DetailedPod) -> str:
+    """Return the user for whom a hub has created a pod, or "". Its label is escaped, so only the annotation is read."""
+    return "" if controller_uid(pod.metadata) else pod.metadata.annotations.get(keys.HUB_USER, "")
+
+
+def end_if_stopped(pod: DetailedPod) -> Terminated | None:
+    """Return how a session ends if its pod is deleted now: as its server has crashed, or else with exit code 0. None
+    for any other pod, and for a session that has not begun."""
+    if _LABELS.isdisjoint(pod.metadata.labels) or pod.status.phase != "Running":
+        return None
+    for status in pod.status.container_statuses:
+        if status.name == pod.spec.containers[0].name:
+            last = status.last_state.terminated if status.state.waiting.reason else None
+            return status.state.terminated or last or Terminated()
+    return Terminated()

@@ -82,6 +82,7 @@ operators-test: $(READY) ## Run real operators on that API server, built once wi
 	$(BIN)/python -m tests.controlplane.build
 	$(BIN)/python -m tests.operators.build
 	$(BIN)/python -m tests.operators.spark
+	$(BIN)/python -m tests.operators.launchers.clients
 	$(if $(CAPTURE),$(BIN)/python -m tests.operators.capture,$(BIN)/pytest tests/operators -m operators --timeout 600 -n 4 --dist loadgroup) $(ARGS)
 
 cluster-test: $(READY) ## Install the image on real nodes and run pods; CLUSTER=kubeconfig for yours (tests/cluster)

@@ -57,6 +57,7 @@ nav:
       - Spark: docs/tasks/spark.md
       - MPI: docs/tasks/mpi.md
       - Argo: docs/tasks/argo.md
+      - TorchX, JupyterHub, Airflow, Flyte: docs/tasks/launchers.md
       - Model serving: docs/tasks/serving.md
       - Examples: examples/README.md
   - Extend:

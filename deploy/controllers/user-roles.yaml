@@ -6,6 +6,7 @@ metadata:
   labels: { rbac.authorization.k8s.io/aggregate-to-view: "true" }
 rules:
   - { apiGroups: [batch.volcano.sh], resources: [jobs], verbs: [get, list, watch] }
+  - { apiGroups: [batch.volcano.sh], resources: [jobs/status], verbs: [get] }
   - { apiGroups: [scheduling.volcano.sh], resources: [podgroups], verbs: [get, list, watch] }
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -341,6 +341,30 @@ def test_without_the_admission_policies_a_grant_allows_no_commands():
     assert "commands" not in {resource for _, resource, *_ in rights(objects["ClusterRole/vcsched-user"])}
 
 
+@pytest.mark.parametrize("has_policies", [True, False])
+def test_a_grant_writes_the_status_of_a_vcjob_only_under_its_policy(has_policies):
+    grants = [{"namespace": "vision", "subjects": [{"kind": "Group", "name": "team"}]}]
+    objects = chart(user_access={"grants": grants}, custom={"admission_enable": has_policies})
+
+    def verbs(role):
+        return {verb for _, resource, verb, _ in rights(objects[f"ClusterRole/{role}"]) if resource == "jobs/status"}
+
+    assert verbs("vcsched-user") == ({"get", "update", "abort"} if has_policies else {"get"})
+    assert ("ValidatingAdmissionPolicyBinding/vcsched-abort" in objects) == has_policies
+    assert (verbs("vcsched-jobs-view"), verbs("vcsched-jobs-edit")) == ({"get"}, set())
+
+
+@pytest.mark.parametrize(
+    ("tenants", "value", "is_read"), [("namespaces", None, True), ("users", None, False), ("users", True, True)]
+)
+def test_the_history_takes_no_unchecked_user_where_names_are_checked(tenants, value, is_read):
+    plugin = {"name": "fairshare", "arguments": {"fairshare.tenants": tenants}}
+    conf = yaml.safe_dump({"actions": "allocate", "tiers": [{"plugins": [plugin]}]})
+    objects = chart(custom={"scheduler_config_override": conf, "history_launcher_users": value})
+
+    assert ("--no-launcher-users" not in container(objects["Deployment/vcsched-history"])["args"]) == is_read
+
+
 @pytest.mark.parametrize(
     ("switches", "is_checked"),
     [

@@ -21,10 +21,10 @@ _namespaces = itertools.count(1)
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Keep the tests of this folder on one worker. Those of Karpenter have clusters of their own, and mostly wait."""
+    """Keep the tests that share a cluster on one worker. Those of Karpenter have clusters of their own."""
     for item in items:
-        if item.path.parent.name == "operators":
-            item.add_marker(pytest.mark.xdist_group("operators"))
+        if item.path.parent.name in ("operators", "launchers"):
+            item.add_marker(pytest.mark.xdist_group(item.path.parent.name))
 
 
 @pytest.fixture(scope="session")

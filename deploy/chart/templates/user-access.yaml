@@ -58,9 +58,13 @@ rules:
   # submit, cancel, suspend and resume. Rights for the kinds of operators come with those.
   - { apiGroups: [batch, batch.volcano.sh], resources: [jobs], verbs: [get, list, watch, create, patch, delete] }
   - { apiGroups: [""], resources: [services], verbs: [create] }
+  # Launchers such as TorchX read a job through its status.
+  - { apiGroups: [batch, batch.volcano.sh], resources: [jobs/status], verbs: [get] }
   {{- if include "vcsched.isOn" (dict "value" .Values.custom.admission_enable "otherwise" .Values.custom.controller_enable) }}
   # suspend and resume of a vcjob. Without the admission policy for Commands, this right would close any queue.
   - { apiGroups: [bus.volcano.sh], resources: [commands], verbs: [create] }
+  # TorchX cancels a vcjob by writing its phase. The verb `abort` subjects the user to the policy of abort.yaml.
+  - { apiGroups: [batch.volcano.sh], resources: [jobs/status], verbs: [update, abort] }
   {{- end }}
   - { apiGroups: [""], resources: [pods, pods/log, events], verbs: [get, list, watch] }
   # submit checks that the claims of --volume exist.

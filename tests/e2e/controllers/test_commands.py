@@ -13,6 +13,7 @@ from tests.e2e.api import Api
 from tests.e2e.controllers.process import wait
 from vcsched.cli.main import main
 from vcsched.controllers import kinds
+from vcsched.kube.workloads.status import vcjob
 
 pytestmark = pytest.mark.controlplane
 
@@ -22,15 +23,21 @@ def command(action, resource, name):
     return obj(kinds.COMMAND, "c") | {"action": action, "target": target}
 
 
-def test_a_command_acts_only_on_what_its_author_may_change(user, plane, tmp_path):
+def grant(user, plane, folder):
+    """Return the kubeconfig of ann, who has the chart's grant in the user's namespace."""
     home = user.namespace
     subjects = [{"kind": "ServiceAccount", "name": "ann", "namespace": home}]
     objects = chart(user_access={"grants": [{"namespace": home, "subjects": subjects}]})
     granted = [objects[f"{kind}/vcsched-user"] for kind in ("ClusterRole", "RoleBinding")]
-    (tmp_path / "grant.yaml").write_text(yaml.safe_dump_all(granted))
+    granted += [each for name, each in objects.items() if name.endswith("/vcsched-abort")]
+    (folder / "grant.yaml").write_text(yaml.safe_dump_all(granted))
     kubectl(plane.admin, "create", "serviceaccount", "ann", "-n", home)
-    kubectl(plane.admin, "apply", "-f", str(tmp_path / "grant.yaml"))
-    kubeconfig = plane.service_account_kubeconfig(home, "ann")
+    kubectl(plane.admin, "apply", "-f", str(folder / "grant.yaml"))
+    return plane.service_account_kubeconfig(home, "ann")
+
+
+def test_a_command_acts_only_on_what_its_author_may_change(user, plane, tmp_path):
+    home, kubeconfig = user.namespace, grant(user, plane, tmp_path)
     user.start(job())
 
     def allow(name, *rule):
@@ -57,3 +64,30 @@ def test_a_command_acts_only_on_what_its_author_may_change(user, plane, tmp_path
         allow("one-queue", "--verb=update", "--resource=queues.scheduling.volcano.sh", "--resource-name=mine")
         wait(lambda: refusal(command("CloseQueue", kinds.QUEUE, "mine"), "default"), "")
         assert "that queue" in refusal(command("OpenQueue", kinds.QUEUE, "default"), "default")
+
+
+def test_a_grant_lets_a_user_abort_a_vcjob_through_its_status_and_change_nothing_else(user, plane, tmp_path):
+    def write(api, method="PUT", query=None, **changes):
+        old = user.get(kinds.JOB, "j")
+        new = old | {"status": old["status"] | changes}
+        request = api.request(method, kinds.JOB.path(user.namespace, "j")[1:] + "/status", new, query=query or {})
+        return user.failure(lambda: api.call(request))
+
+    user.start(job())
+    aborted, dry = user.until("Running")["state"] | {"phase": "Aborted"}, {"dryRun": "All"}
+    completed = aborted | {"phase": "Completed"}
+
+    with closing(Api(grant(user, plane, tmp_path))) as ann, closing(Api(plane.admin)) as admin:
+        wait(lambda: "vcsched-abort" in write(ann, query=dry, state=completed))
+        assert "vcsched-abort" in write(ann, state=aborted, retryCount=7)
+        assert "vcsched-abort" in write(ann, state=aborted, running=0)
+        assert "vcsched-abort" in write(ann, state=aborted | {"lastTransitionTime": "2020-01-01T00:00:00Z"})
+        assert "cannot patch" in write(ann, "PATCH", state=aborted)
+        assert write(admin, query=dry, state=completed) == ""
+
+        wait(lambda: [write(ann, state=aborted)], [""])
+        wait(lambda: vcjob(user.get(kinds.JOB, "j")).has_ended and not user.all(kinds.POD))
+        assert vcjob(user.get(kinds.JOB, "j")).state == "Cancelled"
+
+        wait(lambda: [write(admin, state=completed)], [""])
+        wait(lambda: "vcsched-abort" in write(ann, state=aborted))

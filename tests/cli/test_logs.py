@@ -94,6 +94,12 @@ def test_logs_wait_for_the_start_and_name_the_rank_of_each_line(run):
     assert "its ranks are 0 to 1" in run("logs job/t --rank 2", ("", RUNS, RUNS)).stderr
 
 
+def test_a_condition_for_the_scheduler_s_own_use_is_not_given_as_the_reason(run):
+    noted = WAITS | {"conditions": [{"type": keys.CHARGED_TO, "message": "research"}, *WAITS["conditions"]]}
+
+    assert run("logs job/t", ("", noted, noted), ("", RUNS, RUNS)).stderr == "job/t waits: no GPU is free\n"
+
+
 @pytest.mark.slow
 def test_a_stream_that_is_closed_early_is_resumed_and_no_line_comes_twice(run):
     def log(_, query):

@@ -1,6 +1,7 @@
 """`vcsched wait` against scripted answers of the API server and the history. tests/e2e/test_client.py has real ones."""
 
 import json
+from types import SimpleNamespace
 from urllib.parse import parse_qsl, urlsplit
 
 import pytest
@@ -105,6 +106,18 @@ def test_an_array_has_started_with_its_first_task(wait):
 def test_the_timeout_has_its_own_status(wait):
     assert wait("t --timeout 50ms", ("", RUNS, RUNS)) == (124, "Running")
     assert wait("t --timeout 0", ("Complete", ended(0))) == (0, "Completed")
+
+
+def test_a_restart_of_the_api_server_is_outlasted_but_a_missing_right_is_not(wait, serve):  # noqa: F811
+    def server(*refusals):
+        script, left = Script([("", RUNS), ("Complete", ended(0))], None), list(refusals)
+        url = serve(lambda request: left.pop(0) if left and request.path.endswith("/t") else script(request))
+        return SimpleNamespace(url=url)
+
+    forbidden = 403, json.dumps({"message": 'User "ada" cannot get resource "jobs"'}).encode()
+
+    assert wait("t", server=server((503, b"{}"), forbidden)) == (0, "Completed")
+    assert wait("t", server=server(forbidden)) == (1,)
 
 
 def test_the_job_that_update_has_made_is_waited_for(wait):

@@ -40,6 +40,7 @@ OUTAGE_S = 120.0
 LOG_FILE = "VCSCHED_LOG_FILE"
 """The variable in which `submit` notes where the pods keep their output."""
 _ENDS = {status.COMPLETED: "completed", status.FAILED: "failed", status.CANCELLED: "was cancelled"}
+_ROLES_S = 15.0  # an API server that has restarted refuses users until it has read the roles
 _UNPREPARED = 126  # the exit code of a container that `submit` could not prepare, or whose command cannot be run
 _MOST_STATED = 100_000  # pods of one task; a vcjob may ask for any number
 _REFUSAL = re.compile(r'.*Error creating: pods "[^"]*" is forbidden')  # each attempt has another name
@@ -199,7 +200,7 @@ class Progress:
             statuses = (each for pod in self.pods for each in items(pod, "status.containerStatuses"))
             return next(filter(None, (text(each, "state.waiting.message") for each in statuses)), "")  # a back-off
         if not at(pod, "spec.nodeName"):
-            said = [each for each in items(pod, "status.conditions") if each.get("type") != keys.OWN_FAILURE]
+            said = [each for each in items(pod, "status.conditions") if each.get("type") == keys.POD_SCHEDULED]
             return next((each["message"] for each in said if each.get("message")), "")
         messages = (text(each, "state.waiting.message") for each in items(pod, "status.containerStatuses"))
         return next(filter(None, messages), "") or await self._last_warning(pod) or "its containers are starting"
@@ -248,12 +249,15 @@ class Progress:
         return [pod for pod in pods if any(each[field] in owners for each in items(pod, "metadata.ownerReferences"))]
 
     async def _get(self, path: str, **query: str) -> Any:
-        give_up = time.monotonic() + OUTAGE_S
+        give_up, has_roles_at = time.monotonic() + OUTAGE_S, 0.0
         while True:
             try:
                 return json.loads(await self.client.get(path, query))
             except ApiError as error:
-                if not error.worth_a_retry or time.monotonic() > give_up:
+                now = time.monotonic()
+                if error.worth_a_retry:
+                    has_roles_at = now + _ROLES_S
+                if now > give_up or not (error.worth_a_retry or (error.forbidden_by_role and now < has_roles_at)):
                     raise
             await asyncio.sleep(POLL_S)
 

@@ -58,21 +58,19 @@ def test_a_full_part_of_a_pool_stops_no_protected_pod_that_can_run_elsewhere():
 @pytest.mark.slow
 @PLUGINS
 @pytest.mark.parametrize("evicts", ["reclaim,", "gangreclaim,"])
-def test_protected_pods_that_happen_to_fill_a_pool_keep_their_part_once_another_queue_needs_it(plugin, evicts):
+def test_protected_pods_that_happen_to_fill_a_pool_stay_and_are_named_to_the_queue_that_needs_it(plugin, evicts):
     world = with_pool(plugin, evicts)
     for number in range(4):
         world.submit(f"a{number}", on=[f"cpu-{number % 2}"], **SMALL, **PROTECTED)
-    world.add_job("a-colleague", **IN_POOL)
-    world.add_job("b-too-large", **IN_POOL | {"cpu": 9})
-    world.submit("b-pinned", node_selector={keys.HOSTNAME: "cpu-0"}, **SMALL)
-    assert not world.events("ProtectionSuspended")
-    world.delete(world.get("Pod", "b-pinned-0"))
 
-    world.submit("b", pods=4, min_member=1, **IN_POOL)
-    world.restart()
+    world.submit("b", **IN_POOL)
+    assert (world.placed("b"), world.victims()) == (0, [])
+    assert "pods of queue a" in world.why("b")
+
+    world.add_job("a-next", **SMALL, **PROTECTED)
+    world.finish("a0-0")
     world.wait()
-
-    assert (world.placed("b"), sorted(world.victims())) == (2, ["a2-0", "a3-0"])
+    assert (world.placed("b"), world.placed("a-next")) == (1, 1)
 
 
 @PLUGINS

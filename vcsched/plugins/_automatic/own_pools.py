@@ -10,11 +10,10 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np
 
-from vcsched.columns.change_log import Cursor
 from vcsched.columns.space import CPU, MEMORY
 from vcsched.model.amounts.gpu_types import is_gpu, is_typed
 from vcsched.model.rules.node_affinity import rule_of
-from vcsched.shares.crowding import has_devices, may_have_pool
+from vcsched.shares.crowding import may_have_pool
 
 if TYPE_CHECKING:
     from collections.abc import Hashable
@@ -29,13 +28,11 @@ _CACHED: Final = 1_000
 
 class Pool(NamedTuple):
     """The total CPUs or memory of a set of nodes in service; `nodes` is a mask with a byte for each row. Pods confined
-    to exactly these nodes count against the pool. All pods on the nodes count if another queue waits for the pool
-    (`is_awaited`), because its pending jobs do not fit there."""
+    to exactly these nodes count against the pool."""
 
     nodes: bytes
     column: int
     size: float
-    is_awaited: bool = False
 
 
 class Pools:
@@ -47,29 +44,18 @@ class Pools:
         self.version: object = None
         self._known: dict[Hashable, list[Pool]] = {}
         self._of_gpus: set[bytes] = set()  # the nodes of each GPU column
-        self._cursor: Cursor[Job] = Cursor()
-        self._waiting: dict[Job, list[Task]] = {}  # one pending pod of each form
 
     def begin(self, ssn: Session) -> None:
-        """Drop outdated pools, and update the pending pods of the jobs that have changed."""
+        """Drop outdated pools."""
         self._ssn = ssn
         if self.version is not ssn.usable.pools() or len(self._known) > _CACHED:
             self.version, self._known = ssn.usable.pools(), {}
             alloc, in_service = ssn.node_table.alloc[:, : ssn.node_table.n], ssn.usable.pools().in_service
             self._of_gpus = {((alloc[column] > 0) & in_service).tobytes() for column in gpu_columns(ssn)}
-        if (changed := self._cursor.take(ssn.cluster_state.job_log)) is None:
-            changed = [*self._waiting, *ssn.cluster_state.pending_jobs().values()]
-        for job in changed:
-            self._waiting.pop(job, None)
-            if job.pending and not has_devices(ssn, job):
-                self._waiting[job] = list({task.form: task for task in job.pending.values()}.values())
 
     def of(self, job: Job, task: Task) -> list[Pool]:
-        """Return the pools of the nodes that a pod can use, except pools of GPU nodes, which `beside_gpus` divides."""
-        return [pool for pool in self._usable_by(job, task) if pool.nodes not in self._of_gpus]
-
-    def _usable_by(self, job: Job, task: Task) -> list[Pool]:
-        """Return the pools of the nodes that a pod can use; none if it names its nodes."""
+        """Return the pools of the nodes that a pod can use; none if it names its nodes. Pools of GPU nodes are left
+        out, because `beside_gpus` divides them."""
         usable = self._ssn.usable
         key = task.form, usable.groups_of(job)
         if key not in self._known:
@@ -77,21 +63,7 @@ class Pools:
             sizes: list[float] = (self._ssn.node_table.alloc[: MEMORY + 1, : len(nodes)] @ nodes).tolist()
             found = [Pool(nodes.tobytes(), column, size) for column, size in enumerate(sizes) if size]
             self._known[key] = found if may_have_pool(task) or not rule_of(task.form).restricts else []
-        return self._known[key]
-
-    def awaited(self) -> dict[Pool, set[str]]:
-        """Return the pools that are too full for some pending job, with the queues of those jobs."""
-        usable, table = self._ssn.usable, self._ssn.node_table
-        found: dict[Pool, set[str]] = {}
-        free: dict[Hashable, float] = {}
-        for job, tasks in self._waiting.items():
-            for task in tasks:
-                if (key := (task.form, usable.groups_of(job))) not in free:
-                    free[key] = float(usable.pools().slots(key[0], key[1], table.future[:, : table.n]).sum())
-                if free[key] < len(job.pending) and job.queue is not None and not usable.is_unmet(job.queue, task):
-                    for pool in self._usable_by(job, task):
-                        found.setdefault(pool, set()).add(job.queue_name)
-        return {pool._replace(is_awaited=True): queues for pool, queues in found.items()}
+        return [pool for pool in self._known[key] if pool.nodes not in self._of_gpus]
 
 
 def gpu_columns(ssn: Session) -> list[int]:

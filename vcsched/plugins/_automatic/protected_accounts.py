@@ -57,7 +57,6 @@ class Account:
         self.share = Share({}, [])
         self.basis: object = None  # the share and the pools; None while it is outdated
         self.pools: dict[Task, list[Pool]] = {}  # of the pods of jobs without devices
-        self.awaited: list[Pool] = []
         self.held: Amounts = {}
         self.on_node: Counter[int] = Counter()  # the number of `tasks` by row
         self.has_pending = False
@@ -77,11 +76,9 @@ class Account:
         wanted: Amounts = {}
         wanted.update(total_of([task.request for task in tasks]).items())
         for task in tasks:
-            if task in self.pools:
-                awaited = [pool for pool in self.awaited if task.node is not None and pool.nodes[task.node.row]]
-                for pool in self.pools[task] + awaited:
-                    if amount := task.request.items[pool.column][1]:
-                        wanted[pool] = wanted.get(pool, 0.0) + amount
+            for pool in self.pools.get(task, ()):
+                if amount := task.request.items[pool.column][1]:
+                    wanted[pool] = wanted.get(pool, 0.0) + amount
         return wanted
 
     def exceeded(self, held: Amounts, wanted: Amounts) -> Key | None:

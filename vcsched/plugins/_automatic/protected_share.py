@@ -162,11 +162,9 @@ class ProtectedShare(Plugin):
         in_pools = {units.queue for units in self._units.values() if not units.has_devices}
         if in_pools:
             self._pools.begin(ssn)
-        awaited = self._pools.awaited() if in_pools else {}
         for queue, account in accounts.items():
             account.share = self._shares[queue]
-            account.awaited = [pool for pool, names in awaited.items() if names != {queue.name}]
-            pools = (self._pools.version, self._version, account.awaited) if queue in in_pools else None
+            pools = (self._pools.version, self._version) if queue in in_pools else None
             if account.basis != (now := (account.share, pools, ssn.cluster_state.epoch)):
                 account.basis = now
                 self._settle(ssn, account)

@@ -36,7 +36,6 @@ custom:
   logging_format: ~ # of all components: text (the default) or json
 
   scheduler_name: ~ # a name or a list of names; default: volcano
-  scheduler_namespaces: [] # their pods get that name if they have none; needs Kubernetes 1.36 (docs/tasks/launchers.md)
   scheduler_config_override: ~ # scheduler.conf, as text or a map; default: deploy/volcano-scheduler.conf
   # For teams that share a cluster: a queue below its share evicts jobs that have borrowed it, whole gangs included.
   # It changes the default configuration, so it cannot be combined with scheduler_config_override.

@@ -379,15 +379,6 @@ def test_admission_checks_allowed_namespaces_only_if_the_scheduler_does(switches
     assert ("ValidatingAdmissionPolicyBinding/vcsched-allowed-namespaces" in objects) == is_checked
 
 
-@pytest.mark.parametrize(
-    ("version", "namespace", "complaint"),
-    [("1.35.0", "vision", "1.36"), ("1.36.0", "kube-system", "kube-system"), ("1.36.0", "volcano-system", "remove")],
-)
-def test_a_namespace_that_cannot_be_given_to_vcsched_is_refused(version, namespace, complaint):
-    with pytest.raises(RenderError, match=complaint):
-        chart(f"--kube-version={version}", custom={"scheduler_namespaces": [namespace]})
-
-
 def test_derived_gangs_can_be_turned_off():
     args = container(chart(custom={"scheduler_gangs_from": []})[SCHEDULER])["args"]
 

@@ -150,7 +150,6 @@ class Scheduler:
         self.cache.groups.history.is_kept = not configuration.compatibility.forgets_succeeded
         self.cache.binder.volume_binds.are_checked = not configuration.compatibility.held_binds_stand
         self.cache.queue_access.configure(not configuration.compatibility.ignores_allowed_namespaces)
-        self.cache.groups.pod_queues.configure(not configuration.compatibility.ignores_queue_of_pods)
         self.cache.placeholders.configure(max([plugin.stage_hold_s for _, plugin in plugins], default=0.0))
         self.cache.cluster_state.health.configure(health_policy(configuration))
         self.cache.autoscaler.is_allowed = configuration.compatibility.profile != "reference"

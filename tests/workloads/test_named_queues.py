@@ -4,12 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from tests.plugins.configuring import conf
 from tests.workloads.conftest import WorkloadWorld
 from tests.workloads.operators import QUEUE, everything, indexed, made, pod, template
 from tests.workloads.test_owners import EVICTING
-from vcsched.conf.reader import parse
 from vcsched.daemon.questions.names import owned_by
+from vcsched.daemon.questions.podgroup import podgroup
 from vcsched.kube import keys
 from vcsched.model.job_names import kind_and_name
 from vcsched.model.waiting import codes
@@ -29,6 +28,10 @@ def pod_group(name: str, queue: str) -> Obj:
 
 def code(world: WorkloadWorld, name: str) -> str:
     return world.scheduler.diagnoser.diagnose(world.gang_of(name)).code
+
+
+def warnings(world: WorkloadWorld) -> list[str]:
+    return podgroup(world.cache, world.scheduler, {"key": "default/group"}).warnings
 
 
 def started(world: WorkloadWorld) -> dict[str, str]:
@@ -95,25 +98,16 @@ def test_a_later_step_preempts_with_its_own_priority(api_version, kind):
 
 @pytest.mark.usefixtures("queues")
 @pytest.mark.parametrize("is_group_first", [True, False])
-def test_a_pod_waits_while_its_podgroup_is_in_another_queue(world, is_group_first):
+def test_a_podgroup_decides_for_its_pods_and_explain_warns_of_another_queue(world, is_group_first):
     group, stray = pod_group("group", "prepare"), naming("stray", "train", group="group")
     world.create(*[group, stray][:: 1 if is_group_first else -1])
-    world.create(naming("plain", "", group="group"))
-    assert (started(world), code(world, "stray")) == ({"plain": "prepare"}, codes.INVALID)
+    assert started(world) == {"stray": "prepare"}
+    assert [QUEUE in each for each in warnings(world)] == [True]
 
     group["spec"]["queue"] = "train"
     world.create(group)
-    assert started(world) == {"stray": "train", "plain": "train"}
-
-
-@pytest.mark.usefixtures("queues")
-def test_a_switch_lets_the_podgroup_decide(world):
-    world.create(pod_group("group", "prepare"), naming("stray", "train", group="group"))
-
-    world.scheduler.configure(parse(conf(["gang"], ["proportion"], compatibility={"ignoresQueueOfPods": True})))
-    world.create()
-
-    assert started(world) == {"stray": "prepare"}
+    assert started(world) == {"stray": "train"}
+    assert warnings(world) == []
 
 
 @pytest.mark.usefixtures("queues")

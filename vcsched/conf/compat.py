@@ -137,13 +137,6 @@ class Compatibility:
         "A queue with `allowedNamespaces`, and every queue below it, starts only pods of these namespaces. The list "
         "of `root` is not inherited. With `true`, the list only says which namespaces may attach NamespaceQueues.",
     )
-    ignores_queue_of_pods: bool = _switch(
-        "ignoresQueueOfPods",
-        False,
-        True,
-        "A pod that names a queue other than that of its PodGroup or job waits with that reason. With `true`, it "
-        "starts in the job's queue.",
-    )
     reserve_all_replicas: bool = _switch(
         "reserveAllReplicas",
         False,

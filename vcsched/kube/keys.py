@@ -22,8 +22,8 @@ GROUP_NAME = "scheduling.k8s.io/group-name"
 GROUP_MIN_MEMBER = "scheduling.volcano.sh/group-min-member"
 """Pod or owner annotation: The minimum of a gang that has no PodGroup."""
 QUEUE_NAME = "scheduling.volcano.sh/queue-name"
-"""Pod, owner or namespace annotation: The queue of pods that have no PodGroup. A pod that has it starts in no
-other queue. On a namespace, also the queue of vcjobs that name none."""
+"""Pod, owner or namespace annotation: The queue of pods that have no PodGroup. On a namespace, also that of
+vcjobs that name none."""
 QUEUE_ALLOCATION_GATE = "scheduling.volcano.sh/queue-allocation-gate"
 """Pod annotation: `"true"` lets the scheduler remove the scheduling gate of this name when the queue can hold the
 pod."""

@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
 from vcsched.cache.health.lost_devices import device_warnings
+from vcsched.cache.queues.pod_queues import overruled_queue
 from vcsched.daemon.questions.autoscaling import scaling_warnings
 from vcsched.daemon.questions.domains import domain_of
 from vcsched.daemon.questions.podless import needed_pods, podless_job
@@ -67,6 +68,7 @@ def podgroup(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any
         warnings=pause_warnings(cache)
         + device_warnings(cache.cluster_state, job)
         + _mixed_types(cache, job)
+        + overruled_queue(job)
         + ([job.derived.note] if job.derived is not None and job.derived.note else [])
         + scaling_warnings(cache, scheduler, job),
         domain=domain_of(scheduler, job),

@@ -80,13 +80,6 @@ class CapabilityLine:
         otherwise keep jobs blocked if the next session has no autoscaler."""
         self._is_open = False
 
-    def holds_back(self, job: Job) -> bool:
-        """Return whether the capability that is held for other jobs leaves too little for a job's needed pods."""
-        if (state := job.scale_up) is None or state.task is None:
-            return False
-        priority, over = self._min_priority(state.task), self._ssn.limits.over(job)
-        return any(amount > self._left(over, priority, column) for column, amount in state.amounts)
-
     def _call_next(self) -> None:
         """Let the jobs in line ask for nodes, in job order, as far as the unused capabilities cover their pods."""
         ssn, waiting = self._ssn, orders.job_queue(self._ssn)

@@ -85,8 +85,6 @@ class ScaleUps:
             return state.may_evict
         if state is not None and state.is_denied:
             return not any(other.queue is job.queue for other in self.awaiting)
-        if state is not None and state.is_capped and self.line.holds_back(job):
-            return True
         return bool(self._ssn.diagnoser.over_capabilities(job))
 
     def refuses_mixture(self, gang: Job, state: ScaleUp) -> bool:

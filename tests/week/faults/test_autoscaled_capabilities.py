@@ -214,9 +214,9 @@ def test_a_hold_costs_no_second_victim(cluster_with):
 
 
 @PREEMPT
-def test_a_held_job_preempts(cluster_with):
+def test_a_held_job_preempts_once_the_boot_has_ended(cluster_with):
     cluster, _, urgent = beside_a_boot(cluster_with, 1, 4)
-    assert cluster.starts(urgent, PURCHASE_S), cluster.why(urgent)
+    assert cluster.starts(urgent, 800 + MINUTE), cluster.why(urgent)
 
 
 def test_a_job_whose_capability_is_filled_by_booting_nodes_evicts_no_other_team(cluster_with):

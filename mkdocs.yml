@@ -49,6 +49,7 @@ nav:
   - Run jobs:
       - Submit with kubectl: docs/tasks/kubectl.md
       - Run a script: docs/tasks/scripts.md
+      - Run a Slurm script: docs/tasks/slurm.md
       - Shell scripts and Python: docs/tasks/python.md
       - Troubleshoot a pending job: docs/tasks/troubleshoot.md
       - When nodes fail: docs/tasks/node-failures.md

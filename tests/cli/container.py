@@ -5,6 +5,7 @@ import re
 import shlex
 import subprocess
 import tempfile
+import time
 import uuid
 from pathlib import Path
 
@@ -29,7 +30,8 @@ class Submitted:
             (self.container,) = self.pod["containers"]
             self.uid = str(uuid.uuid4())
 
-    def start(self, index=0, shell="sh", in_last_pod=False, pod="pod"):
+    def start(self, index=0, shell="sh", in_last_pod=False, pod="pod", age_s=0):
+        """Start the container of a pod that its node has accepted `age_s` seconds ago."""
         assert self.done.exit_code == 0, self.done.output
         is_mounted = files.FOLDER in [each["mountPath"] for each in self.container["volumeMounts"]]
         if not in_last_pod:
@@ -38,15 +40,20 @@ class Submitted:
         if launcher.HOME in [each["mountPath"] for each in self.container["volumeMounts"]]:
             Path(launcher.HOME.replace(files.FOLDER, folder)).mkdir(parents=True, exist_ok=True)
 
+        if age_s:
+            os.utime(folder, (time.time() - age_s,) * 2)
+
         def local(text):
             text = text.replace("/etc/passwd", str(Path.cwd().parent / "image/passwd"))
             return re.sub(rf"(?<![\w.]){files.FOLDER}\b", folder, text.replace("$$", "$"))
 
         env = {"PATH": os.environ["PATH"], "JOB_COMPLETION_INDEX": str(index)}
+        annotations = self.job["spec"]["template"]["metadata"]["annotations"]
         fields = {
             "metadata.name": pod,
             f"metadata.labels['{keys.BATCH_CONTROLLER_UID}']": self.uid,
             f"metadata.annotations['{keys.COMPLETION_INDEX}']": str(index),
+            f"metadata.annotations['{keys.RUNNING_ESTIMATE}']": annotations.get(keys.RUNNING_ESTIMATE, ""),
         }
         for each in self.container["env"]:
             field = at(each, "valueFrom.fieldRef.fieldPath")

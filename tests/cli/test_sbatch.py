@@ -1,5 +1,8 @@
 """A script with `#SBATCH` lines gives the job that the equivalent options give."""
 
+import re
+import shutil
+
 import pytest
 
 from tests.cli.container import Submitted, _at_home, write  # noqa: F401
@@ -42,12 +45,21 @@ def submitted(directives, options="", body="true"):
         ("-D /data/run", "--volume d:/data:ro", "--volume d:/data:ro --workdir /data/run"),
         ("--chdir=/data", "--volume d:/data --workdir /a", "--volume d:/data --workdir /a"),
         ("--gres=gpu:a100:1", "", "--gpus 1 --gpu-type a100"),
+        ("--gpus=8 --gpus-per-task=1", "", "--gpus 8 --cpu 8"),
+        ("--gpus=16 --gpus-per-node=a10:8", "", "--pods 2 --gpus 8 --gpu-type NVIDIA-A10"),
+        ("-n 16 --gpus-per-task=1 --gpus-per-node=8", "", "--pods 2 --gpus 8 --cpu 8"),
+        ("-N 2 --gpus=16 --gpus-per-node=4", "", "--pods 2 --gpus 8"),
+        ("--gpus=16 --gpus-per-task=1", "--pods 2", "--pods 2 --gpus 8 --cpu 8"),
+        ("--gres=gpu:a:1,gpu:b:1", "--gpus 2", "--gpus 2"),
+        ("-t 5; --signal=B:SIGUSR1@90", "", "--time 5m --signal 10@90"),
     ],
 )
 def test_directives_set_what_the_options_leave_open(directives, options, same):
     jobs = submitted(directives, f"--name t {options}"), Submitted(f"--name t --retries 0 {same} -", "true")
     for job in jobs:
-        job.container.update(command=[], env=[each for each in job.container["env"] if "SLURM" not in each["name"]])
+        variables = [each for each in job.container["env"] if not re.search("SLURM|MPI|PRTE|HYDRA", each["name"])]
+        job.container.update(command=[], env=variables)
+    assert bool(jobs[0].pod.pop("dnsConfig", None)) == ("--pods 2" in same)
 
     assert jobs[0].job == jobs[1].job
 
@@ -86,7 +98,7 @@ def test_a_session_in_a_task_has_the_numbers_of_its_script(tasks):
 
 
 def test_whatever_has_no_effect_gets_a_warning_with_its_line():
-    body = "module load x # srun a\nA=1 srun a $SLURM_PROCID\n#SBATCH -c 2"
+    body = "module load x # srun a\nA=1 sbatch a $SLURM_CLUSTER_NAME\n#SBATCH -c 2"
     said = submitted("--exclusive -q high; --hint nomultithread; -o %j.out; --gres=tmp:1", body=body).done.stderr
 
     for each in (
@@ -96,9 +108,9 @@ def test_whatever_has_no_effect_gets_a_warning_with_its_line():
         "t.sh:5: #SBATCH -o is ignored, since it is on no writable --volume",
         "t.sh:6: #SBATCH --gres: tmp:1 is ignored",
         "t.sh:7: a pod has no `module`",
-        "t.sh:8: a pod has no `srun`",
+        "t.sh:8: a pod has no `sbatch`",
         "t.sh:9: #SBATCH is ignored",
-        "not set: SLURM_PROCID;",
+        "not set: SLURM_CLUSTER_NAME;",
     ):
         assert each in said
 
@@ -115,6 +127,7 @@ def test_whatever_has_no_effect_gets_a_warning_with_its_line():
         ("--mem=XXgb", "is no size"),
         ("--time", "has no value"),
         ("-c $N", "no number"),
+        ("--signal=USR3@9", "is no signal"),
         ("-N 2 -G 3", "cannot be divided"),
         ("--gpus=h100:1", "did you mean NVIDIA-H100-NVL or NVIDIA-H100-PCIe?"),
         ("-J 'a", "a quote is not closed"),
@@ -135,14 +148,12 @@ def test_the_advice_for_an_array_of_several_nodes_can_be_followed():
 @pytest.mark.parametrize(
     ("directives", "body", "said"),
     [
-        ("-N 2 -n 16", "mpirun -np 16 ./a", "`mpirun` would start all its ranks in each of 2 pods"),
+        ("-N 2 -n 16", "mpirun -np 16 ./a", "`mpirun` cannot reach the other pods"),
         ("-N 2", "time $MPI/bin/mpiexec ./a", "or use an MPIJob"),
         ("-n 8", "mpirun ./a -n 100", "write `mpirun -np 8`"),
-        ("-n 8", "srun -c 2 --mpi=pmix -n 4 ./a", "MPI ranks; write `mpirun -np 4`\n"),
-        ("-n 8", "srun -n1 \\\n date\nsrun ./a", "t.sh:6: a pod has no `srun` to start 8 tasks; for MPI, write"),
-        ("-N 4 --ntasks-per-node=2", "srun ./a", "`mpirun -np 8` with `#SBATCH --nodes=1 --ntasks=8`"),
-        ("-N 2", "srun torchrun a.py", "so remove it"),
-        ("-c 8", "srun ./a", "so remove it"),
+        ("-n 8", "srun -c 2 --mpi=pmix -n 4 ./a", "MPI ranks; write `mpirun -np 4` ("),
+        ("-n 8", "srun -n1 \\\n date\nsrun --mpi pmi2 ./a", "t.sh:6: `srun --mpi=pmi2` cannot start MPI ranks; write"),
+        ("-N 4 --ntasks-per-node=2", "srun --mpi=pmix ./a", "`mpirun -np 8` with `#SBATCH --nodes=1 --ntasks=8`"),
     ],
 )
 def test_the_advice_for_a_launcher_keeps_the_number_of_ranks(directives, body, said):
@@ -154,6 +165,17 @@ def test_the_advice_for_mpi_on_one_node_can_be_followed():
 
     assert (job.done.stderr, job.job["spec"]["completions"]) == ("", 1)
     assert job.container["resources"]["requests"]["cpu"] == "8"
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(not shutil.which("mpirun"), reason="needs mpirun")
+@pytest.mark.parametrize(("nodes", "code", "ranks"), [(1, 0, 3), (2, 1, 0)])
+def test_a_real_mpirun_starts_its_ranks_on_one_node_and_fails_the_job_on_several(tmp_path, nodes, code, ranks):
+    on_loopback = f"-e OMPI_MCA_oob_tcp_if_include=lo -e HOME={tmp_path} -e TMPDIR={tmp_path} --grace-period 1"
+
+    log, status = submitted(f"--nodes={nodes} --ntasks=3", on_loopback, "mpirun -np 3 echo a rank; true").run()
+
+    assert (status, log.count("a rank\n")) == (code, ranks), log
 
 
 @pytest.mark.parametrize("line", ["bash t.sh", "/bin/sh -eu ./t.sh", "--workdir / bash /vcsched/t.sh"])

@@ -107,6 +107,47 @@ def test_each_task_of_an_array_has_its_number(array, numbers):
     assert [job.run(index)[0] for index in range(job.job["spec"]["completions"])] == [f"{n}\n{n}\n" for n in numbers]
 
 
+@pytest.mark.parametrize(
+    "numbers", [range(1, 3000, 2), sorted(random.Random(1).sample(range(100_000), 1500)), [9, 0, 1, 2, 4, 6, 8, 3]]
+)
+def test_the_tasks_of_a_long_list_start_and_their_pods_stay_small(numbers):
+    write("t.sh", f"#!/bin/sh\n#SBATCH --array={','.join(map(str, numbers))}\necho $SLURM_ARRAY_TASK_ID\n" + "#" * 5000)
+    job, indexes = Submitted("t.sh"), (0, 3, 5, len(numbers) - 1)
+
+    assert [job.run(index) for index in indexes] == [(f"{numbers[index]}\n", 0) for index in indexes]
+    assert (job.job["spec"]["completions"], len(str(job.pod)) < 50_000) == (len(numbers), True)
+
+
+def test_a_list_that_no_pod_could_start_with_is_refused():
+    listed = ",".join(map(str, random.Random(1).sample(range(10**6), 20_000)))
+
+    assert "20,000 tasks" in Submitted(f"--array {listed} true").refusal
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "options", "is_missing"),
+    [
+        ("t.sh", 'train --token "$HF_TOKEN"', "", True),
+        ("t.sh", "export HF_TOKEN=${HF_TOKEN:-none}", "", True),
+        ("t.sh", "srun bash -c 'echo $HF_TOKEN'", "--secret keys", True),
+        ("t.py", "import os; print(os.environ['HF_TOKEN'])", "", True),
+        ("t.sh", "echo $HF_TOKEN", "-e HF_TOKEN=a", False),
+        ("t.sh", "HF_TOKEN=a; echo $HF_TOKEN", "", False),
+        ("t.sh", "for HF_TOKEN in a b; do echo $HF_TOKEN; done", "", False),
+        ("t.sh", "echo $HOME $PATH $MASTER_ADDR $NOT_SET_HERE # $HF_TOKEN", "", False),
+        ("t.py", "import os; os.environ['HF_TOKEN'] = 'a'; print(os.getenv('HF_TOKEN'))", "", False),
+    ],
+)
+def test_a_variable_that_stays_at_home_gets_a_warning_without_its_value(monkeypatch, name, text, options, is_missing):
+    monkeypatch.setenv("HF_TOKEN", "hf_secret")
+    monkeypatch.setenv("MASTER_ADDR", "hf_secret")
+    write(name, text)
+    done = Submitted(f"{options} {name}").done
+
+    assert (done.exit_code, "hf_secret" in done.stdout + done.stderr) == (0, False)
+    assert ("HF_TOKEN" in done.stderr, done.stderr.count("Warning")) == (is_missing, is_missing)
+
+
 @pytest.mark.parametrize("array", ["0", "3-1", "1,1", "1-9:0", "1-999999999", "1000000", "1-", "1-3%0"])
 def test_an_array_without_distinct_tasks_is_refused(array):
     assert "different tasks" in Submitted(f"--array {array} true").refusal

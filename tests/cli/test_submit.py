@@ -329,7 +329,7 @@ def test_a_running_job_is_listed_in_full_completed_and_entered(stage, tmp_path, 
         pod, program, flag = words[words.index("--") - 1], *words[-2:]
         assert (pod[:7], program, flag) == ("sweep-1", "ls", "-n")
     enters = 'until [ "$1" = -- ]; do shift; done; shift; export JOB_COMPLETION_INDEX=1 SLURM_ARRAY_TASK_ID=1'
-    (tmp_path / "kubectl").write_text(f'#!/bin/sh\n{enters} PATH=/bin; exec "$@"')
+    (tmp_path / "kubectl").write_text(f'#!/bin/sh\n{enters} VCSCHED_ARRAY=5,9 PATH=/bin; exec "$@"')
     assert stage.run("shell -n team sweep --rank 9 sh -c", "exit $SLURM_ARRAY_TASK_ID").exit_code == 9
     assert "give --image for a new job" in stage.run("shell -n team --gpus 1 sweep").stderr
     assert stage.run("cancel -n team sweep").exit_code == 0

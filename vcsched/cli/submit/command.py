@@ -14,12 +14,14 @@ from vcsched.cli.client.cluster import connected
 from vcsched.cli.logs.progress import Progress, say
 from vcsched.cli.logs.streams import Logs
 from vcsched.cli.plan import job_lines
-from vcsched.cli.submit import fence, files, manifest, options, policies
+from vcsched.cli.submit import fence, files, manifest, options, policies, time_signal
 from vcsched.cli.submit.creation import create, say_start
 from vcsched.cli.submit.directives import CommandForSlurmUsers
+from vcsched.cli.submit.environment import variable_warnings
 from vcsched.cli.submit.paths import path_warnings
 from vcsched.cli.submit.sbatch import apply_directives
 from vcsched.cli.submit.script import take_script, warn_of_late_options
+from vcsched.cli.text.durations import Seconds
 from vcsched.cli.workloads import deferral
 from vcsched.cli.workloads.finding import Found
 from vcsched.kube.printable import printable
@@ -66,6 +68,19 @@ from vcsched.kube.workloads.outline import Obj
     default="",
     callback=options.seconds,
     help="Run time, such as 2h or 1-12:00:00; then its pods are stopped.",
+)
+@click.option(
+    "--signal",
+    callback=time_signal.parse,
+    metavar="[B:]SIGNAL[@SECONDS]",
+    help="Send this signal before the end of --time, by default 60 seconds. In a script for Slurm it goes to the tasks "
+    "of srun, or with B: to the script.",
+)
+@click.option(
+    "--grace-period",
+    "grace_period_s",
+    type=Seconds(1, 86400),
+    help="Time from SIGTERM to SIGKILL when a pod is stopped, such as 5m.  [default: 30s]",
 )
 @click.option(
     "--retries",
@@ -138,11 +153,14 @@ def prepare(wanted: Obj) -> list[Obj]:
     options.expand_gpu_type(wanted)
     apply_directives(wanted)
     options.complete(wanted)
-    for warning in path_warnings(wanted):
+    for warning in (*path_warnings(wanted), *time_signal.signal_warnings(wanted)):
         say(f"Warning: {warning}")
     if on_outage := fence.decide(wanted):
         say(on_outage)
-    return manifest.objects(wanted)
+    objects = manifest.objects(wanted)
+    for warning in variable_warnings(wanted["script"], objects[0]["spec"]["template"]["spec"]["containers"][0]):
+        say(f"Warning: {warning}")
+    return objects
 
 
 def _follow(found: Found) -> None:

@@ -10,6 +10,7 @@ from typing import Any, NamedTuple
 import click
 
 from vcsched.cli.client.asking import WrongUseError
+from vcsched.cli.submit import calls
 from vcsched.cli.submit.script import Script
 from vcsched.kube.printable import printable
 
@@ -18,6 +19,7 @@ READ = {
     "dependency": "--after", "gpus": "--gpus", "gpus-per-node": "--gpus", "gpus-per-task": "--gpus", "gres": "--gpus",
     "job-name": "--name", "mem": "--memory", "mem-per-cpu": "--memory", "mem-per-gpu": "--memory", "nodes": "--pods",
     "ntasks": "--cpu", "ntasks-per-node": "--cpu", "output": "--log-dir", "partition": "--queue", "time": "--time",
+    "gpu-bind": "--gpus", "ntasks-per-gpu": "--gpus", "signal": "--signal",
 }  # fmt: skip
 """The directives that are read, each with the option that does the same on the command line."""
 _ALIASES = {
@@ -35,21 +37,12 @@ _ADVICE = {
     "export": "your variables are not passed on; give -e KEY=VALUE",
     "hold": "the job may start now; `vcsched suspend` stops it",
     "open-mode": "output is always appended",
-    "signal": "the script and its programs get SIGTERM at the time limit and before an eviction; handle that",
     "wait": "give --follow",
     **dict.fromkeys(("mail-type", "mail-user"), "no mail is sent; --follow waits for the end"),
     **dict.fromkeys(("nodelist", "exclude", "reservation"), "choose nodes with --selector"),
     **dict.fromkeys(("qos", "nice", "priority"), "give --priority-class"),
     **dict.fromkeys(("requeue", "no-requeue"), "an evicted job always restarts, and a failed one with --retries"),
 }
-_PROGRAMS = {
-    "scontrol": "MASTER_ADDR and NODE_RANK are already set",
-    **dict.fromkeys(("module", "ml"), "choose an --image that has the software"),
-}
-_COMMAND_START = r"(?:^|[;&|(`=\"]|\b(?:time|exec|then|else|do)\s|=\S*\s)\s*"
-_CALL = re.compile(rf"{_COMMAND_START}(?:[\w/.${{}}-]*/)?(srun|mpirun|mpiexec|{'|'.join(_PROGRAMS)})(?=\s+[^=\s])")
-_OPTION = r"\s+-(?:[\w-]+\s+[^-./\s]\S*|\S+)"  # of a launcher, before the program and its own options
-_RANKS = re.compile(rf"(?:{_OPTION})*?\s+(?:--?np|-n|--ntasks)[= ]*([0-9]+|\"?\$\S+)")
 
 
 class Directive(NamedTuple):
@@ -120,38 +113,11 @@ def _long_name(option: str) -> str:
 def missing(script: Script, variables: Collection[str], pods: int = 1, tasks: int = 1) -> Iterator[str]:
     """Yield a warning for each program and variable of a Slurm cluster that a script uses, and that a pod lacks or
     that works differently there. `tasks` counts Slurm's tasks in all pods."""
-    first_lines, number = dict[str, int](), 1
-    for command in () if script.is_python else re.split(r"(?<!\\)\n", script.code):
-        line = command[:1000].replace("\\\n", " ")
-        for found in _CALL.finditer(line):
-            first_lines.setdefault(_warning(found[1], line[found.end() :], pods, tasks), number)
-        number += command.count("\n") + 1
-    yield from (f"{script.path}:{number}: {warning}" for warning, number in first_lines.items() if warning)
-    if unset := sorted(used(script).difference(variables)):
+    yield from calls.warnings(script, pods, tasks)
+    if unset := sorted(used(script).difference(variables, re.findall(r"(\w+)=", script.code))):
         yield f"{script.path} uses variables that are not set: {', '.join(unset)}; replace them, or give -e KEY=VALUE"
 
 
 def used(script: Script) -> set[str]:
     """Return the variables of Slurm that a script names."""
     return set(re.findall(r"\bSLURM_[A-Z_]+", script.code))
-
-
-def _warning(program: str, arguments: str, pods: int, tasks: int) -> str:
-    """Return what to do about one call of a program, or "" if it works as it is."""
-    if program in _PROGRAMS:
-        return f"a pod has no `{program}`; {_PROGRAMS[program]}"
-    stated = _RANKS.match(arguments)
-    ranks = stated[1] if stated and stated[1].isdigit() else str(tasks)
-    for_mpi = f"write `mpirun -np {ranks}`"
-    if pods > 1:
-        for_mpi += f" with `#SBATCH --nodes=1 --ntasks={ranks}`, or use an MPIJob (`vcsched examples mpi`)"
-    if program != "srun":
-        if pods > 1:
-            return f"`{program}` would start all its ranks in each of {pods} pods, as separate runs; {for_mpi}"
-        return "" if stated or tasks == 1 else f"`{program}` does not know the number of tasks; {for_mpi}"
-    torchrun = "torchrun starts one process for each GPU"
-    if re.search(r"\s--mpi[= ](?!none)", arguments):
-        return f"a pod has no `srun` to start the MPI ranks; {for_mpi}"
-    if ranks == "1" or "torchrun" in arguments:
-        return f"a pod has no `srun`; the script runs once in every pod, so remove it; {torchrun}"
-    return f"a pod has no `srun` to start {ranks} tasks; for MPI, {for_mpi}; for PyTorch, {torchrun}"

@@ -7,6 +7,7 @@ no preparation and no fence gets none, so its image needs no shell.
 from __future__ import annotations
 
 import base64
+import math
 import posixpath
 import re
 import shlex
@@ -14,6 +15,7 @@ from collections.abc import Iterator
 from importlib import resources
 
 from vcsched.cli.logs.progress import LOG_FILE, Progress
+from vcsched.cli.submit import calls, steps
 from vcsched.cli.submit.files import FOLDER
 from vcsched.cli.submit.script import Script
 from vcsched.kube import keys
@@ -27,6 +29,7 @@ RANKS = re.compile(r"\{rank(?::(0[0-9]+))?\}")
 HOME, USER = f"{FOLDER}-home", "vcsched"
 """The home and name of a user whose id `submit` sets, since the image may not know that id."""
 _ARRAY_ID = "SLURM_ARRAY_JOB_ID"
+_DEFAULT_GRACE_S = 30  # that of Kubernetes
 _LONGEST_VARIABLE = 100_000  # Linux limits a variable to 128 KiB
 _SHELL = re.compile(r"(.*/)?(ba|da|a|z|k)?sh|.*\.(ba)?sh")
 _WORK = f"{FOLDER}/.work"
@@ -50,6 +53,12 @@ PATIENCE = 5
 """The polls for which such a read may hang before the program is paused."""
 WAIT_S = 35.0
 """How long a pod waits for an earlier one that has not recorded its end. By then that one is killed or paused."""
+LOOKUPS = 60
+"""How often a pod looks up the address of another, once a second, before it uses that one's name."""
+_TRAITS = {  # of a script, for its prelude
+    "looks_up": r"\b(getent|nslookup|dig|ping|gethostbyname)\b|[(`]host ",
+    "sets_path": r"\bPATH=(?!.*\$\{?PATH\b)|/etc/profile",
+}
 
 
 def part(name: str, **inputs: str) -> str:
@@ -73,7 +82,7 @@ def command(wanted: Obj) -> list[str]:
         "-c",
         "\n".join(parts),
         "vcsched",
-        *([script.text] if script else []),
+        *([_with_prelude(script) if wanted.get("layout") else script.text] if script else []),
         *wanted["command"],
     ]
 
@@ -96,6 +105,8 @@ def shell_for(wanted: Obj) -> list[str]:
 def own_fields(wanted: Obj) -> dict[str, str]:
     """Return the variables by which the program knows its pod, each with the path of the pod's field."""
     fields = {"VCSCHED_POD": "metadata.name"} if wanted["fence"] or wanted["log_file"] else {}
+    if wanted.get("signal"):
+        fields["VCSCHED_TIME"] = f"metadata.annotations['{keys.RUNNING_ESTIMATE}']"
     return fields | ({"VCSCHED_JOB_UID": f"metadata.labels['{keys.BATCH_CONTROLLER_UID}']"} if wanted["fence"] else {})
 
 
@@ -113,8 +124,8 @@ def session(job: Progress, words: tuple[str, ...]) -> tuple[str, ...]:
     """Return a command for `kubectl exec` that has the task numbers and directory of the container's own command."""
     has_ids = job.is_submitted and job.variable(_ARRAY_ID) and job.variable("SLURM_JOB_ID")
     lines = [part("job_id")] if has_ids else []
-    if listed := job.variable(arrays.VARIABLE):
-        lines.append(_task_number(listed))
+    if job.variable(arrays.VARIABLE):
+        lines.append(part("task_number"))
     containers = items(job.obj, "spec.template.spec.containers")
     if any(_WORK in word for each in containers for word in each.get("command", ())):
         lines.append(f"[ ! -d {_WORK} ] || cd {_WORK}")
@@ -123,15 +134,19 @@ def session(job: Progress, words: tuple[str, ...]) -> tuple[str, ...]:
 
 def _needs_shell(wanted: Obj) -> bool:
     is_renumbered = wanted["array"] and wanted["array"].is_renumbered
-    return bool(wanted["script"] or wanted["archive"] or wanted["log_file"] or is_renumbered)
+    return bool(wanted["script"] or wanted["archive"] or wanted["log_file"] or is_renumbered or wanted.get("signal"))
 
 
 def _preparation(wanted: Obj) -> Iterator[str]:
     script, array = wanted["script"], wanted["array"]
+    if wanted.get("signal"):
+        yield part("start_time")
+    if wanted.get("layout"):
+        yield from _stand_ins(wanted)
     if script and _ARRAY_ID in wanted["env"]:
         yield part("job_id")
     if array and array.is_renumbered:
-        yield _task_number(array.text)
+        yield part("task_number")
     if names := _packed_files(wanted):
         yield part("files", parts=" ".join(names))
     if script:
@@ -142,8 +157,8 @@ def _preparation(wanted: Obj) -> Iterator[str]:
 
 def _start(wanted: Obj) -> Iterator[str]:
     """Run the command. A script is supervised, and a shell, as that passes on no signal."""
-    log_file, fence = wanted["log_file"], wanted["fence"]
-    if not (log_file or fence or wanted["script"] or any(map(_SHELL.fullmatch, wanted["command"]))):
+    log_file, fence, signal = wanted["log_file"], wanted["fence"], wanted.get("signal")
+    if not (log_file or fence or signal or wanted["script"] or any(map(_SHELL.fullmatch, wanted["command"]))):
         yield 'exec "$@"'
         return
     yield from (part("processes"), part("terminate"))
@@ -151,10 +166,17 @@ def _start(wanted: Obj) -> Iterator[str]:
         folders = [folder for each in fence.values() for folder in each]
         times = {"poll_s": f"{POLL_S:g}", "patience": str(PATIENCE), "wait_s": f"{WAIT_S:g}"}
         yield part("fence", volumes=shlex.join(fence), folders=shlex.join(folders), **times)
+    if signal:
+        is_for_tasks = "1" if wanted.get("layout") and not signal.is_for_script else ""
+        yield part("warning", warning=signal.name, lead_s=str(signal.lead_s), is_for_tasks=is_for_tasks)
     yield f"_log={_with_rank(log_file)}\n{part('open_log')}" if log_file else "exec 3>&1 4>&2"
     yield part("supervise")
     if log_file:
         yield part("close_log")
+    if signal:
+        yield "kill $_timer"
+    if wanted.get("layout"):
+        yield part("stand_ins_end")
     yield "exit $_status"
 
 
@@ -166,8 +188,37 @@ def _with_rank(path: str) -> str:
     )
 
 
-def _task_number(listed: str) -> str:
-    return part("task_number", spans=" ".join(f"{s.start}:{s.step}:{len(s)}" for s in arrays.spans_of(listed)))
+def _stand_ins(wanted: Obj) -> Iterator[str]:
+    """Give a script for Slurm its nodes, `srun` and `scontrol`. It may call them through other scripts or programs."""
+    script, layout, signal = wanted["script"], wanted["layout"], wanted.get("signal")
+    yield part("nodes", job=wanted["name"], pods=str(wanted["pods"]), calls_srun="1" * layout.calls_srun)
+    of_job = {"tasks": str(layout.tasks), "script": posixpath.join(FOLDER, script.path), "tries": str(LOOKUPS)}
+    gpus = {"gpus": wanted["gpus"], "gpus_per_task": layout.gpus_per_task, "tasks_per_gpu": layout.tasks_per_gpu}
+    names = {"valued": " ".join(steps.VALUED), "switches": " ".join(steps.SWITCHES)}
+    names["aliases"] = " ".join(f"{spelling}:{name}" for spelling, name in steps.ALIASES.items())
+    program = (
+        part("processes"),
+        part("slurm_programs", **of_job),
+        part("srun_options", **names, **{name: str(count) for name, count in gpus.items()}),
+        part("srun_step"),
+        part("srun_tasks", warning=signal.name if signal else ""),
+    )
+    traits = {name: "1" * bool(re.search(pattern, script.code)) for name, pattern in _TRAITS.items()}
+    prelude = part("prelude", **traits) if _has_prelude(script) else ""
+    grace_s = math.ceil(wanted.get("grace_period_s") or _DEFAULT_GRACE_S)
+    yield part("stand_ins", program="\n".join(program), prelude=prelude, grace_s=str(grace_s))
+    if wanted["gpus"] and "CUDA_VISIBLE_DEVICES" in script.code:
+        yield 'export CUDA_VISIBLE_DEVICES="${CUDA_VISIBLE_DEVICES-$SLURM_JOB_GPUS}"'
+
+
+def _has_prelude(script: Script) -> bool:
+    return script.is_shell and (calls.names(script, "srun") or calls.names(script, "scontrol"))
+
+
+def _with_prelude(script: Script) -> str:
+    """Return the text of a script for Slurm. Its shell first reads `sh/prelude.sh`; its lines keep their numbers."""
+    at = script.text.find("\n") + 1 if script.text.startswith("#!") else 0
+    return script.text[:at] + f". {FOLDER}/.slurm/prelude; " * _has_prelude(script) + script.text[at:]
 
 
 def _script(script: Script) -> str:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import math
+
 from vcsched.cli.submit import files, launcher
 from vcsched.kube import keys
 from vcsched.kube.workloads.outline import Obj
@@ -89,6 +91,8 @@ def _job(wanted: Obj) -> Obj:
         "schedulerName": wanted["scheduler_name"],
         "restartPolicy": "Never",
         "subdomain": name if pods > 1 else "",
+        "dnsConfig": _short_names(wanted),
+        "terminationGracePeriodSeconds": math.ceil(wanted.get("grace_period_s") or 0),
         "priorityClassName": wanted["priority_class"],
         "activeDeadlineSeconds": time_s,  # that of the Job would count the time in the queue
         "tolerations": _tolerations(wanted),
@@ -124,6 +128,12 @@ def _job(wanted: Obj) -> Obj:
     return {"apiVersion": "batch/v1", "kind": "Job", "metadata": meta, "spec": spec}
 
 
+def _short_names(wanted: Obj) -> Obj:
+    """Let the pods of a script for Slurm find each other by their host names, as its nodes do."""
+    has_peers = wanted.get("layout") and wanted["pods"] > 1
+    return {"searches": [f"{wanted['name']}.{wanted['namespace']}.svc.cluster.local"]} if has_peers else {}
+
+
 def _tolerations(wanted: Obj) -> list[Obj]:
     """A pod is not force-deleted while it tolerates the outage, which by Kubernetes' default is for five minutes."""
     gpus = {"key": wanted["gpu_resource"], "operator": "Exists", "effect": "NoSchedule"}
@@ -141,7 +151,7 @@ def _volumes(wanted: Obj) -> tuple[list[Obj], list[Obj]]:
             if path:
                 volume = volumes.setdefault(f"{kind}/{name}", {"name": f"volume-{len(volumes)}", kind: {field: name}})
                 mounts.append(_set({"name": volume["name"], "mountPath": path, "readOnly": is_read_only}))
-    if wanted["script"] or wanted["files"] or wanted["log_file"]:
+    if wanted["script"] or wanted["files"] or wanted["log_file"] or wanted.get("signal"):
         volumes["files"] = {"name": "files", "emptyDir": {}}
         mounts.append({"name": "files", "mountPath": files.FOLDER})
     return list(volumes.values()), mounts

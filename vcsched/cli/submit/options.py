@@ -14,7 +14,7 @@ import click
 from vcsched.cli.client import suggestions
 from vcsched.cli.client.asking import SCHEDULER, ask
 from vcsched.cli.client.options import NAMESPACE, checked_name, default_namespace, together
-from vcsched.cli.submit import files, launcher
+from vcsched.cli.submit import files, launcher, task_list
 from vcsched.cli.text.durations import whole_seconds
 from vcsched.kube import keys
 from vcsched.kube.workloads.after import dependencies_in
@@ -73,7 +73,7 @@ def array(_: click.Context, __: click.Parameter, text: str | None) -> Array | No
     if found := re.fullmatch(r"(?:([0-9]{1,6})|([^%]*[-,][^%]*))(?:%([1-9][0-9]{0,5}))?", text):
         listed = found[2] or f"0-{int(found[1]) - 1}"
         if numbers := numbers_of(listed):
-            return Array(listed, numbers, min(len(numbers), int(found[3] or MOST_TASKS)))
+            return Array(task_list.shortened(listed, numbers), numbers, min(len(numbers), int(found[3] or MOST_TASKS)))
     raise click.BadParameter(
         f"{text!r} is not 1 to {MOST_TASKS:,} different tasks; write 100, 1-10, 1-9:2,20 or 100%10"
     )
@@ -254,6 +254,7 @@ def _complete_launch(wanted: Obj) -> None:
     """Check and prepare what the `launcher` does."""
     script, is_renumbered = wanted["script"], wanted["array"] and wanted["array"].is_renumbered
     wrapping = {"--file": wanted["files"], "--log-dir": wanted["log_dir"], "this --array": is_renumbered}
+    wrapping["--signal"] = wanted.get("signal")
     if not (script or wanted["command"]) and (option := next(filter(wrapping.get, wrapping), "")):
         raise click.UsageError(f"{option} needs a script or a command, since the image's own is not known here")
     if wanted["files"]:

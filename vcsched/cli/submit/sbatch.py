@@ -12,12 +12,21 @@ from pathlib import PurePosixPath
 import click
 from click.core import ParameterSource
 
+from vcsched.cli.client.asking import WrongUseError
 from vcsched.cli.logs.progress import say
-from vcsched.cli.submit import directives, files, launcher, options
+from vcsched.cli.submit import calls, directives, files, launcher, options, ports, steps
+from vcsched.cli.submit.allocation import Counts
 from vcsched.cli.submit.directives import Directive
+from vcsched.cli.submit.mpi import mpi_variables
 from vcsched.cli.text.gpu_types import type_advice
+from vcsched.kube.printable import printable
 from vcsched.kube.workloads.outline import Obj
 from vcsched.model.amounts.quantity import exact
+
+_GPU_DIRECTIVES = ("gpus", "gpus-per-node", "gpus-per-task", "gres")
+_TASK_DIRECTIVES = ("ntasks", "ntasks-per-node", "ntasks-per-gpu")
+_MOST_LISTED_GPUS = 1024
+_LONG_LIST = re.compile(r"^(#SBATCH.*?[ =\[])[-0-9,:]{200,}", re.MULTILINE)
 
 
 def apply_directives(wanted: Obj) -> None:
@@ -25,15 +34,31 @@ def apply_directives(wanted: Obj) -> None:
     if (script := wanted["script"]) is None:
         return
     found, warnings = directives.read(script)
-    tasks = wanted["pods"]
-    if found:
-        wanted["script"] = script._replace(word="")
-        translation = _Translation(found, wanted, warnings)
-        translation.run()
-        tasks = translation.all_tasks()
-    variables = [*wanted["env"], *([launcher.TASK_ID] if wanted["array"] else [])]
-    for warning in (*warnings, *directives.missing(script, variables, wanted["pods"], tasks)):
+    if found:  # each pod stores the script, and has an array's list in a variable already
+        wanted["script"] = script._replace(word="", text=_LONG_LIST.sub(r"\1...", script.text))
+        wanted["retries"] = wanted["retries"] or 0  # Slurm does not repeat a script that fails
+    tasks, variables = wanted["pods"], set[str]()
+    if found or (script.is_shell and any(calls.names(script, each) for each in ("srun", "scontrol"))):
+        _Translation(found, wanted, warnings).run()
+        warnings += _check_steps(wanted)
+        tasks = wanted["layout"].tasks
+        variables |= steps.NODE_VARIABLES | (steps.TASK_VARIABLES if wanted["layout"].calls_srun else set())
+    variables.update(wanted["env"], [launcher.TASK_ID] if wanted["array"] else [])
+    warnings += directives.missing(script, variables, wanted["pods"], tasks)
+    for warning in warnings:
         say(f"Warning: {warning}")
+
+
+def _check_steps(wanted: Obj) -> list[str]:
+    """Fit a script to pods that each run all of it, and return warnings. Raises `WrongUseError` if it must fail."""
+    script, layout, warnings = wanted["script"], wanted["layout"], list[str]()
+    if wanted["pods"] > 1 and script.is_shell and layout.calls_srun:
+        wanted["script"], warnings = ports.with_fixed_ports(script)
+    for flaw, may_be_avoided in calls.unsupported(script, wanted["pods"], layout.tasks):
+        if not (may_be_avoided or wanted["force"]):
+            raise WrongUseError(printable(f"{flaw} (--force submits it anyway)"))
+        warnings.append(f"{flaw} (the job fails if it gets there)")
+    return warnings
 
 
 class _Translation:
@@ -44,6 +69,7 @@ class _Translation:
         self._ctx = click.get_current_context()
         self._id = str(random.randrange(10**7, 10**8))  # scripts compute ports and seeds from it
         self._title = wanted["name"] or self._value("job-name") or posixpath.basename(wanted["script"].path)
+        self._counts = self._read_counts()
 
     def run(self) -> None:
         """Set the options. Later ones are computed from earlier ones."""
@@ -52,31 +78,32 @@ class _Translation:
         self._set("queue", self._queue, "partition")
         self._set("after", self._after, "dependency")
         self._set("time_s", self._time, "time")
+        self._set("signal", self._value, "signal")
         self._set("array", self._array, "array")
-        self._set("pods", self._pods, "nodes", "ntasks")
-        self._set("gpus", self._gpus, "gpus-per-node", "gpus-per-task", "gpus", "gres")
-        if wanted["gpus"]:
-            self._set("gpu_type", self._gpu_type, "gpus-per-node", "gpus-per-task", "gpus", "gres")
-        self._set("cpu", self._cpus, "cpus-per-task", "cpus-per-gpu", "ntasks-per-node", "ntasks")
+        self._set("pods", self._pods, "nodes", "ntasks", "gpus")
+        self._set("gpus", self._gpus, *_GPU_DIRECTIVES, "ntasks-per-gpu")
+        if wanted["gpus"] and self._is_open("gpu_type"):
+            self._set("gpu_type", self._gpu_type, *(each for each in _GPU_DIRECTIVES if self._gpus_in(each)[0]))
+        self._set("cpu", self._cpus, "cpus-per-task", "cpus-per-gpu", *_TASK_DIRECTIVES, "gpus-per-task")
         self._set("memory", self._memory, "mem", "mem-per-cpu", "mem-per-gpu")
         self._set("workdir", self._workdir, "chdir")
         if "output" in self._found and not wanted["log_dir"]:
             wanted["log_file"] = self._log_file()
-        wanted["retries"] = wanted["retries"] or 0  # Slurm does not repeat a script that fails
-        wanted["env"] = self._variables() | wanted["env"]
+        wanted["layout"] = self._layout()
+        wanted["env"] = self._variables() | mpi_variables(wanted["pods"], self._tasks()) | wanted["env"]
         if others := [each for each in self._value("gres").split(",") if each.split(":")[0] not in ("", "gpu")]:
             self._warn(f"{self._found['gres'].place}: {','.join(others)} is ignored; only GPUs are requested")
         if wanted["pods"] > 1:
-            self._warn(f"the script runs in each of {wanted['pods']} pods; test $NODE_RANK for steps that run once")
+            what = "commands outside `srun` run" if wanted["layout"].calls_srun else "the script runs"
+            self._warn(f"{what} in each of {wanted['pods']} pods; test $NODE_RANK for what must run once")
 
-    def all_tasks(self) -> int:
-        """Return the number of Slurm's tasks in all pods."""
-        return self._count("ntasks") or self._tasks() * int(self._wanted["pods"])
+    def _is_open(self, option: str) -> bool:
+        return self._ctx.get_parameter_source(option) is ParameterSource.DEFAULT
 
     def _set(self, option: str, translate: Callable[[str], object], *names: str) -> None:
         """Give an option the translation of the first of these directives, checked as on the command line."""
         name = next((each for each in names if each in self._found), "")
-        if not name or self._ctx.get_parameter_source(option) is not ParameterSource.DEFAULT:
+        if not name or not self._is_open(option):
             return
         if not self._value(name):
             raise self._found[name].error("it has no value")
@@ -98,9 +125,35 @@ class _Translation:
             raise self._found[name].error(f"{self._value(name)!r} is no number above 0")
         return int(found[1])
 
+    def _read_counts(self) -> Counts:
+        least = self._count("nodes") if self._is_open("pods") else 0
+        return Counts(
+            least_nodes=least,
+            most_nodes=least and max(least, int(self._value("nodes").rpartition("-")[2])),
+            tasks=self._count("ntasks"),
+            tasks_per_node=self._count("ntasks-per-node"),
+            tasks_per_gpu=self._count("ntasks-per-gpu"),
+            gpus=self._gpus_in("gpus")[1],
+            gpus_per_node=self._gpus_in("gpus-per-node")[1] or self._gpus_in("gres")[1],
+            gpus_per_task=self._gpus_in("gpus-per-task")[1],
+        )
+
     def _tasks(self) -> int:
         """Return the number of Slurm's tasks in one pod."""
-        return math.ceil(self._count("ntasks") / int(self._wanted["pods"])) or self._count("ntasks-per-node") or 1
+        return self._counts.tasks_of_pod(self._wanted["pods"])
+
+    def _layout(self) -> steps.Layout:
+        """Tasks share all GPUs of their pod if --gpus has left too few to give each its own."""
+        counts, wanted = self._counts, self._wanted
+        own, sharing = counts.gpus_per_task or min(1, counts.tasks_per_gpu), counts.tasks_per_gpu or 1
+        binding = self._value("gpu-bind").removeprefix("verbose,")
+        if binding in ("single:1", "per_task:1"):
+            own = 1
+        elif binding not in ("", "none"):
+            self._warn(f"{self._found['gpu-bind'].place} is ignored; write none or per_task:1")
+        if binding == "none" or math.ceil(self._tasks() / sharing) * own > wanted["gpus"]:
+            own = 0
+        return steps.Layout(counts.all_tasks(wanted["pods"]), own, sharing, calls.names(wanted["script"], "srun"))
 
     def _array(self, name: str) -> str:
         """In Slurm, the list may be in brackets, and a single number is that of a task."""
@@ -133,34 +186,35 @@ class _Translation:
         return f"{short[1]}m{short[2] or 0}s" if short else value
 
     def _pods(self, _: str) -> int:
-        tasks = self._count("ntasks")
-        pods = self._count("nodes") or math.ceil(tasks / (self._count("ntasks-per-node") or tasks))
+        if (pods := self._counts.pods()) < self._counts.least_nodes:
+            self._warn(
+                f"{self._found['nodes'].place}: as in Slurm, the job gets only one node for each task; give --pods"
+            )
         if pods > 1 and self._wanted["array"]:
             raise click.BadParameter("each task of an array is one pod; give --pods 1, or submit a job for each task")
         return pods
 
-    def _gpu_request(self, name: str) -> tuple[str, int]:
+    def _gpus_in(self, name: str) -> tuple[str, int]:
         """Return the type and the count of `[TYPE:]COUNT`, or for --gres of `gpu[:TYPE][:COUNT]`."""
-        parts = self._value(name).split(",")
+        parts = self._value(name).split(",") if name in self._found else ["0"]
         if name == "gres":
             parts = [each[4:] or "1" for each in parts if each.split(":")[0] == "gpu"] or ["0"]
-        found = re.fullmatch(r"(?:([\w.-]+):)?([0-9]{1,4})|([\w.-]+)", ",".join(parts))
-        if not found:
-            raise click.BadParameter(f"{self._value(name)!r} is not one count of GPUs; give --gpus and --gpu-type")
-        return found[1] or found[3] or "", int(found[2] or 1)
+        if found := re.fullmatch(r"(?:([\w.-]+):)?([0-9]{1,6})|([\w.-]+)", ",".join(parts)):
+            return found[1] or found[3] or "", int(found[2] or 1)
+        if self._is_open("gpus"):
+            raise self._found[name].error(f"{self._value(name)!r} is not one count of GPUs; give --gpus and --gpu-type")
+        return "", 0
 
-    def _gpus(self, name: str) -> int:
-        count, pods = self._gpu_request(name)[1], int(self._wanted["pods"])
-        if name != "gpus":
-            return count * (self._tasks() if name == "gpus-per-task" else 1)
-        if count % pods:
-            raise click.BadParameter(f"{count} GPUs cannot be divided among {pods} equal pods; give --gpus for one pod")
-        return count // pods
+    def _gpus(self, _: str) -> int:
+        pods, total = self._wanted["pods"], self._counts.gpus
+        count = self._counts.gpus_of_pod(pods)
+        if total % pods and count > self._counts._replace(gpus=0, tasks=self._counts.all_tasks(pods)).gpus_of_pod(pods):
+            raise click.BadParameter(f"{total} GPUs cannot be divided among {pods} equal pods; give --gpus for one pod")
+        return count
 
     def _gpu_type(self, name: str) -> str:
         """Return the cluster's name for a type, such as NVIDIA-A100-SXM4-80GB for a100."""
-        if not (asked := self._gpu_request(name)[0]):
-            return ""
+        asked = self._gpus_in(name)[0]
         meant, types = options.gpu_types(asked, self._wanted)
         if types and len(meant) != 1:
             raise click.BadParameter(f"give --gpu-type for {asked}; {type_advice(asked, meant or types)}")
@@ -209,8 +263,8 @@ class _Translation:
         return symbols.get(found[2], found[0])
 
     def _variables(self) -> dict[str, str]:
-        """Frameworks take SLURM_PROCID and SLURM_NTASKS to mean that srun starts the processes. So the first is never
-        set, and the second only for a script that needs it."""
+        """Frameworks take SLURM_PROCID and SLURM_NTASKS to mean that srun starts the processes. So they are set only
+        for a script that calls it or names them."""
         wanted = self._wanted
         cpus = math.ceil(exact(wanted["cpu"] or "1"))
         values = {
@@ -218,12 +272,30 @@ class _Translation:
             "JOB_NUM_NODES": wanted["pods"], "CPUS_ON_NODE": cpus, "CPUS_PER_TASK": max(1, cpus // self._tasks()),
             "GPUS_ON_NODE": wanted["gpus"], "SUBMIT_DIR": wanted["workdir"] or files.FOLDER,
         }  # fmt: skip
-        if "ntasks-per-node" in self._found:
-            values["NTASKS_PER_NODE"] = self._tasks()
-        if self._found.keys() & {"ntasks", "ntasks-per-node"} and "SLURM_NTASKS" in directives.used(wanted["script"]):
-            values["NTASKS"] = self.all_tasks()
+        pods, layout, used = wanted["pods"], wanted["layout"], directives.used(wanted["script"])
+        fewer, extra = divmod(layout.tasks, pods)
+        values["TASKS_PER_NODE"] = _repeated((fewer + 1, extra), (fewer, pods - extra))
+        values["JOB_CPUS_PER_NODE"] = _repeated((cpus, pods))
+        devices = ",".join(map(str, range(min(wanted["gpus"], _MOST_LISTED_GPUS))))
+        stated = {
+            "ntasks-per-node": self._tasks(), "gpus": wanted["gpus"] * pods, "gpus-per-node": wanted["gpus"],
+            "gpus-per-task": self._counts.gpus_per_task,
+        }  # fmt: skip
+        values |= {name.upper().replace("-", "_"): value for name, value in stated.items() if name in self._found}
+        values |= {name: value for name, value in (("JOB_GPUS", devices), ("JOB_PARTITION", wanted["queue"])) if value}
+        if wanted["memory"]:
+            values["MEM_PER_NODE"] = math.ceil(exact(wanted["memory"]) / 2**20)
+        for_srun = {"NTASKS": layout.tasks, "NPROCS": layout.tasks, "PROCID": 0, "LOCALID": 0}
+        values |= {name: value for name, value in for_srun.items() if layout.calls_srun or f"SLURM_{name}" in used}
+        if "SLURM_TMPDIR" in used:  # many clusters name a node's scratch folder so
+            values["TMPDIR"] = "/tmp"
         if wanted["array"]:
             numbers = wanted["array"].numbers
             values |= {"ARRAY_JOB_ID": self._id, "ARRAY_TASK_COUNT": len(numbers)}
             values |= {"ARRAY_TASK_MIN": min(numbers), "ARRAY_TASK_MAX": max(numbers)}
         return {f"SLURM_{name}": str(value) for name, value in values.items()}
+
+
+def _repeated(*runs: tuple[int, int]) -> str:
+    """Return Slurm's notation for a number on each node, such as `3,2(x4)`, from pairs of a number and its nodes."""
+    return ",".join(f"{number}" + f"(x{nodes})" * (nodes > 1) for number, nodes in runs if nodes)

@@ -42,6 +42,11 @@ class Script(NamedTuple):
         return self.path.endswith(".py") or "python" in (self.interpreter or self.text.split("\n"))[0]
 
     @property
+    def is_shell(self) -> bool:
+        """Whether a shell of the Bourne family runs it."""
+        return bool(re.search(r"\b(ba|da|a|z|k)?sh\b", (self.interpreter or self.text.split("\n"))[0]))
+
+    @property
     def code(self) -> str:
         """The text without its comments, in the same lines."""
         return "\n".join(re.sub(r"(^|\s)#.*", "", line) for line in self.text.split("\n"))

@@ -7,7 +7,8 @@ env --default-signal=INT true 2>/dev/null &&
 # shellcheck disable=SC2064 # each trap gets the name of its own signal
 for _signal in HUP INT QUIT USR1 USR2; do trap "_again=1; kill -$_signal \$! 2>/dev/null" $_signal; done
 # The node of a replaced pod sends SIGTERM when it returns, and the program must not save its older state then.
-trap '_again=1 _stopped=1; { [ -z "$_watcher" ] || _enforce; _terminate; } 2>/dev/null' TERM
+_stop_all() { [ -z "$_watcher" ] || _enforce; [ -z "$_grace_s" ] || _kill_later; _terminate; }
+trap '_again=1 _stopped=1; _stop_all 2>/dev/null' TERM
 (trap - INT QUIT; exec "$@" >&3 2>&4 3>&- 4>&-) & _child=$!
 exec 3>&- 4>&- 2>/dev/null
 while _again=; wait $_child; _status=$?; [ -n "$_again" ] && [ $_status -gt 128 ]; do :; done

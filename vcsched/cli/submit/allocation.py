@@ -1,0 +1,50 @@
+"""Computes the pods, tasks and GPUs that Slurm's counts ask for. `tests/cli/slurm` compares them with real Slurm."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+
+def _parts(whole: int, size: int) -> int:
+    """Return how many parts of a size hold a whole, or 0 if the size is not stated."""
+    return -(-whole // size) if size else 0
+
+
+class Counts(NamedTuple):
+    """The numbers in the directives of a script; 0 where one is not stated. `tasks` and `gpus` are totals."""
+
+    least_nodes: int = 0
+    most_nodes: int = 0
+    tasks: int = 0
+    tasks_per_node: int = 0
+    tasks_per_gpu: int = 0
+    gpus: int = 0
+    gpus_per_node: int = 0
+    gpus_per_task: int = 0
+
+    @property
+    def _stated_tasks(self) -> int:
+        return self.gpus * self.tasks_per_gpu or self.tasks or _parts(self.gpus, self.gpus_per_task)
+
+    def pods(self) -> int:
+        """Return the fewest pods that hold all tasks and GPUs. As in Slurm, --nodes adds none that has no task."""
+        tasks = self._stated_tasks
+        gpus = max(self.gpus, tasks * self.gpus_per_task, _parts(tasks, self.tasks_per_gpu))
+        least = min(self.least_nodes, tasks or self.least_nodes)
+        needed = max(1, least, _parts(tasks, self.tasks_per_node), _parts(gpus, self.gpus_per_node))
+        return min(needed, self.most_nodes or needed)
+
+    def all_tasks(self, pods: int) -> int:
+        """Return the number of tasks in all pods together."""
+        in_each = self.tasks_per_node or self.gpus_per_node * self.tasks_per_gpu
+        return max(pods, self._stated_tasks or in_each * pods)
+
+    def tasks_of_pod(self, pods: int) -> int:
+        """Return the number of tasks in the first pod. Later ones may have one less."""
+        return _parts(self.all_tasks(pods), pods)
+
+    def gpus_of_pod(self, pods: int) -> int:
+        """Return the GPUs of each pod: the most that any directive asks for, so that none gets too few."""
+        tasks = self.tasks_of_pod(pods)
+        for_tasks = tasks * self.gpus_per_task, _parts(tasks, self.tasks_per_gpu)
+        return max(self.gpus_per_node, _parts(self.gpus, pods), *for_tasks)

@@ -1,0 +1,143 @@
+"""Finds where a shell script calls the programs of a Slurm cluster, and says which calls cannot work in a pod.
+
+It reads the text without running it, so it sees neither the values of variables nor other scripts.
+"""
+
+from __future__ import annotations
+
+import re
+import shlex
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from vcsched.cli.submit import steps
+from vcsched.cli.submit.mpi import mpi_advice
+from vcsched.cli.submit.script import Script
+
+_ABSENT = {
+    **dict.fromkeys(("module", "ml"), "choose an --image that has the software"),
+    "sbatch": "submit the next job beforehand, with --after",
+    **dict.fromkeys(("squeue", "sacct", "sinfo", "scancel"), "remove it"),
+}
+_COMMAND_START = r"(?:^|[;&|()`=\"'{!]|\b(?:time|exec|eval|if|while|until|then|else|do)\s|=\S*\s)\s*"
+_PROGRAMS = "|".join(("srun", "scontrol", "mpirun", "mpiexec", *_ABSENT))
+_CALL = re.compile(rf"{_COMMAND_START}([\w/.${{}}-]*/)?({_PROGRAMS})(?=\s+[^=\s])")
+_OPTION = r"\s+-(?:[\w-]+\s+[^-./\s]\S*|\S+)"  # of a launcher, before the program and its own options
+_RANKS = re.compile(rf"(?:{_OPTION})*?\s+(?:--?np|-n|--ntasks)[= ]*([0-9]+|\"?\$\S+)")
+_HERE_DOCUMENT = re.compile(r"(?<!<)<<-?\s*[\"'\\]?([A-Za-z_]\w*)")
+_MESSAGE = re.compile(r"\b(?:echo|printf)\s(?:(?!\$\()[^;&|`\n])*")
+_BRANCH = re.compile(r"(?:^|[;&|({]|\b(?:then|do|else)\s)\s*(if|case|fi|esac)\b")
+
+
+class Call(NamedTuple):
+    """`is_code` is false in quotes and here-documents, which may be only text. A call `in_branch` may never run."""
+
+    line: int
+    folder: str
+    program: str
+    arguments: str
+    is_code: bool
+    in_branch: bool
+
+
+def calls_in(script: Script) -> list[Call]:
+    """Return the calls in their order."""
+    found, number, document_end, quote, depth = [], 1, "", "", 0
+    for command in () if script.is_python else re.split(r"(?<!\\)\n", script.code):
+        line = command[:4000].replace("\\\n", " ")
+        for call in _CALL.finditer(line):
+            is_code = not (document_end or _open_quote(line[: call.start(2)], quote))
+            in_branch = depth + _opened_branches(line[: call.start(2)]) > 0
+            found.append(Call(number, call[1] or "", call[2], line[call.end() :], is_code, in_branch))
+        if document_end:
+            document_end = document_end * (line.strip() != document_end)
+        else:
+            depth += 0 if quote else _opened_branches(line)
+            quote = _open_quote(line, quote)
+            document_end = "".join(_HERE_DOCUMENT.findall(line)[:1])
+        number += command.count("\n") + 1
+    return found
+
+
+def names(script: Script, program: str) -> bool:
+    """Return whether a script may call a program, also behind another or as in `LAUNCHER=srun`. Its name in a comment
+    or a message does not count."""
+    if script.is_python:
+        return bool(re.search(rf"[\"']{program}[\"' ]", script.code))
+    return bool(re.search(rf"(?<![\w.]){program}(?![\w.-])", _MESSAGE.sub("", script.code)))
+
+
+def unsupported(script: Script, pods: int, tasks: int) -> Iterator[tuple[str, bool]]:
+    """Yield each call of `srun` or `scontrol` that would fail the job, with its place, and whether it may be avoided:
+    in a branch, or as the `scontrol requeue` of a trap."""
+    lines, may_overlap = script.code.split("\n"), "--overlap" in script.code
+    for call in calls_in(script):
+        if not call.is_code or call.program not in ("srun", "scontrol"):
+            continue
+        words = _words(call.arguments)
+        flaw = steps.flaw_of_srun(words, pods, tasks) if call.program == "srun" else steps.flaw_of_scontrol(words)
+        if call.program == "srun" and not may_overlap and _runs_beside_another(call, lines):
+            flaw = flaw or "steps at the same time are not supported; give --array, or add --overlap to share the pod"
+        if call.folder:
+            flaw = f"a pod has no {call.folder}{call.program}; write `{call.program}`"
+        if flaw:
+            is_for_trap = words[:1] == ["requeue"] and names(script, "trap")
+            yield f"{script.path}:{call.line}: {flaw}", call.in_branch or is_for_trap
+
+
+def warnings(script: Script, pods: int, tasks: int) -> Iterator[str]:
+    """Yield a warning for each program that a pod lacks or that works differently there, at its first call."""
+    first_lines = dict[str, int]()
+    for call in calls_in(script):
+        first_lines.setdefault(_warning(call, pods, tasks), call.line)
+    yield from (f"{script.path}:{number}: {warning}" for warning, number in first_lines.items() if warning)
+
+
+def _warning(call: Call, pods: int, tasks: int) -> str:
+    if call.program in _ABSENT:
+        return f"a pod has no `{call.program}`; {_ABSENT[call.program]}"
+    if call.program not in ("mpirun", "mpiexec"):
+        return ""
+    stated = _RANKS.match(call.arguments)
+    advice = mpi_advice(stated[1] if stated and stated[1].isdigit() else tasks, pods)
+    if pods > 1:
+        return f"`{call.program}` cannot reach the other pods, so it fails the job or runs in each; {advice}"
+    return "" if stated or tasks == 1 else f"`{call.program}` may not know the number of tasks; {advice}"
+
+
+def _runs_beside_another(call: Call, lines: list[str]) -> bool:
+    """Return whether a step starts in the background, and its loop or the next step goes on without a `wait`."""
+    if not re.match(r"[^;|\"']*(?:\"[^\"]*\"[^;|\"']*)*\s&(\s|$)", call.arguments):
+        return False
+    rest = "\n".join(lines[call.line - 1 :]).partition(" &")[2]
+    following = re.search(r"\b(wait|do|done|srun|else|elif|fi)\b|;;|\s}", rest)
+    return bool(following and following[0] in ("done", "srun"))
+
+
+def _opened_branches(text: str) -> int:
+    return sum(1 if word in ("if", "case") else -1 for word in _BRANCH.findall(text))
+
+
+def _open_quote(text: str, quote: str) -> str:
+    """Return the quote that is open after a text. Code goes on inside a command substitution."""
+    for mark in re.findall(r"\\.|\$\([^()]*$|[\"']", text):
+        if mark.startswith("$("):
+            quote = quote if quote == "'" else _open_quote(mark[2:], "")
+        elif mark in ("'", '"'):
+            quote = "" if mark == quote else quote or mark
+    return quote
+
+
+def _words(arguments: str) -> list[str]:
+    """Return the words up to the end of a command. A substitution becomes a variable, since its value is unknown."""
+    text = re.sub(r"\$\(\(.*?\)\)|\$\([^()]*\)|\$\{[^}]*\}|`[^`]*`", "$X", arguments)
+    lexer, words = shlex.shlex(text, posix=True, punctuation_chars=";&|<>)`"), []
+    lexer.whitespace_split, lexer.commenters = True, ""
+    try:
+        for word in lexer:
+            if word and not word.strip(lexer.punctuation_chars):
+                break
+            words.append(word)
+    except ValueError:  # a quote goes on in the next line
+        words.append("$X")
+    return words

@@ -1,0 +1,27 @@
+"""Makes `mpirun` work in a script for Slurm that has one node. It cannot reach the other pods of a job."""
+
+from __future__ import annotations
+
+_ON_ITS_OWN = {
+    # Open MPI 4 and 5. Other pods share the node's cores, so ranks are not bound to the first of them.
+    "OMPI_MCA_ras": "^slurm", "OMPI_MCA_plm": "^slurm", "OMPI_MCA_hwloc_base_binding_policy": "none",
+    "PRTE_MCA_ras": "^slurm", "PRTE_MCA_plm": "^slurm", "PRTE_MCA_hwloc_default_binding_policy": "none",
+    # MPICH and Intel MPI
+    "HYDRA_LAUNCHER": "fork", "I_MPI_HYDRA_BOOTSTRAP": "fork",
+}  # fmt: skip
+_SLOTS = ("OMPI_MCA_orte_set_default_slots", "PRTE_MCA_prte_set_default_slots")
+_AS_ROOT = {"OMPI_ALLOW_RUN_AS_ROOT": "1", "OMPI_ALLOW_RUN_AS_ROOT_CONFIRM": "1"}  # the user of most images
+
+
+def mpi_variables(pods: int, tasks: int) -> dict[str, str]:
+    """Return the variables with which `mpirun` starts a rank for each task by itself. With several pods it is left to
+    ask `srun` for the other nodes. That fails the job, where each pod would otherwise repeat the whole run."""
+    if pods > 1:
+        return dict(_AS_ROOT)
+    return _AS_ROOT | _ON_ITS_OWN | (dict.fromkeys(_SLOTS, str(tasks)) if tasks > 1 else {})
+
+
+def mpi_advice(ranks: int | str, pods: int) -> str:
+    """Return how a job of that many pods can start MPI ranks."""
+    on_one_node = f" with `#SBATCH --nodes=1 --ntasks={ranks}`, or use an MPIJob (`vcsched examples mpi`)"
+    return f"write `mpirun -np {ranks}`{on_one_node * (pods > 1)}"

@@ -1,0 +1,35 @@
+"""Makes the pods of a script for Slurm agree on a port that the script picks at random.
+
+Slurm runs such a line once, and here each pod would draw its own port. A pod has its own network, so any port is free.
+"""
+
+from __future__ import annotations
+
+import re
+
+from vcsched.cli.submit.script import Script
+
+_FIRST = 29600
+_ASSIGNMENT = re.compile(r"(\s*(?:export\s+)?(?:\w*_)?port=)(.*)", re.IGNORECASE)
+_DRAWN = re.compile(r"(?:\$\((?!\()|`).*(?:shuf|RANDOM|random|socket|free|unused|\bdate\b)|\$\$")
+_WHOLE = re.compile(r"\"?(?:\$\(.*\)|`.*`)\"?\s*")
+
+
+def with_fixed_ports(script: Script) -> tuple[Script, list[str]]:
+    """Return the script with a number for each drawn port that has a line of its own, and a warning for each."""
+    lines, warnings = script.text.split("\n"), list[str]()
+    for at, code in enumerate(script.code.split("\n")):
+        if (found := _ASSIGNMENT.fullmatch(code)) and _DRAWN.search(value := found[2]):
+            port, place = _FIRST + len(warnings), f"{script.path}:{at + 1}: each pod would pick another port"
+            if is_fixed := _WHOLE.fullmatch(value) and _is_one_word(value):
+                lines[at] = f"{found[1]}{port}"
+            warnings.append(f"{place}, so it is set to {port}" if is_fixed else f"{place}; write a number")
+    return script._replace(text="\n".join(lines)), warnings
+
+
+def _is_one_word(value: str) -> bool:
+    """Return whether all brackets are closed, and no further command or assignment follows them."""
+    count = 1
+    while count:
+        value, count = re.subn(r"\([^()]*\)|`[^`]*`", "", value)
+    return value.strip().strip('"') in ("", "$")

@@ -1,0 +1,78 @@
+# Decides which tasks of a step this pod runs. All pods run the script and none talks to another, so a step must have
+# tasks in each of them. The exception is `hostname`, which any pod can answer for another.
+_first_node=0
+_sorted() { _show_hostnames "$1" | sort; }
+case $_named in *,*) [ "$(_sorted "$_named")" != "$(_sorted "$_nodelist")" ] || _named=;; esac
+case $_named in
+  ''|"$_nodelist") ;;
+  *) _first_node=${_named#"$_job"-} _written="--nodelist=$_named"
+    case $_first_node in *[!0-9]*|0?*|'') _first_node=-1;; *) _first_node=$((_first_node - _offset));; esac
+    [ $_first_node -ge 0 ] && [ $_first_node -lt $_pods ] || _unsupported "give one node of $_nodelist, or all"
+    : "${_nodes:=1}";;
+esac
+[ "${_nodes:=$_pods}" -le $_pods ] || _refuse "\`srun --nodes=$_nodes\` exceeds the job's $_pods nodes"
+[ -n "$_count" ] || [ -z "$_per_node" ] || _count=$((_per_node * _nodes))
+[ -n "$_count" ] || _count=$((_tasks * _nodes / _pods))
+[ $_count -ge $_nodes ] || _nodes=$_count
+
+# Sets the number of tasks on a node, and the rank of the first. The first nodes take one more if they do not divide.
+_share() {
+  _extra=$((_count % _nodes))
+  _local_count=$((_count / _nodes + ($1 < _extra)))
+  _first_task=$(($1 * (_count / _nodes) + ($1 < _extra ? $1 : _extra)))
+}
+
+_asks_hostname() {
+  case ${1##*/}:$2:$3 in
+    hostname:*) ;;
+    *sh:-c:*[\;\&]*|*sh:-c:*[[:cntrl:]]*) false;;
+    *sh:-c:hostname|*sh:-c:hostname[\ \|]*) ;;
+    *) false;;
+  esac
+}
+_answer() {
+  _node=0
+  while [ $_node -lt $_nodes ]; do
+    _share $_node
+    while [ $_local_count != 0 ]; do
+      [ -z "$_labels" ] || printf '%s: ' $_first_task
+      SLURMD_NODENAME=$_job-$(((_first_node + _node) % _pods)) "$@" </dev/null || return
+      _local_count=$((_local_count - 1)) _first_task=$((_first_task + 1))
+    done
+    _node=$((_node + 1))
+  done
+}
+_is_captured() { [ "$(readlink /proc/$$/fd/1)" != "$(cat /vcsched/.slurm/output 2>/dev/null)" ]; }
+
+[ "${1##*/}" != hostname ] || { shift; set -- /vcsched/.slurm/bin/hostname "$@"; }
+export PATH="/vcsched/.slurm/bin:${PATH#/vcsched/.slurm/bin:}"
+if [ $_pods != 1 ] && _asks_hostname "$@" && { [ $_nodes != $_pods ] || { [ -z "$_out" ] && _is_captured; }; }; then
+  _answers=$(_answer "$@") || exit
+  trap '' PIPE; printf '%s\n' "$_answers" 2>/dev/null; exit 0
+fi
+
+_share $_rank
+_written="--nodes=$_nodes --ntasks=$_count $1"
+[ $_nodes = $_pods ] || _unsupported "a step must use all $_pods nodes; for a command in one pod, test \$NODE_RANK"
+[ -z "$_is_cyclic" ] || [ $_count = $_nodes ] || [ $_nodes = 1 ] ||
+  _refuse "\`srun --distribution=cyclic\` is not supported"
+[ -z "$_is_unbound" ] || _gpus_per_task=0
+_needed=$((_gpus_per_task * ((_local_count + _tasks_per_gpu - 1) / _tasks_per_gpu)))
+[ $_step_gpus -le $_gpus ] && [ $_needed -le $_gpus ] || _unsupported "it needs more than the pod's $_gpus GPUs"
+
+command -v "$1" >/dev/null || [ ! -x "./$1" ] || { _command=./$1; shift; set -- "$_command" "$@"; }
+
+# Without Slurm's PMI, each task of an MPI program would run as the only rank.
+_is_mpi=$(ldd "$(command -v "$1")" 2>/dev/null | grep 'libmpi[.c_]')
+if [ $_count != 1 ] && { [ "$_mpi" != none ] || [ -n "$_is_mpi" ]; }; then
+  _refuse "\`srun $1\` cannot start MPI ranks; write \`mpirun -np $_count\` on one node, or use an MPIJob"
+fi
+
+# Slurm would queue a second step, or give it other CPUs and GPUs.
+: >/vcsched/.slurm/steps/$$
+trap 'rm -f /vcsched/.slurm/steps/$$ /vcsched/.slurm/$$.*' EXIT
+[ -z "$_overlaps" ] || echo overlaps >/vcsched/.slurm/steps/$$
+for _other in /vcsched/.slurm/steps/*; do
+  [ -z "$_overlaps" ] && [ ! -s $_other ] && [ ${_other##*/} != $$ ] && _is_alive ${_other##*/} 2>/dev/null || continue
+  _refuse "\`srun $1\` starts while another step runs, which is not supported; add --overlap to share CPUs and GPUs"
+done

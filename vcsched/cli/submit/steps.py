@@ -1,0 +1,90 @@
+"""Describes the forms of `srun` and `scontrol` that a pod's stand-ins run, for them and for the checks of `submit`."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from vcsched.cli.submit.mpi import mpi_advice
+
+VALUED = (
+    "ntasks", "nodes", "ntasks-per-node", "nodelist", "cpus-per-task", "gres", "gpus", "gpus-per-node", "gpus-per-task",
+    "gpu-bind", "distribution", "jobid", "mpi", "chdir", "export", "output", "error",
+    # These have no effect: the pod has its resources, and all tasks share them.
+    "account", "partition", "qos", "constraint", "job-name", "comment", "cpu-bind", "cpu-freq", "cpus-per-gpu", "hint",
+    "threads-per-core", "mem", "mem-per-cpu", "mem-per-gpu", "mem-bind", "accel-bind", "gres-flags", "open-mode",
+    "wait",
+)  # fmt: skip
+SWITCHES = (
+    "label", "kill-on-bad-exit", "overlap", "unbuffered", "version",
+    # These have no effect.
+    "exclusive", "exact", "whole", "overcommit", "oversubscribe", "verbose", "quiet", "propagate", "no-kill",
+)  # fmt: skip
+ALIASES = {
+    "-n": "ntasks", "-N": "nodes", "-w": "nodelist", "-c": "cpus-per-task", "-G": "gpus", "-m": "distribution",
+    "-D": "chdir", "-o": "output", "-e": "error", "-A": "account", "-p": "partition", "-q": "qos", "-C": "constraint",
+    "-J": "job-name", "-W": "wait", "-l": "label", "-K": "kill-on-bad-exit", "-u": "unbuffered", "-O": "overcommit",
+    "-s": "oversubscribe", "-v": "verbose", "-Q": "quiet", "-k": "no-kill", "-V": "version",
+    "--tasks-per-node": "ntasks-per-node", "--cpu_bind": "cpu-bind", "--mem_bind": "mem-bind",
+}  # fmt: skip
+TASK_VARIABLES = frozenset(
+    f"SLURM_{name}"
+    for name in (
+        "GTIDS", "STEP_ID", "STEPID", "STEP_NODELIST", "STEP_NUM_NODES", "STEP_NUM_TASKS", "STEP_TASKS_PER_NODE",
+        "STEP_GPUS", "LAUNCH_NODE_IPADDR", "SRUN_COMM_HOST",
+    )
+)  # fmt: skip
+"""What only the tasks of `srun` have."""
+NODE_VARIABLES = frozenset(("SLURM_JOB_NODELIST", "SLURM_NODELIST", "SLURM_NODEID"))
+"""What the launcher sets, since it differs between the pods of a job or an array."""
+
+
+class Layout(NamedTuple):
+    """The tasks of a plain `srun`. With `gpus_per_task`, each `tasks_per_gpu` of them see only their own GPUs."""
+
+    tasks: int
+    gpus_per_task: int
+    tasks_per_gpu: int
+    calls_srun: bool
+
+
+def flaw_of_srun(words: Sequence[str], pods: int, tasks: int) -> str:
+    """Return why the stand-in would refuse these arguments, or "" if it would not or a variable decides that."""
+    given, rest = dict[str, str](), list(words)
+    while rest and (found := re.fullmatch(r"(--[^=]+|-[^-])=?(.*)", rest[0], re.DOTALL)):
+        word, (key, value) = rest.pop(0), found.groups()
+        name = ALIASES.get(key, key.removeprefix("--"))
+        if "$" in key:
+            return ""
+        if name not in (*VALUED, *SWITCHES):
+            advice = "the tasks run in the pod's --image" if "container" in key else "a pod's `srun` lacks that option"
+            return f"`srun {key}` is not supported, as {advice}; remove it"
+        if name in VALUED and word == key and rest:
+            value = rest.pop(0)
+        elif name in SWITCHES and len(key) == 2 and value[:1].isalpha():
+            rest.insert(0, f"-{value}")
+        given[name] = value
+    if not rest or "$" in rest[0]:  # it may hold further options
+        return ""
+    count = given.get("ntasks", given.get("ntasks-per-node", str(tasks)))
+    if (mpi := given.get("mpi", "none")) != "none" and count != "1" and "$" not in mpi:
+        return f"`srun --mpi={mpi}` cannot start MPI ranks; {mpi_advice(count if count.isdigit() else tasks, pods)}"
+    if not re.match(r"ALL\b|.*\$", given.get("export", "ALL")):
+        return "`srun --export` must begin with ALL, as tasks get all variables of the script"
+    few = [name for name in ("nodes", "ntasks") if given.get(name, "").isdecimal() and int(given[name]) < pods]
+    if few and not any(re.match(r"(\S*/)?hostname\b", word) for word in (rest[0], *rest[2:3])):
+        return (
+            f"`srun --{few[0]}={given[few[0]]} {rest[0]}` is not supported, as a step must use all {pods} nodes; "
+            "for a command in one pod, test $NODE_RANK"
+        )
+    return ""
+
+
+def flaw_of_scontrol(words: Sequence[str]) -> str:
+    """Return why the stand-in would refuse these arguments, or "" if it would not or a variable decides that."""
+    named = " ".join([word for word in words if not word.startswith("-d")][:2])
+    if re.fullmatch(r"show (hostnames?|job|jobid)|(show )?\S*\$.*", named):
+        return ""
+    advice = "an evicted job restarts by itself, and a failed one with --retries; " * named.startswith("requeue")
+    return f"`scontrol {named}` is not supported; {advice}only `show hostnames` and `show job` are"

@@ -52,7 +52,8 @@ def request_for(
     untyped = [each for each in further if each.key != GPU_PRODUCT] + [requirement(GPU_PRODUCT, DOES_NOT_EXIST)]
     amounts = quantities({name: n for name, n in task.form.as_asked().request.by_name.items() if n and name != PODS})
     affinity: dict[str, Any] = {}
-    if all(terms := [term + each for each in [further, untyped][: 1 + or_untyped] for term in terms_of(ssn, task)]):
+    choices = [further, untyped] if or_untyped else [further]
+    if all(terms := [term + each for each in choices for term in terms_of(ssn, task)]):
         affinity["nodeAffinity"] = {REQUIRED: {"nodeSelectorTerms": [_term(term) for term in terms]}}
     if ssn.is_one_per_node is not None and ssn.is_one_per_node(task):
         siblings = {"matchLabels": {NODE_REQUEST: label_of(job)}}

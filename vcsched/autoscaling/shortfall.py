@@ -184,11 +184,8 @@ class Shortfall:
     def _other_than(self, nodes: list[Node]) -> list[Requirement]:
         """Return the requirement that a node is none of `nodes`, if the autoscaler accepts that."""
         names = [node.labels.get(keys.HOSTNAME, node.name) for node in nodes]
-        return (
-            [requirement(keys.HOSTNAME, NOT_IN, names)]
-            if self._is_for_groups and 0 < len(names) <= MOST_EXCLUDED
-            else []
-        )
+        is_accepted = self._is_for_groups and 0 < len(names) <= MOST_EXCLUDED
+        return [requirement(keys.HOSTNAME, NOT_IN, names)] if is_accepted else []
 
     def _count_types(self) -> None:
         """Work out how many pods may ask for each limited GPU type that the pods accept but do not name."""

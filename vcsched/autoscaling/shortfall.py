@@ -95,9 +95,9 @@ class Shortfall:
         self._ssn, self._job = ssn, job
         self.needed = needed_tasks(job)
         self.task = max({task.form: task for task in self.needed}.values(), key=_size)
-        self.pods = len([task for task in self.needed if task.request is self.task.request])
+        self.pods = len(main := [task for task in self.needed if task.request is self.task.request])
         further = [task for task in islice(job.pending.values(), _FURTHER_PODS) if not task.gated]
-        self.tasks = list(dict.fromkeys(self.needed + further))
+        self.tasks = list(dict.fromkeys(main + self.needed + further))
         is_forbidden = job.scale_up is not None and ssn.steady < job.scale_up.forbidden_until
         self.can_request = not is_forbidden and all(can_be_requested(task) for task in self.needed)
         self._is_for_groups = ssn.cache.autoscaler.found.names == (keys.CLUSTER_AUTOSCALER,)
@@ -105,6 +105,7 @@ class Shortfall:
         self._homes: dict[Task, str] = {}
         self._groups: list[Requirement] = []
         self.pods_of_type: dict[str, int] = {}
+        self._parts: list[str] = []  # the types for which the first pods ask
         self.by_type: dict[int, float] = {}
         deceptive = deceptive_nodes(ssn, job, self.task)
         # Karpenter accepts no pod that names nodes, but removes an empty node on which no pod seems to fit.
@@ -188,18 +189,22 @@ class Shortfall:
         return [requirement(keys.HOSTNAME, NOT_IN, names)] if is_accepted else []
 
     def _count_types(self) -> None:
-        """Work out how many pods may ask for each limited GPU type that the pods accept but do not name."""
-        ssn, request = self._ssn, self.task.request
+        """Work out how many pods may ask for each limited GPU type that the pods accept but do not name. A gang asks
+        for a type that is left for only a part of it once an attempt without that type has failed."""
+        ssn, request, state = self._ssn, self.task.request, self._job.scale_up
         for column in [column for types in ssn.type_columns.of_base.values() for column in types]:
             resource, types = split_name(name := ssn.space.names[column])
             each, left = request.get(resource), ssn.node_requests.left(ssn, self._job, column)
             if each and left < inf and not request.get(name) and self._accepts(self.task, keys.GPU_PRODUCT, types[0]):
                 pods = min(len(self.tasks), int(left // each)) if left >= self.pods * each else 0
-                self.by_type[column] = pods * each
+                part = [types[0]] * int(left // each) if not pods and state is not None and state.cause else []
+                self.by_type[column], self._parts = (pods or len(part)) * each, self._parts + part
                 if pods < len(self.tasks) and (not pods or len(self.tasks) > len(self.needed)):
                     self.pods_of_type[types[0]] = pods
 
     def _of_queue(self, number: int) -> list[Requirement]:
+        if number < len(self._parts):
+            return [*self._groups, Requirement(keys.GPU_PRODUCT, IN, (self._parts[number],))]
         barred = [gpu_type for gpu_type, pods in self.pods_of_type.items() if pods <= number]
         return self._groups + ([requirement(keys.GPU_PRODUCT, NOT_IN, barred)] if barred else [])
 

@@ -113,3 +113,15 @@ def test_a_gang_starts_on_the_mixture_if_request_pods_are_forbidden(cluster_with
     cluster = cluster_with(*pools(2, 4))
 
     assert cluster.starts(cluster.submit("train", "a", size=4, gpus=8), PURCHASE_S + MINUTE)
+
+
+@test_autoscaled_queues.EACH_PLUGIN
+@pytest.mark.parametrize(("h100s", "a100s"), [(64, 16), (64, 24), (16, 16)])
+def test_a_gang_gets_a_mixture_if_its_queues_limits_allow_nothing_else(cluster_with, h100s, a100s):
+    cluster = cluster_with(*pools(2, 4))
+    cluster.set_capability("a", h100s, model="h100")
+    cluster.set_capability("a", a100s, model="a100")
+    gang = cluster.submit("train", "a", size=4, gpus=8)
+
+    assert cluster.starts(gang, 15 * MINUTE + 2 * PURCHASE_S), cluster.why(gang)
+    assert sum(machine.pool.model == "a100" for machine in cluster.cloud.bought) == a100s // 8

@@ -12,6 +12,7 @@ from vcsched.autoscaling import attempts
 from vcsched.autoscaling.capability_line import CapabilityLine
 from vcsched.autoscaling.competing_requests import compete, could_use, keeps_arrivals, preemptors_of
 from vcsched.autoscaling.growth import Growth
+from vcsched.autoscaling.node_pools import Ceiling, ceilings_of
 from vcsched.autoscaling.room import Room, Rooms
 from vcsched.autoscaling.shortfall import Shortfall, requests_to_keep
 from vcsched.kube.keys import GPU_PRODUCT
@@ -117,6 +118,10 @@ class ScaleUps:
         task = None if job.scale_up is None else job.scale_up.task
         is_full = any(compete(task, full) for full in self._at_maximum)
         return not is_full and self._ssn.cache.autoscaler.may_buy_for(job)
+
+    def ceilings(self, job: Job) -> list[Ceiling]:
+        """Return, for each form among a job's needed pods, how many such pods the node pools could hold at most."""
+        return ceilings_of(self._ssn.cache, self._ssn.usable, job)
 
     def has_order(self, job: Job) -> bool:
         """Return whether capabilities let a job ask, and nodes are ordered or likely. Not every order has an event."""

@@ -9,7 +9,7 @@ from math import inf
 from operator import attrgetter
 from typing import TYPE_CHECKING
 
-from vcsched.autoscaling.node_pools import ceilings_of, obstacle_of
+from vcsched.autoscaling.node_pools import obstacle_of
 from vcsched.framework.faults import FAULTS
 from vcsched.model import readiness
 from vcsched.model.status import RELEASING
@@ -99,26 +99,24 @@ class Planner:
         ssn, queue, tasks = self._ssn, job.queue, tasks_to_start(job)
         if not tasks or queue is None or readiness.counted(job.counts) + len(tasks) < job.min_available:
             return None
-        self.is_planning = True
         try:
-            if not may_be_placed(ssn, job):
-                return None
-            if self._will_buy_nodes(job):
-                return self._without_nodes(job, tasks)
-            if not queue_would_allow(ssn, queue, tasks):
-                return None
-            taken = self._freed_for_others(job)
-            if among is None:
-                taken |= budget.closed_to(ssn, self._table, job, self.rank_of(job))
-            plan = self._plan_nodes(job, tasks, taken, among, 0.0)
-            if plan is None or not is_timed:
-                return plan
-            timed = self._timed(job, tasks, plan, taken, among)
-            return None if timed is None else self._with_joint_guess(job, timed)
+            with self.planning():
+                if not may_be_placed(ssn, job):
+                    return None
+                if self._will_buy_nodes(job):
+                    return self._without_nodes(job, tasks)
+                if not queue_would_allow(ssn, queue, tasks):
+                    return None
+                taken = self._freed_for_others(job)
+                if among is None:
+                    taken |= budget.closed_to(ssn, self._table, job, self.rank_of(job))
+                plan = self._plan_nodes(job, tasks, taken, among, 0.0)
+                if plan is None or not is_timed:
+                    return plan
+                timed = self._timed(job, tasks, plan, taken, among)
+                return None if timed is None else self._with_joint_guess(job, timed)
         except FAULTS as error:
             ssn.faults.caught(error, "the job that it fails for gets no reservation")
-        finally:
-            self.is_planning = False
         return None
 
     def _will_buy_nodes(self, job: Job) -> bool:
@@ -152,7 +150,7 @@ class Planner:
         """Return the pods that must end for the NodePools' limits to allow a job, or None if they never do. A starving
         job asks unless that is certain, and one that may reclaim need not wait for them."""
         ssn = self._ssn
-        ceilings = [] if ssn.scale_ups is None else ceilings_of(ssn.cache, ssn.usable, job)
+        ceilings = [] if ssn.scale_ups is None else ssn.scale_ups.ceilings(job)
         if (obstacle := obstacle_of(ceilings)) is not None:
             return {} if self._ranking.is_starving(job) and not obstacle.is_certain else None
         if self._ranking.is_starving(job) or (ssn.configuration.reclaims and self.rank_of(job).is_owed):

@@ -194,7 +194,7 @@ class Rules:
             refuse_domains(domains, nodes, verdict)
         if self._guests.are_allowed and ask.queue is not None:
             asker = self.asker(self.standing(ask.task), ask.form)
-            if asker.is_guest and self._borrows_share(ask.queue, ask.task, asker):
+            if asker.is_guest and not self._share_covers(ask.queue, ask.task, asker._replace(is_guest=False)):
                 self._table.refuse_unlent(asker, ask.queue, nodes, verdict)
 
     def _closed_rows(self, ask: Ask, only: int | None = None) -> list[int]:
@@ -258,10 +258,6 @@ class Rules:
         asker = self.asker(self.standing(task), task.form)
         host = self._table.host_of(asker, task.node.row) if task.node is not None else None
         return self._guests.note_bind(task, None if host is None else host.job)
-
-    def _borrows_share(self, queue: Queue, task: Task, asker: ReservationQuery) -> bool:
-        """Return whether the queue's share covers a pod only if it is a guest."""
-        return not self._share_covers(queue, task, asker._replace(is_guest=False))
 
     # ------------------------------------------------------------------ queue share
 

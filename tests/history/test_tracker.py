@@ -10,7 +10,7 @@ from tests.history.served import HOUR
 from tests.history.world import HistoryWorld
 from tests.workloads import operators
 from tests.workloads.test_captured import CAPTURED, Replay
-from vcsched.cli.explain.timeline import _lines
+from vcsched.cli.explain.timeline import lines
 from vcsched.history.collect.jobs import FIRST_NOTES, LAST_NOTES
 from vcsched.history.store.writes import tracked
 from vcsched.kube import keys
@@ -43,7 +43,7 @@ def true(kind, reason=""):
 
 
 def timeline(world):
-    return "\n".join(_lines(msgspec.to_builtins(world.ask("job", namespace="default", name="train")), False))
+    return "\n".join(lines(msgspec.to_builtins(world.ask("job", namespace="default", name="train")), False))
 
 
 def assert_same_jobs(world):

@@ -3,6 +3,7 @@
 import os
 import re
 import shlex
+import signal
 import subprocess
 import tempfile
 import time
@@ -68,6 +69,7 @@ class Submitted:
             stderr=subprocess.STDOUT,
             text=True,
             start_new_session=True,  # as in a container, so that `kill 0` reaches nothing else
+            preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL),  # a shell's background jobs ignore it
         )
 
     def run(self, index=0, shell="sh", in_last_pod=False, pod="pod"):

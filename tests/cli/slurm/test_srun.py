@@ -302,4 +302,4 @@ def test_a_trap_can_forward_a_signal_through_srun(sent):
         assert [process.stdout.readline() for _ in range(2)] == ["up\n"] * 2
         process.send_signal(sent)
 
-        assert process.wait() == 5
+        assert process.wait(60) == 5

@@ -7,7 +7,7 @@ deletes replicas that share a node. A deletion cost makes it empty the newest no
 from __future__ import annotations
 
 from itertools import accumulate
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import numpy as np
 
@@ -37,39 +37,16 @@ class Endless:
         self._devices, self._cluster, self._nodes, self._points = devices, ssn.cluster, ssn.nodes, points
         self._ranks: dict[Node, int] = {}  # 1 for the newest node
         self._costs: dict[Node, int] = {}
-        self._ranked_at, self._version = (-1, -1), 0
+        self._ranked_at = (-1, -1)
         self._by_row: FloatArray = np.zeros(0)
-        self._rows_basis, self._position = (-1, -1, -1), -1
+        self._rows_basis, self._position = (-1, -1), -1
 
     def applies(self, ask: Ask) -> bool:
         return ask.shape.never_ends and self._is_packed(ask.form)
 
-    def version(self, _: Ask | None = None) -> int:
-        """Return a number that changes with the order of the nodes."""
-        if self._ranked_at != (now := (self._cluster.epoch, self._cluster.node_log.position)):
-            self._ranked_at = now
-            if self._ranks.keys() != set(self._nodes.values()):
-                ordered = sorted(self._nodes.values(), key=_age, reverse=True)
-                self._ranks, self._version = {node: at + 1 for at, node in enumerate(ordered)}, self._version + 1
-                self._costs = {}
-        return self._version
-
-    def ranks(self, ask: Ask, nodes: Nodes) -> Any:
-        """Return the rank of each node that has a device pod that never ends, and 0 for the others."""
-        cluster = self._cluster
-        n, log = cluster.nodes.n, cluster.room_log
-        basis = cluster.epoch, n, self.version()
-        rows = log.since(self._position, n) if basis == self._rows_basis else None
-        if rows is None:
-            self._by_row, rows = np.zeros(n), list(range(n))
-        self._rows_basis, self._position = basis, log.position
-        for row in rows:
-            node = cluster.node_at[row]
-            self._by_row[row] = self._ranks[node] if node is not None and self._has_one(node) else 0
-        return self._by_row[nodes.rows]
-
-    def points(self, ask: Ask, ranks: FloatArray) -> FloatArray:
-        """Return the scores of the candidates, given their `ranks`."""
+    def score(self, ask: Ask, nodes: Nodes) -> FloatArray:
+        """Return the scores of the candidates, among which the oldest node is determined."""
+        ranks = self._ranks_by_row()[nodes.rows]
         scores: FloatArray = (ranks > 0) * (1.0 + (ranks == ranks.max(initial=0.0))) * self._points
         return scores
 
@@ -80,9 +57,32 @@ class Endless:
         is_packed = self._is_packed(task.form) and not task.form.spec.topology_spread_constraints
         if not (is_replica and is_packed) or task.node is None or DELETION_COST in meta.annotations:
             return None
-        self.version()
+        self._rank_nodes()
         self._costs = self._costs or _costs(list(reversed(self._ranks)))
         return {DELETION_COST: str(self._costs[task.node])}
+
+    def _rank_nodes(self) -> None:
+        """Order the nodes by age, and drop what follows from the order, if a node has come or gone."""
+        if self._ranked_at != (now := (self._cluster.epoch, self._cluster.node_log.position)):
+            self._ranked_at = now
+            if self._ranks.keys() != set(self._nodes.values()):
+                ordered = sorted(self._nodes.values(), key=_age, reverse=True)
+                self._ranks = {node: at + 1 for at, node in enumerate(ordered)}
+                self._costs, self._rows_basis = {}, (-1, -1)
+
+    def _ranks_by_row(self) -> FloatArray:
+        """Return the rank of each node that has a device pod that never ends, and 0 for the others."""
+        self._rank_nodes()
+        cluster = self._cluster
+        n, log = cluster.nodes.n, cluster.room_log
+        rows = log.since(self._position, n) if self._rows_basis == (cluster.epoch, n) else None
+        if rows is None:
+            self._by_row, rows = np.zeros(n), list(range(n))
+        self._rows_basis, self._position = (cluster.epoch, n), log.position
+        for row in rows:
+            node = cluster.node_at[row]
+            self._by_row[row] = self._ranks[node] if node is not None and self._has_one(node) else 0
+        return self._by_row
 
     def _has_one(self, node: Node) -> bool:
         return any(never_ends(task) and self._devices.requested(task.form) > 0 for task in node.tasks.values())

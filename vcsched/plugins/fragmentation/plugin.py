@@ -75,14 +75,7 @@ class Fragmentation(Plugin):
         values = self._learned(ssn, mix)
         ssn.node_order.add(self, vector=values.worth.score, reads="room", applies=is_scored)
         endless = values.endless
-        ssn.node_order.add(
-            self,
-            vector=endless.ranks,
-            reads="room",
-            applies=endless.applies,
-            version=endless.version,
-            normalise=endless.points,
-        )
+        ssn.node_order.add(self, vector=endless.score, reads="candidates", applies=endless.applies)
         if self._orders_scale_down:
             ssn.binding.add(self, endless.deletion_cost)
         ssn.node_order.add(self, vector=values.demand.score, reads="node", applies=values.demand.applies)
@@ -94,11 +87,11 @@ class Fragmentation(Plugin):
         if mix.learn(reversed(jobs.values())) or values is None:
             asked = mix.asked()
             if values is None or asked.differs(values.asked):
-                values = self._values[mix.devices.name] = self._valued(ssn, mix.devices, asked)
+                endless = values.endless if values else Endless(mix.devices, ssn, self._points * ENDLESS_FACTOR)
+                values = self._values[mix.devices.name] = self._valued(ssn, mix.devices, asked, endless)
         return values
 
-    def _valued(self, ssn: Session, devices: Devices, asked: Asked) -> Values:
-        endless = Endless(devices, ssn, self._points * ENDLESS_FACTOR)
+    def _valued(self, ssn: Session, devices: Devices, asked: Asked, endless: Endless) -> Values:
         if not isinstance(devices, SharedCards):
             demand = Demand(devices, asked, ssn, self._points)
             return Values(asked, Worth(devices.name, asked, self._points), demand, endless)

@@ -18,6 +18,7 @@ from tests.workloads.operators import everything, indexed, made, template
 from vcsched.cli import jobs
 from vcsched.cli.when import _lines
 from vcsched.daemon.questions.deadlines import deadlines
+from vcsched.daemon.questions.maintenance import maintenance
 from vcsched.daemon.trials.branch import Branch, TookTooLongError
 from vcsched.daemon.trials.estimates import Estimates
 from vcsched.daemon.trials.listing import listing
@@ -185,6 +186,19 @@ def test_a_scheduler_that_does_not_watch_jobs_lists_their_deadlines(world: Sessi
     args = {"key": "default/second", "deadlines": deadlines(lambda path, _: json.dumps(pages["next" in path]).encode())}
 
     assert Branch(partial(when, world.cache, world.scheduler, args)).answer(60.0)["seconds"] == 500
+
+
+@pytest.mark.parametrize(("deadline", "ends"), [(600, []), (9000, [9000])])
+def test_a_maintenance_interrupts_no_job_whose_deadline_comes_first(deadline, ends) -> None:
+    world = WorkloadWorld()
+    world.nodes(1, cpu=1)
+    job = made("batch/v1", "Job", "first", {"activeDeadlineSeconds": deadline, "template": template()})
+    job["status"] = {"startTime": datetime.fromtimestamp(world.now, UTC).isoformat()}
+    world.create(job, made("v1", "Pod", "p", template(nodeName="n-0")["spec"], job) | {"status": {"phase": "Running"}})
+
+    told = maintenance(world.cache, world.scheduler, {"nodes": ["n-0"], "start": world.now + 3600, "hidden": ()})
+
+    assert [each["ends"] - world.now for each in told["interrupted"]] == ends
 
 
 def test_jobs_that_still_run_lengthen_the_assumed_run_times() -> None:

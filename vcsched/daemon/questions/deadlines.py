@@ -21,17 +21,19 @@ from vcsched.kube.workloads.owners import deadline_of
 from vcsched.kube.workloads.references import scoped_uid
 
 if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
     from vcsched.daemon.questions.failure_policy import Ask, Read
+    from vcsched.model.task import Task
 
 _READ_S = 5.0
 _PAGE = 500
 
 
 def with_deadlines(ask: Ask, read: Read) -> Ask:
-    """Wrap `ask` so that questions about start times get the argument `deadlines`."""
+    """Wrap `ask` so that questions about start times or a maintenance get the argument `deadlines`."""
 
     async def asking(question: str, args: Mapping[str, Any], *more: Any, **named: Any) -> Any:
-        if asks_for_starts(question, args):
+        if question == "maintenance" or asks_for_starts(question, args):
             args = {**args, "deadlines": await asyncio.to_thread(deadlines, read)}
         return await ask(question, args, *more, **named)
 
@@ -41,6 +43,15 @@ def with_deadlines(ask: Ask, read: Read) -> Ask:
 def asks_for_starts(question: str, args: Mapping[str, Any]) -> bool:
     """Return whether a question is about start times."""
     return question in ("when", "starts") or (question == "listing" and bool(args.get("start")))
+
+
+def job_deadline(cache: SchedulerCache, task: Task, listed: Mapping[str, float]) -> float | None:
+    """Return the unix time at which the Job of a pod is stopped, if it has a deadline. `listed` is from `deadlines`."""
+    for owner in task.pod.metadata.owner_references:
+        watched = cache.derived.workloads.owner(task.namespace, owner.uid)
+        if deadline := watched.deadline if watched is not None else listed.get(scoped_uid(task.namespace, owner.uid)):
+            return deadline
+    return None
 
 
 def deadlines(read: Read) -> dict[str, float]:

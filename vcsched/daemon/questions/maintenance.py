@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
+from vcsched.daemon.questions.deadlines import job_deadline
 from vcsched.daemon.questions.names import shown
 from vcsched.formats import ANSWER
 from vcsched.model.job_names import called
@@ -26,7 +27,7 @@ def maintenance(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) ->
     ends: dict[tuple[str, str], float] = {}
     for node in [state.nodes_by_name[name] for name in args["nodes"] if name in state.nodes_by_name]:
         for task in node.tasks.values():
-            end = _declared_end(cache, task)
+            end = _declared_end(cache, task, args.get("deadlines", {}))
             if task.status in HOLDING and not (task.is_placeholder or is_daemon(task.pod) or 0 < end <= args["start"]):
                 name = task.key if task.job is None else called(task.job)
                 key = task.work_kind or BATCH, shown(name, args["hidden"])
@@ -36,8 +37,8 @@ def maintenance(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) ->
     return {"formatVersion": ANSWER, "leadSeconds": state.health.policy.maintenance_lead_s, "interrupted": jobs}
 
 
-def _declared_end(cache: SchedulerCache, task: Task) -> float:
-    """Return the unix time at which a pod has said that it ends; 0 if it has not, or if that time has passed."""
+def _declared_end(cache: SchedulerCache, task: Task, deadlines: Mapping[str, float]) -> float:
+    """Return the unix time at which a pod or its Job has said that it ends; 0 if neither has, or if that has passed."""
     now, started, length_s = cache.clock(), task.pod.status.start_time, cache.cluster_state.health.length_s(task)
     end = 0.0 if length_s is None else length_s + (now if started is None else started.timestamp())
-    return end if end > now else 0.0
+    return min([each for each in (end, job_deadline(cache, task, deadlines)) if each and each > now], default=0.0)

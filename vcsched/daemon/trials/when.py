@@ -22,6 +22,7 @@ from vcsched.daemon.questions.autoscaling import (
     beyond_pools,
     is_short_of_nodes,
 )
+from vcsched.daemon.questions.deadlines import job_deadline
 from vcsched.daemon.questions.domains import domain_of
 from vcsched.daemon.questions.names import owned_by
 from vcsched.daemon.questions.podless import podless_job
@@ -36,7 +37,6 @@ from vcsched.daemon.trials.run_times import RunTimes, age_s
 from vcsched.daemon.trials.simulated_cluster import SimulatedCluster, upserts
 from vcsched.eviction.release.partial_gangs import recovers_in_s
 from vcsched.kube.objects import Pod
-from vcsched.kube.workloads.references import scoped_uid
 from vcsched.model import readiness
 from vcsched.model.job_names import called
 from vcsched.model.lengths import never_ends
@@ -407,12 +407,7 @@ class Future:
 
     def _deadline(self, task: Task) -> float | None:
         """Return the unix time at which the Job of a pod is stopped, if it has a deadline."""
-        for owner in task.pod.metadata.owner_references:
-            watched = self._cluster.cache.derived.workloads.owner(task.namespace, owner.uid)
-            listed = self._deadlines.get(scoped_uid(task.namespace, owner.uid))
-            if deadline := watched.deadline if watched is not None else listed:
-                return deadline
-        return None
+        return job_deadline(self._cluster.cache, task, self._deadlines)
 
 
 def _awaits_its_gang(task: Task) -> bool:

@@ -19,7 +19,9 @@ _ROOT = KINDS[Queue].path(name="root")
 
 
 @click.command(epilog='Example: vcsched evictions pause --reason "storage is down, checkpoints fail"')
-@click.argument("action", type=click.Choice(["pause", "resume", "status"]), default="status")
+@click.argument(
+    "action", type=click.Choice(["pause", "resume", "status"]), default="status", metavar="[pause|resume|status]"
+)
 @click.option("--reason", default="", help="A note for the pause, which all users see.")
 @OUTPUT
 @CLUSTER

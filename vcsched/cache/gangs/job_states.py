@@ -113,7 +113,7 @@ def _is_terminating(cache: SchedulerCache, job: Job, owner: Workload | None) -> 
         return True
     if not controller_uid(leaving[0].pod.metadata) and kind_and_name(job)[0] == "Pod":
         return True
-    # Whoever deletes a replica or a session may be scaling it down. After an eviction it is wanted back.
+    # A deleted replica or notebook may have been scaled down, and then needs no replacement. An evicted one does.
     return all(task.work_kind in (SERVICE, INTERACTIVE) and not podflags.makes_way(task.pod) for task in leaving)
 
 

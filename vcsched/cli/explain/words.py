@@ -117,10 +117,11 @@ def _leads_to(helped: dict[str, Any], wide: bool) -> str:
 
 
 def gang(held: dict[str, Any]) -> str:
-    """How many pods of a gang there are and how many it needs."""
+    """How many pods of a gang there are and, unless it has them, how many it needs."""
     failed, succeeded = (held["statuses"].get(status, 0) for status in ("failed", "succeeded"))
     placed = held["placed"] - succeeded
-    text = f"{number(held['created'] + failed, 'pod')} created, {placed:,} placed, needs {held['needs']:,}"
+    text = f"{number(held['created'] + failed, 'pod')} created, {placed:,} placed"
+    text += f", needs {held['needs']:,}" if placed < held["needs"] else ""
     text += f", {succeeded:,} succeeded" if succeeded else ""
     text += f", {failed:,} failed" if failed else ""
     return row("gang", text + "".join(f", {held[key]:,} {key}" for key in ("gated", "invalid") if held.get(key)))

@@ -51,7 +51,7 @@ FAR = 2.0
 """Raising a share by more than so many times what is asked is no small change either."""
 ENOUGH = 500
 """Nodes that are asked for their taints."""
-_FIELDS = {"capability": "capability", "deserved": "deserved share"}
+_FIELDS = {"capability": "capability", "deserved": "deserved amount"}
 """The fields of a queue that an idea may raise, and what the advice calls them."""
 
 

@@ -39,8 +39,8 @@ AT_QUEUE_GATE: Final = Message(codes.GATED, "its pods keep the queue allocation 
 
 PODS_DELETED: Final = Message(
     codes.INCOMPLETE,
-    "it has {pods} of the {minimum} pods that it needs, with {leaving} being deleted; it goes on with new ones",
-    "pods of its gang are being deleted; it goes on with new ones",
+    "it waits for replacements of pods that are being deleted: {leaving} terminating, {pods} left, {minimum} needed",
+    "it waits for replacements of pods that are being deleted",
 )
 EVICTED: Final = Message(codes.INCOMPLETE, "it was evicted{whom}, and its pods are not replaced yet")
 PODS_FAILED: Final = Message(

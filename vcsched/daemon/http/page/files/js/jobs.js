@@ -132,7 +132,7 @@ function tell(told, again) {
     <h2>${answer.name}</h2>
     <p class="soft">
       <a href="#/queues/${answer.queue}">${answer.queue}</a> · priority ${answer.priority} ·
-      ${gang.placed - succeeded} of ${gang.created - succeeded + (gang.statuses.failed ?? 0)} pods placed, needs ${gang.needs}
+      ${gang.placed - succeeded} of ${gang.created - succeeded + (gang.statuses.failed ?? 0)} pods placed, minimum ${gang.needs}
       ${answer.progress ? `· ${answer.progress}` : ""}
     </p>
     <p class="reason">${(trouble ?? why)?.sentence ?? "Nothing holds it back."}</p>

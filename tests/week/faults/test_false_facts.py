@@ -91,3 +91,20 @@ def test_the_pods_of_a_released_gang_lose_the_reason_from_before_the_release(clu
 
     require(gang.pending and "released" in cluster.why(gang), "one of its pods waits for the others")
     assert cluster.why(gang).startswith(cluster.pod_reason(gang))
+
+
+@pytest.mark.parametrize("early", ["h100", "a100"])
+def test_the_time_of_any_reservation_follows_a_pod_that_ends_before_its_estimate(cluster_of, early):
+    cluster, teams = cluster_of("shipped", h100=2, a100=2), {"h100": "a", "a100": "b"}
+    for model, team in teams.items():
+        work_s = 30 * MINUTE if model == early else 2 * HOUR
+        cluster.submit(f"long-{team}", team, gpus=8, model=model, estimate_s=2 * HOUR, work_s=work_s)
+        cluster.submit(f"short-{team}", team, gpus=8, model=model, estimate_s=HOUR, work_s=HOUR)
+    cluster.run(MINUTE)
+    jobs = {model: cluster.submit(f"gang-{team}", team, size=2, gpus=8, model=model) for model, team in teams.items()}
+    cluster.run(20 * MINUTE)
+    require(all(cluster.explain(job).reservation for job in jobs.values()), "both gangs have a reservation")
+
+    cluster.run(29 * MINUTE)
+
+    assert cluster.explain(jobs[early]).reservation.in_seconds == pytest.approx(10 * MINUTE, abs=MINUTE)

@@ -319,3 +319,24 @@ def test_when_says_that_replicas_of_a_running_service_wait(replicas, waiting):
 
     assert answer["started"]
     assert f" {waiting} of its pods" in answer["why"]["sentence"] if waiting else answer["why"] is None
+
+
+def staged_replicas(replicas, startup_policy):
+    """Return a LeaderWorkerSet whose pods have one GPU each, and its pods."""
+    served = leader_worker_set(replicas, **HIGH)
+    served["spec"]["startupPolicy"] = startup_policy
+    served["spec"]["leaderWorkerTemplate"]["workerTemplate"]["spec"]["containers"][0]["resources"]["limits"] = {
+        GPU: "1"
+    }
+    return served, everything(served)[1:]
+
+
+def test_the_later_workers_of_a_replica_are_packed_with_their_leader():
+    world = cluster(4, gpus=2)
+    served, (*leaders, _, _) = staged_replicas(2, "LeaderReady")
+
+    world.create(served, *leaders)
+
+    for leader in leaders:
+        tasks = world.gang_of(leader["metadata"]["name"]).tasks.values()
+        assert [(task.work_kind, task.node_name) for task in tasks] == [("service", leader["spec"]["nodeName"])] * 2

@@ -28,8 +28,10 @@ INTERACTIVE: Final = "interactive"
 UNKNOWN: Final = ""
 
 _STATED: Final = {each: each for each in (BATCH, SERVICE, INTERACTIVE)}  # so that all pods share these strings
-_SERVICE_OWNERS: Final = frozenset({"DaemonSet", "ReplicaSet", "ReplicationController", "StatefulSet", "Node"})
-"""A Node owns the mirror pods of its static pods."""
+_SERVICE_OWNERS: Final = frozenset(
+    {"DaemonSet", "ReplicaSet", "ReplicationController", "StatefulSet", "Node", "LeaderWorkerSet"}
+)
+"""A Node owns the mirror pods of its static pods, and a LeaderWorkerSet the placeholders of its workers."""
 _SESSION_LABELS: Final = frozenset({keys.HUB_USER, keys.NOTEBOOK_NAME, keys.DEV_WORKSPACE_NAME})
 
 

@@ -340,3 +340,57 @@ def test_the_later_workers_of_a_replica_are_packed_with_their_leader():
     for leader in leaders:
         tasks = world.gang_of(leader["metadata"]["name"]).tasks.values()
         assert [(task.work_kind, task.node_name) for task in tasks] == [("service", leader["spec"]["nodeName"])] * 2
+
+
+def stateful_set_of(replica, **spec):
+    owner = replica["metadata"]["ownerReferences"][0]
+    return made("apps/v1", "StatefulSet", owner["name"], spec, uid=owner["uid"])
+
+
+def terminate(world, replica):
+    replica["metadata"] |= {"deletionTimestamp": stamp_of(world.now + 30), "deletionGracePeriodSeconds": 30}
+    world.create(replica)
+
+
+@pytest.mark.parametrize("action", ["", "preempt"])
+@pytest.mark.parametrize("startup_policy", ["LeaderCreated", "LeaderReady"])
+def test_a_replica_keeps_its_gpus_from_waiting_jobs_during_a_rolling_update(action, startup_policy):
+    world = cluster(1, action, gpus=2)
+    served, (leader, worker) = staged_replicas(1, startup_policy)
+    new_leader, new_worker = everything(served)[1:]
+    world.create(served, stateful_set_of(leader, replicas=1), leader, worker)
+    world.create(*pods("batch", 2))
+
+    terminate(world, leader)
+    world.delete(leader)
+    terminate(world, worker)
+    world.create(new_leader)
+    world.delete(worker)
+    world.create()
+    world.create(new_worker)
+
+    assert (nodes_of(world, "serve"), nodes_of(world, "batch"), victims(world)) == (["n-0"] * 2, [None] * 2, [])
+
+
+@pytest.mark.parametrize(
+    ("change", "is_held"),
+    [
+        ({}, True),
+        ({"spec": {"replicas": 0}}, False),
+        ({"spec": {"replicas": 1, "ordinals": {"start": 1}}}, False),
+        ({"metadata": {"deletionTimestamp": "2027-01-15T08:00:00Z"}}, False),
+        ({"metadata": {"uid": "another"}}, False),
+    ],
+)
+def test_nothing_is_held_for_a_replica_that_is_scaled_down_or_deleted(change, is_held):
+    world = cluster(1, gpus=2)
+    served, (leader, worker) = staged_replicas(1, "LeaderCreated")
+    leaders = stateful_set_of(leader, replicas=1)
+    world.create(served, leaders, leader, worker)
+    world.create(*pods("batch", 2), leaders | {part: leaders[part] | fields for part, fields in change.items()})
+
+    terminate(world, leader)
+    world.delete(leader)
+    terminate(world, worker)
+
+    assert nodes_of(world, "batch").count("n-0") == (not is_held)

@@ -38,7 +38,8 @@ def role_minima(job: Job, origin: Workload, roles: list[Role]) -> dict[str, int]
     """Return the minimum of each role. Placeholders count as pods. Where there are none, the gang never waits for a pod
     that its operator creates only after others have a node."""
     stages = job.stages
-    is_over = stages is not None and (origin.is_stopped or not (job.pending or readiness.holding(job.counts)))
+    goes_on = bool(job.pending) or readiness.holding(job.counts) > 0 or job.is_recovering
+    is_over = stages is not None and (origin.is_stopped or not goes_on)
     foreseen = {task.role for task in job.tasks.values() if task.is_placeholder} if stages is not None else ()
     minima = {}
     for role in roles:

@@ -7,7 +7,8 @@ only keeps other jobs off its resources until the session ends. Pods that were e
 
 When one rank is disrupted, the others often exit. Such a gang, and one that moves, is *recovering*: its pods are
 expected even if none is left on a node. So is a job that crashes soon after pods were evicted for it. Otherwise a
-borrower would start before each retry, and be evicted again.
+borrower would start before each retry, and be evicted again. The same holds for a gang whose pods a StatefulSet
+replaces, as in the rolling update of a LeaderWorkerSet: each new pod is created only when the old one is gone.
 """
 
 from __future__ import annotations
@@ -23,9 +24,11 @@ from vcsched.cache.gangs.job_states import owner_of
 from vcsched.cache.gangs.lingering import longest_wait_s
 from vcsched.cache.handlers import pods
 from vcsched.kube.keys import TASK_SPEC
-from vcsched.kube.objects import Pod
+from vcsched.kube.objects import Pod, StatefulSet
 from vcsched.kube.objects.pod import PodStatus
+from vcsched.kube.workloads.references import controller_uid
 from vcsched.model import podflags, readiness
+from vcsched.model.gotext import parse_int
 from vcsched.model.status import FAILED, PENDING, RELEASING, STATUSES
 
 if TYPE_CHECKING:
@@ -75,10 +78,22 @@ class Successors:
             job.is_recovering = job.is_recovering and podflags.is_released(pod)
             if not job.is_recovering:
                 return
-        elif job.min_available > 1 and podflags.is_disrupted(pod) and not job.is_whole():
+        elif job.min_available > 1 and not job.is_whole() and (podflags.is_disrupted(pod) or self._is_recreated(pod)):
             job.is_recovering = True
         if job.is_partial_gang():
             self._await(job, task)
+
+    def _is_recreated(self, pod: Pod) -> bool:
+        """Return whether a pod had a node, and its StatefulSet still wants a pod of that name. After a scale-down or
+        a deletion it does not."""
+        meta = pod.metadata
+        name, _, number = meta.name.rpartition("-")
+        owner = self._cache.cluster_state.workloads.get(StatefulSet, {}).get(f"{meta.namespace}/{name}")
+        if not isinstance(owner, StatefulSet) or owner.metadata.uid != controller_uid(meta) or not pod.spec.node_name:
+            return False
+        ordinal, first = parse_int(number), owner.spec.ordinals.start
+        is_wanted = ordinal is not None and first <= ordinal < first + owner.spec.replicas
+        return is_wanted and owner.metadata.deletion_timestamp is None
 
     def _crashes_on_freed(self, job: Job, task: Task) -> bool:
         """Return whether a pod that will be retried has failed by itself soon after evictions for its job."""

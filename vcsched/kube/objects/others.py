@@ -72,9 +72,14 @@ class ReplicationController(Object, frozen=True, kw_only=True):
     spec: MapSelectorSpec = part(MapSelectorSpec)
 
 
+class Ordinals(Wire, frozen=True, kw_only=True):
+    start: int = 0
+
+
 class WorkloadSpec(Wire, frozen=True, kw_only=True):
     selector: LabelSelector | None = None
     replicas: int = 1
+    ordinals: Ordinals = part(Ordinals)  # only of a StatefulSet
 
 
 class ReplicaSet(Object, frozen=True, kw_only=True):

@@ -394,3 +394,17 @@ def test_nothing_is_held_for_a_replica_that_is_scaled_down_or_deleted(change, is
     terminate(world, worker)
 
     assert nodes_of(world, "batch").count("n-0") == (not is_held)
+
+
+@RECLAIMING
+@pytest.mark.parametrize(("own", "evicted"), [(1, ["spare-0"]), (2, [])])
+def test_the_spare_pod_of_another_queue_is_reclaimed_at_once_but_only_if_it_is_borrowed(action, own, evicted):
+    world = two_teams(action, 4)
+    world.cache.link.put(Autoscalers(names=(keys.CLUSTER_AUTOSCALER,)))
+    world.priority_class("spare", -10)
+    world.create(*pods("spare", 1, "ReplicaSet", queue="vision", priorityClassName="spare", priority=-10))
+    world.create(*pods("batch", 3 - own, queue="vision"), *pods("own", own, queue="speech"))
+
+    world.create(*pods("jupyter", 1, queue="speech", labels=HUB))
+
+    assert victims(world) == evicted

@@ -26,7 +26,7 @@ class Kubelet:
 
     `pods` holds the last state by (namespace, name). `moved` names pods whose node changed after it was set,
     which must never happen. With `run` false the pods are only followed and stay bound, for large tests. So it is
-    for those on the nodes in `silent`.
+    for those on the nodes in `silent`. A deleted pod takes `termination_s` to stop.
     """
 
     def __init__(self, api: Api, *, run: bool = True) -> None:
@@ -34,6 +34,7 @@ class Kubelet:
         self.moved: list[str] = []
         self.run = run
         self.silent: set[str] = set()
+        self.termination_s = 0.0
         self._api = api
         self._started: set[str] = set()
         self._chores: set[asyncio.Task[None]] = set()
@@ -121,6 +122,8 @@ class Kubelet:
 
     async def _finish_deleting(self, pod: Obj) -> None:
         if pod["status"]["phase"] not in ("Succeeded", "Failed"):
+            if self.termination_s:
+                await asyncio.sleep(self.termination_s)
             await self._status(pod, {"phase": "Failed"})  # the watch shows it, and that calls this again
             return
         precondition = {"preconditions": {"uid": pod["metadata"]["uid"]}, "gracePeriodSeconds": 0}

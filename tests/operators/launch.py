@@ -176,14 +176,17 @@ def operators(plane: ControlPlane, settings: Mapping[str, Obj]) -> Iterator[dict
         yield {operator.name: operator for operator in running}
 
 
-class _RunningJob(BaseHTTPRequestHandler):
+class _AllRunning(BaseHTTPRequestHandler):
     def do_GET(self) -> None:
         self.rfile.read(int(self.headers.get("Content-Length", 0)))
         self.send_response(200)
         self.end_headers()
-        self.wfile.write(b'{"status": "RUNNING", "stopped": true}')
+        self.wfile.write(b'{"status": "RUNNING", "stopped": true, "applications": {"app": {"status": "RUNNING"}}}')
 
     def do_POST(self) -> None:
+        self.do_GET()
+
+    def do_PUT(self) -> None:
         self.do_GET()
 
     def log_message(self, *_: object) -> None:
@@ -192,8 +195,8 @@ class _RunningJob(BaseHTTPRequestHandler):
 
 @contextmanager
 def _ray_dashboard() -> Iterator[str]:
-    """Yield the URL of an HTTP proxy that stands in for the dashboard of every Ray head: each job is running."""
-    with ThreadingHTTPServer(("127.0.0.1", 0), _RunningJob) as server:
+    """Yield the URL of an HTTP proxy that stands in for the dashboard of every Ray head: jobs and applications run."""
+    with ThreadingHTTPServer(("127.0.0.1", 0), _AllRunning) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
         try:
             yield f"http://127.0.0.1:{server.server_port}"

@@ -64,6 +64,17 @@ def ray_job(name: str, size: int, pod: Obj, **spec: object) -> Obj:
     return manifest("ray.io/v1", "RayJob", name, entrypoint="true", rayClusterSpec=cluster, **spec)
 
 
+def ray_service(name: str, size: int, pod: Obj, head: Obj) -> Obj:
+    """Return a RayService. KubeRay probes none of its pods, and deletes a replaced cluster after a second."""
+    (container,) = head["spec"]["containers"]
+    ports = [{"name": "serve", "containerPort": 8000}, {"name": "dashboard", "containerPort": 8265}]
+    cluster = ray_cluster(name, size, pod)["spec"]
+    cluster["headGroupSpec"]["template"] = {"spec": head["spec"] | {"containers": [container | {"ports": ports}]}}
+    spec = {"excludeHeadPodFromServeSvc": True, "rayClusterDeletionDelaySeconds": 1}
+    applications = "applications: [{name: app, import_path: model.app}]"
+    return manifest("ray.io/v1", "RayService", name, rayClusterConfig=cluster, serveConfigV2=applications, **spec)
+
+
 KUBEFLOW = {
     "PyTorchJob": ("pytorchReplicaSpecs", "pytorch"),
     "TFJob": ("tfReplicaSpecs", "tensorflow"),

@@ -121,7 +121,7 @@ def test_who_was_promised_room_is_told_so_and_how_many_pods_are_still_in_it() ->
         world.play()
         told.add(world.why("urgent"))
 
-    assert told == {"2 of 2 pods are nominated; waiting for 2 pods to terminate"}
+    assert told == {"2 of 2 pods are nominated; waiting for 2 pods to terminate and make room for them"}
     (condition,) = world.get("PodGroup", "urgent")["status"]["conditions"]
     assert condition["message"].endswith(told.pop())
 

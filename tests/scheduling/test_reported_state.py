@@ -126,7 +126,7 @@ def test_explain_says_what_the_condition_says_while_a_deleted_pod_ends():
 
     world.play(3)
 
-    assert explained(world, "b") == "1 of 1 pods are nominated; waiting for 1 pod to terminate"
+    assert explained(world, "b") == "1 of 1 pods are nominated; waiting for 1 pod to terminate and make room for them"
     assert world.get("PodGroup", "b")["status"]["conditions"][-1]["message"].endswith(explained(world, "b"))
 
 

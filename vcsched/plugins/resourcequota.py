@@ -15,13 +15,11 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Mapping
-from fractions import Fraction
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from vcsched.framework.orders import job_less, job_queue
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin
 from vcsched.kube.keys import CPU, MEMORY
-from vcsched.model.amounts import resources
 from vcsched.model.lengths import never_ends
 from vcsched.model.rules import quota as rules
 from vcsched.model.rules.quota import NONE, Amounts, Traits, read
@@ -59,9 +57,9 @@ class Excess(NamedTuple):
 
     def numbers(self) -> str:
         name = self.name
-        held = "" if self.holder is None else f", another {_human(name, self.held)} promised"
-        used = f"{_human(name, self.used)} of {_human(name, self.hard)} used"
-        return f"{name} {used}{held}, {_human(name, self.asked)} asked"
+        held = "" if self.holder is None else f", another {rules.human(name, self.held)} promised"
+        used = f"{rules.human(name, self.used)} of {rules.human(name, self.hard)} used"
+        return f"{name} {used}{held}, {rules.human(name, self.asked)} asked"
 
 
 class _Promised(NamedTuple):
@@ -202,11 +200,11 @@ class QuotaAdmission(Plugin):
         return [
             Excess(
                 name,
-                listed[name] if written.get(name) == amount else _quantity(amount),
+                listed[name] if written.get(name) == amount else rules.quantity_of(amount),
                 status.used.get(name, "0"),
                 status.hard[name],
                 promised.holders.get(name),
-                _quantity(promised.amounts.get(name, NONE)),
+                rules.quantity_of(promised.amounts.get(name, NONE)),
             )
             for name, amount in self._asked(job, quota).items()
             if used.get(name, NONE) + promised.amounts.get(name, NONE) + amount > hard[name]
@@ -257,14 +255,3 @@ def _text(found: list[Excess]) -> str:
 def minimum_of(job: Job) -> Mapping[str, Quantity]:
     """`spec.minResources` as written; empty if not set."""
     return (job.obj.spec.min_resources if job.obj is not None else None) or {}
-
-
-def _quantity(amount: Fraction) -> str:
-    return str(amount) if amount.denominator == 1 else f"{round(amount * 1000)}m"
-
-
-def _human(name: str, quantity: Quantity) -> str:
-    """A readable quantity; unchanged for names that exist only in quotas, such as `count/pods`."""
-    resource = name.removeprefix("requests.").removeprefix("limits.")
-    amount = resources.amounts({resource: quantity}).get(resource)
-    return str(quantity) if amount is None else resources.human(resource, amount)

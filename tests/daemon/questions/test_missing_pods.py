@@ -72,7 +72,7 @@ def test_a_preempted_job_is_told_for_whom_until_its_pods_are_replaced(world):
         pod["status"] = {"phase": "Failed", "conditions": [evicted]}
     world.create(*pods)
 
-    assert_all_say(world, "it was evicted for urgent, and its pods are not replaced yet")
+    assert_all_say(world, "it was evicted for urgent, and queues again when its controller has replaced its pods")
     for pod in pods:
         world.delete(pod)
     world.session(2)

@@ -60,6 +60,7 @@ def test_every_answer_names_the_quota_and_the_list_has_the_request():
 
     assert said[0].startswith("job/a default Pending 0/1 2 ")
     assert all(f"ResourceQuota q has too little requests.{GPU} left" in each for each in said), said
+    assert all("used, 2 asked" in each for each in said), said
     assert said[-2].startswith("2 GPUs, ")
     assert "no estimate" in said[-1]
 

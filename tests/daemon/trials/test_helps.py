@@ -220,6 +220,6 @@ def test_advice_that_works_by_evicting_names_the_victims(wide: bool) -> None:
 
     evicting, other = words.helps({"found": found, "untried": 0}, wide)
 
-    assert "default/low (2)" in evicting
+    assert "2 pods of default/low" in evicting
     assert "evict" not in other
     assert ("n-0" in evicting) == wide

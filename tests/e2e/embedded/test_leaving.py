@@ -32,7 +32,7 @@ def test_victims_that_take_their_thirty_seconds_are_not_joined_by_others(cluster
     cluster.gang("high", cpu=1, priority_class="high")
     cluster.submit()
     owner.wait(lambda: any(pod["status"].get("nominatedNodeName") for pod in cluster.pods("high")))
-    said = "1 of 1 pods are nominated; waiting for 1 pod to terminate"
+    said = "1 of 1 pods are nominated; waiting for 1 pod to terminate and make room for them"
     owner.wait(lambda: said in cluster.why("high"))
 
     owner.wait(lambda: runs(cluster, "high") == 1 and owner.lost)

@@ -30,6 +30,8 @@ def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
         names, when = kept["nodes"], words.age(kept["inSeconds"])
         when += " (a guess, because run times are unknown)" if kept.get("isGuessed") else ""
         listed = words.listed(names, len(names) if wide else SHOWN)
-        what = words.number(len(names), "node") if names else "its part of the queue's capability"
-        shown.append(words.row("kept", f"{what}, expected to be free in {when}" + (f": {listed}" if names else "")))
+        what = words.number(len(names), "node") if names else "a part of the queue's capability"
+        shown.append(
+            words.row("kept", f"{what} for this job, expected to be free in {when}" + (f": {listed}" if names else ""))
+        )
     return [*shown, *words.queue(answer["queue"], answer["queueUsage"]), *words.helps(answer.get("helps"), wide)]

@@ -101,7 +101,7 @@ def ahead(found: dict[str, Any] | None) -> list[str]:
 
 
 def helps(found: dict[str, Any] | None, wide: bool) -> list[str]:
-    """Changes that would let it start, and whom it would then evict. A wide answer also names its nodes."""
+    """Changes that would let it start, and who would then be evicted. A wide answer also names its nodes."""
     if found is None:
         return []
     changes = [f"{each['change']}{_leads_to(each, wide)}" for each in found["found"]]
@@ -111,8 +111,8 @@ def helps(found: dict[str, Any] | None, wide: bool) -> list[str]:
 
 
 def _leads_to(helped: dict[str, Any], wide: bool) -> str:
-    victims = helped.get("evicts") or []
-    left = f"; it would then evict pods of {counted(victims, len(victims) if wide else 3)}" if victims else ""
+    victims = [f"{number(pods, 'pod')} of {job}" for job, pods in helped.get("evicts") or []]
+    left = f"; {listed(victims, len(victims) if wide else 3)} would also be evicted" if victims else ""
     return f": on {counted(helped['nodes'])}{left}" if wide else left
 
 

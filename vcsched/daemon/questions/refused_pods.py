@@ -23,7 +23,7 @@ from vcsched.kube.workloads.outline import Obj, at, items, mapping, text
 from vcsched.model.amounts import resources
 from vcsched.model.amounts.quantity import QuantityError
 from vcsched.model.amounts.requests import pod_request
-from vcsched.model.rules.quota import applies, shortfall, traits_of
+from vcsched.model.rules.quota import applies, shortfall, shortfall_amounts, traits_of
 from vcsched.model.waiting.codes import NO_PODS, QUOTA
 
 if TYPE_CHECKING:
@@ -102,8 +102,7 @@ class _Reader:
             default_pod(given)
             pod = msgspec.convert(given, Pod)
             wants_pod = not at(job, "status.active") and at(job, "spec.parallelism") != 0
-            short = self._shortfall(named["namespace"], pod) if wants_pod else ""
-            return pod_request(pod), short and f"it has no pods, and {short} for one"
+            return pod_request(pod), self._shortfall(named["namespace"], pod) if wants_pod else ""
         except (ApiError, TimeoutError, msgspec.DecodeError, QuantityError):
             return {}, ""
 
@@ -117,7 +116,8 @@ class _Reader:
             priority_class=traits.priority_class or None, is_best_effort=None if traits.is_best_effort else False
         )
         quotas = {each.metadata.name: each for each in self._quotas[namespace] if applies(each, certain)}
-        return shortfall(quotas, [pod.spec])
+        short = shortfall(quotas, [pod.spec])
+        return short and f"{short} for one pod ({shortfall_amounts(quotas, pod.spec)}), so it has no pods"
 
     def _get(self, path: str) -> Obj:
         if (left_s := self._until - time.monotonic()) <= 0:

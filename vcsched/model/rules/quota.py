@@ -7,6 +7,7 @@ from fractions import Fraction
 from typing import TYPE_CHECKING, NamedTuple
 
 from vcsched.kube.keys import CPU, EPHEMERAL_STORAGE, HUGEPAGES_PREFIX, MEMORY, PODS
+from vcsched.model.amounts import resources
 from vcsched.model.amounts.quantity import QuantityError, exact
 from vcsched.model.amounts.requests import is_restartable
 
@@ -150,12 +151,32 @@ def shortfall(
     return ""
 
 
+def shortfall_amounts(quotas: Mapping[str, ResourceQuota], spec: PodSpec) -> str:
+    """Return the amounts behind the `shortfall` for one pod, such as "21 of 28 used, 8 asked"; "" if there is none."""
+    for name, entry, asked, hard in _charges(quotas, [spec]):
+        if (used := read(quotas[name].status.used).get(entry, NONE)) + asked > hard:
+            return "{} of {} used, {} asked".format(*[human(entry, quantity_of(each)) for each in (used, hard, asked)])
+    return ""
+
+
 def too_small(quotas: Mapping[str, ResourceQuota], spec: PodSpec, count: int) -> str:
     """Say which quota refuses so many equal pods even while it is unused; "" if none."""
     for name, entry, asked, hard in _charges(quotas, [spec]):
         if count * asked > hard:
             return _allows_only(name, quotas[name], entry)
     return ""
+
+
+def quantity_of(amount: Fraction) -> str:
+    """Return an amount as a Kubernetes quantity."""
+    return str(amount) if amount.denominator == 1 else f"{round(amount * 1000)}m"
+
+
+def human(entry: str, quantity: Quantity) -> str:
+    """Return a readable quantity; unchanged for entries that exist only in quotas, such as `count/pods`."""
+    resource = entry.removeprefix(_REQUESTS).removeprefix(_LIMITS)
+    amount = resources.amounts({resource: quantity}).get(resource)
+    return str(quantity) if amount is None else resources.human(resource, amount)
 
 
 def _charges(

@@ -42,7 +42,9 @@ PODS_DELETED: Final = Message(
     "it waits for replacements of pods that are being deleted: {leaving} terminating, {pods} left, {minimum} needed",
     "it waits for replacements of pods that are being deleted",
 )
-EVICTED: Final = Message(codes.INCOMPLETE, "it was evicted{whom}, and its pods are not replaced yet")
+EVICTED: Final = Message(
+    codes.INCOMPLETE, "it was evicted{whom}, and queues again when its controller has replaced its pods"
+)
 PODS_FAILED: Final = Message(
     codes.INCOMPLETE,
     "{pods} of {minimum} pods of the gang exist, and {failed} failed; it goes on only with replacements",
@@ -223,7 +225,7 @@ DOMAIN_HELD: Final = Message(
     codes.HELD, NODE_HELD.sentence, "in the domain that it would fit, " + _HELD, asks_no_nodes=True
 )
 CLUSTER_HELD: Final = Message(codes.HELD, _HELD + "{until}", _HELD)
-_QUEUE_HELD: Final = "the rest of what queue {queue} may use is held for {holder}, {purpose}"
+_QUEUE_HELD: Final = "it does not fit the limit of queue {queue} beside what is held for {holder}, {purpose}"
 QUEUE_HELD: Final = Message(codes.HELD, _QUEUE_HELD + "{until}", _QUEUE_HELD, asks_no_nodes=True)
 NO_NODES_BESIDE: Final = Message(codes.LIMIT, _ASKS_NO_NODE + _QUEUE_HELD + "{until}", _ASKS_NO_NODE + _QUEUE_HELD)
 
@@ -245,7 +247,7 @@ POOL_TOO_SMALL: Final = Message(
 )
 NOMINATED: Final = Message(
     codes.WAITS,
-    "{nominated} of {pods} pods are nominated; waiting for {leaving} to terminate",
+    "{nominated} of {pods} pods are nominated; waiting for {leaving} to terminate and make room for them",
     "its pods are nominated; waiting for other pods to terminate",
 )
 BIND_FAILED: Final = Message(

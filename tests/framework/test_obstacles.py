@@ -86,7 +86,11 @@ OBSTACLES: dict[str, tuple[Callable[[Waiting, bool], None], str]] = {
     "queue at its limit": (Waiting.at_its_limit, "queue q may use cpu 1; this gang needs 2"),
     "queue gone": (Waiting.gone, "queue q does not exist"),
     "cluster full": (Waiting.full, "no CPU is free: hog uses 8 of 8; this gang needs 2"),
-    "quota": (Waiting.quota, "ResourceQuota team of namespace default has too little left: cpu 0 of 1 used, 2 asked"),
+    "quota": (
+        Waiting.quota,
+        "ResourceQuota team of namespace default has too little left: cpu 0 of 1 used, 2 asked "
+        "(waiting pods count too)",
+    ),
     "no node fits": (Waiting.unfit, "have the taint gpu=only, which it does not tolerate"),
     "pods missing": (Waiting.missing, "1 of 2 pods of the gang exist"),
 }

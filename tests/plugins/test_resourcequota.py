@@ -99,7 +99,9 @@ def test_the_refusal_names_quota_and_numbers(world: SessionWorld) -> None:
 
     world.session()
 
-    sentence = "ResourceQuota team of namespace default has too little left: cpu 1 of 2 used, 4 asked"
+    sentence = (
+        "ResourceQuota team of namespace default has too little left: cpu 1 of 2 used, 4 asked (waiting pods count too)"
+    )
     assert astuple(world.job("job").refusal)[:2] == ("quota", sentence)
     text = "resource quota insufficient, requested: cpu=4, used: cpu=1, limited: cpu=2"
     assert world.job("job").refusal.text == text
@@ -113,5 +115,6 @@ def test_a_quantity_that_cannot_be_read_limits_nothing(world: SessionWorld) -> N
 
     assert astuple(world.job("job").refusal)[:2] == (
         "quota",
-        "ResourceQuota q of namespace default has too little left: memory 0 of 1Gi used, 2Gi asked",
+        "ResourceQuota q of namespace default has too little left: memory 0 of 1Gi used, 2Gi asked "
+        "(waiting pods count too)",
     )

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
+from vcsched.model.amounts.resources import dearest_first, human
 from vcsched.model.waiting import messages
 from vcsched.model.waiting.words import as_holder, time_text
 from vcsched.queues.reasons import held_for_admitted
@@ -50,14 +51,18 @@ def held_on_nodes(supply: Supply, demand: JobDemand, domain: DomainNeed | None) 
 def held_in_sums(cache: SchedulerCache, job: Job, refusal: Why) -> Why:
     """Return `refusal`, reworded to name the holder if a hold alone made admission or a capability refuse the job."""
     if refusal.holder and (known := _hold_of(cache, refusal.holder)) is not None:
-        return messages.QUEUE_HELD(queue=job.queue_name, **_facts(known, job.namespace, cache.clock()))
+        return messages.QUEUE_HELD(
+            queue=job.queue_name, size=_size(known), **_facts(known, job.namespace, cache.clock())
+        )
     if refusal.message not in (messages.OVER_CAPABILITY, messages.CLUSTER_HELD):
         return refusal
     table, is_of_queue = cache.withheld.table(), refusal.message is messages.OVER_CAPABILITY
     hold = table.first_in.get(job.queue_name) if is_of_queue else table.admitted
     is_known = hold is not None and hold.job is not job
     facts = _facts(hold, job.namespace, cache.clock()) if hold and is_known else held_for_admitted().facts
-    return messages.QUEUE_HELD(queue=refusal.facts["queue"], **facts) if is_of_queue else messages.CLUSTER_HELD(**facts)
+    if not is_of_queue:
+        return messages.CLUSTER_HELD(**facts)
+    return messages.QUEUE_HELD(queue=refusal.facts["queue"], size=_size(hold) if hold and is_known else "", **facts)
 
 
 def with_holder(cache: SchedulerCache, job: Job, denial: Why) -> Why:
@@ -70,6 +75,12 @@ def with_holder(cache: SchedulerCache, job: Job, denial: Why) -> Why:
 def _hold_of(cache: SchedulerCache, key: str) -> Hold | None:
     table = cache.withheld.table()
     return table.of_job.get(key) or table.of_capability.get(key)
+
+
+def _size(hold: Hold) -> str:
+    """Return a clause with the holder's minimum of its dearest resource, or "" if it has none."""
+    minimum = (hold.job.min_resources if hold.job is not None else None) or {}
+    return "".join([f"; that job needs {name} {human(name, minimum[name])}" for name in dearest_first(minimum)[:1]])
 
 
 def _facts(hold: Hold, namespace: str, now: float) -> dict[str, object]:

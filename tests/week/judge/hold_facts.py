@@ -10,7 +10,7 @@ from tests.week.clock import DAY, MINUTE
 from tests.week.judge.manifests import is_terminating, node_of
 from tests.week.judge.phrases import Plausible, has_name, is_minute_of, minute_in, name_for, number, says
 from tests.week.judge.situation import MIN_RUNTIME, duration_s, started, unix_time
-from tests.week.objects import ESTIMATE
+from tests.week.objects import ESTIMATE, GPU
 
 _STARVING_S = DAY
 _BROKEN_GANG_S = 15 * MINUTE
@@ -85,7 +85,8 @@ def _held(now, job, facts, holds):
     def compared(hold):
         is_known = now.now < hold["until"] < math.inf
         until = _time_is_right(now, hold, facts["until"]) if facts["until"] else not is_known
-        return {"holder": True, "purpose": _purpose_is_right(now, hold, facts["purpose"]), "until": until}
+        size = {"size": _size_is_right(now.jobs[hold["holder"]], facts["size"])} if "size" in facts else {}
+        return {"holder": True, "purpose": _purpose_is_right(now, hold, facts["purpose"]), "until": until} | size
 
     def is_named(holder):
         return says(facts["holder"], holder.key if holder.namespace == job.namespace else name_for(job, holder))
@@ -93,10 +94,16 @@ def _held(now, job, facts, holds):
     if facts["holder"] == "other jobs":
         others = [other for other in now.jobs.values() if other is not job and not other.has_minimum]
         is_right = has_name(facts["purpose"], "admitted") and any(other.is_admitted for other in others)
-        return {"holder": Plausible(is_right), "purpose": Plausible(is_right), "until": ""}
+        return {"holder": Plausible(is_right), "purpose": Plausible(is_right), "until": "", "size": ""}
     possible = [hold for hold in holds if hold["holder"] != job.key and _is_possible(now, hold)]
     results = [compared(hold) for hold in possible if is_named(now.jobs[hold["holder"]])]
     return min(results, key=_count_of_wrong, default={"holder": False})
+
+
+def _size_is_right(holder, text):
+    if not (text and holder.needs.gpus):
+        return Plausible(True)
+    return says(text, GPU, holder.minimum * holder.needs.gpus)
 
 
 def _count_of_wrong(results):

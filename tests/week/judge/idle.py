@@ -37,7 +37,7 @@ class IdleGpus:
 
     def _add(self, view, job, holders):
         detail = self._cluster.why(job)
-        if "does not fit the limit" in detail:
+        if "limit is held" in detail:
             kind = "capability reserved for another job"
         elif holders:
             kind = f"nodes reserved for a job that {_HOLDERS.get(view.causes(holders[0])[0], 'lacks resources')}"

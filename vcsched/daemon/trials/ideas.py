@@ -51,7 +51,7 @@ FAR = 2.0
 """Raising a share by more than so many times what is asked is no small change either."""
 ENOUGH = 500
 """Nodes that are asked for their taints."""
-_FIELDS = {"capability": "capability", "deserved": "deserved amount"}
+_FIELDS = {"capability": "the capability", "deserved": "spec.deserved"}
 """The fields of a queue that an idea may raise, and what the advice calls them."""
 
 
@@ -241,7 +241,7 @@ def _raised(job: Job, short: dict[Queue, dict[str, float]], field: str, steps: d
 
     most = {name: max([each.get(name, 0.0) for each in short.values()], default=0.0) for name in steps}
     counts = tuple([(name, math.ceil(most[name] / steps[name])) for name in steps if most[name]])
-    text = f"raise the {_FIELDS[field]} of {' and of '.join(said)}"
+    text = f"raise {_FIELDS[field]} of {' and of '.join(said)}"
     return Idea(text, upserts(raised), "share", steps=counts, lowered=lowered)
 
 

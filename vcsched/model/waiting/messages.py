@@ -189,7 +189,7 @@ OVER_PROTECTED_TYPES: Final = Message(
 )
 QUOTA_FULL: Final = Message(
     codes.QUOTA,
-    "ResourceQuota {quota} of namespace {namespace} has too little left: {usage}{holder}",
+    "ResourceQuota {quota} of namespace {namespace} has too little left: {usage} (waiting pods count too){holder}",
     "ResourceQuota {quota} of namespace {namespace} has too little left: {resources}{holder}",
 )
 SHARE_USED: Final = Message(codes.SHARE, "queue {queue} has used its share")
@@ -225,8 +225,8 @@ DOMAIN_HELD: Final = Message(
     codes.HELD, NODE_HELD.sentence, "in the domain that it would fit, " + _HELD, asks_no_nodes=True
 )
 CLUSTER_HELD: Final = Message(codes.HELD, _HELD + "{until}", _HELD)
-_QUEUE_HELD: Final = "it does not fit the limit of queue {queue} beside what is held for {holder}, {purpose}"
-QUEUE_HELD: Final = Message(codes.HELD, _QUEUE_HELD + "{until}", _QUEUE_HELD, asks_no_nodes=True)
+_QUEUE_HELD: Final = "the rest of queue {queue}'s limit is held for {holder}, {purpose}"
+QUEUE_HELD: Final = Message(codes.HELD, _QUEUE_HELD + "{until}{size}", _QUEUE_HELD, asks_no_nodes=True)
 NO_NODES_BESIDE: Final = Message(codes.LIMIT, _ASKS_NO_NODE + _QUEUE_HELD + "{until}", _ASKS_NO_NODE + _QUEUE_HELD)
 
 # ---------------------------------------------------------------- on the way to its nodes

@@ -141,7 +141,7 @@ class QueueGates(Plugin):
 
     def why_not(self, queue: Queue, task: Task) -> Why:
         purpose = "which have lost their gates and wait for nodes"
-        return messages.QUEUE_HELD(queue=queue.name, holder="other pods", purpose=purpose, until="")
+        return messages.QUEUE_HELD(queue=queue.name, holder="other pods", purpose=purpose, until="", size="")
 
     def _is_within_limit(self, queue: Queue, tasks: list[Task]) -> bool:
         shares = self._ssn.queue_shares

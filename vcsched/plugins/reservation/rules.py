@@ -328,7 +328,7 @@ class Rules:
         """Return the reason for a refusal by `leaves_share`. It names the gang of that time, whose reservation may
         have ended since."""
         gang = as_holder(self._share_for[task.job_key], task.namespace)
-        why = messages.QUEUE_HELD(queue=queue.name, holder=gang, purpose=PURPOSE, until="")
+        why = messages.QUEUE_HELD(queue=queue.name, holder=gang, purpose=PURPOSE, until="", size="")
         why.holder = self._share_for[task.job_key].key
         return why
 

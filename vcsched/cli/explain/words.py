@@ -112,7 +112,7 @@ def helps(found: dict[str, Any] | None, wide: bool) -> list[str]:
 
 def _leads_to(helped: dict[str, Any], wide: bool) -> str:
     victims = [f"{number(pods, 'pod')} of {job}" for job, pods in helped.get("evicts") or []]
-    left = f"; {listed(victims, len(victims) if wide else 3)} would also be evicted" if victims else ""
+    left = f"; the scheduler would then evict {listed(victims, len(victims) if wide else 3)}" if victims else ""
     return f": on {counted(helped['nodes'])}{left}" if wide else left
 
 

@@ -37,10 +37,11 @@ SOME_GATED: Final = Message(
 )
 AT_QUEUE_GATE: Final = Message(codes.GATED, "its pods keep the queue allocation gate until queue {queue} can hold them")
 
+_REPLACED: Final = "it queues again when they have been replaced"
 PODS_DELETED: Final = Message(
     codes.INCOMPLETE,
-    "it waits for replacements of pods that are being deleted: {leaving} terminating, {pods} left, {minimum} needed",
-    "it waits for replacements of pods that are being deleted",
+    "it has {pods} of the {minimum} pods that it needs, with {leaving} terminating; " + _REPLACED,
+    "some of its pods are terminating; " + _REPLACED,
 )
 EVICTED: Final = Message(
     codes.INCOMPLETE, "it was evicted{whom}, and queues again when its controller has replaced its pods"
@@ -277,7 +278,7 @@ NODES_SET_ASIDE: Final = Message("", "{nodes} set aside: {fault}", "")
 IN_MAINTENANCE: Final = Message("", "{nodes} in maintenance {times}", "a maintenance is in progress")
 _DUE: Final = "{nodes} due for maintenance {times}"
 _DUE_BRIEF: Final = "it is not known to end before a planned maintenance"
-MAINTENANCE_TOO_SOON: Final = Message("", _DUE + ", and it could still be running then", _DUE_BRIEF)
+MAINTENANCE_TOO_SOON: Final = Message("", _DUE + ", and this job could still be running then", _DUE_BRIEF)
 MAINTENANCE_NO_END: Final = Message(
     "", _DUE + ", and its run time is unknown: set `submit --time` or the pods' activeDeadlineSeconds", _DUE_BRIEF
 )

@@ -13,7 +13,6 @@ from typing import TYPE_CHECKING, Final
 from vcsched.framework.search_budget import steps_taken
 from vcsched.model import readiness
 from vcsched.model.job import Reserved
-from vcsched.model.status import TERMINATED
 from vcsched.plugins.reservation import budget
 from vcsched.plugins.reservation.kept import ActiveReservation, precedence
 from vcsched.plugins.reservation.plan import Plan
@@ -35,7 +34,7 @@ if TYPE_CHECKING:
 CHECK_S: Final = 60.0
 """The age at which a reservation's trial is repeated without a known cause."""
 CHECKS: Final = 8
-"""The most such trials in a session. The first of them also looks for better nodes."""
+"""The most such trials in a session. The first, and those with a known start, also look for better nodes."""
 MOVES: Final = 4
 """The most reservations in a session that are planned again because resources were freed."""
 SLIP: Final = 2.0
@@ -98,7 +97,8 @@ class Upkeep:
         moving: dict[ActiveReservation, None] = {}
         if not self._ssn.compat.fixed_reservations:
             waiting = [kept for kept in old if not kept.was_free]
-            moving = dict.fromkeys([*self._due_for_move(), *waiting[:1], *filter(self._is_outdated, waiting)])
+            known = [kept for kept in waiting if not kept.job.reserved_by_guess]  # a pod may have ended early
+            moving = dict.fromkeys(self._due_for_move() + waiting[:1] + known)
         tried = [kept for kept in moving if self._stands(kept) and self._try_to_move(kept)]
         for kept in suspect + old:
             if self._stands(kept) and kept not in tried and (kept in retimed or not self._holds(kept)):
@@ -240,14 +240,6 @@ class Upkeep:
             and ((kept.lends and kept in own) or _could_use(ssn, kept, for_owners if kept.rank.is_owed else rows, most))
         ]
         return sorted(due, key=precedence)[:MOVES]
-
-    def _is_outdated(self, kept: ActiveReservation) -> bool:
-        """Return whether a reservation states the known end of a pod that has already ended."""
-        if kept.job.reserved_by_guess:
-            return False
-        tasks = self._ssn.cluster.tasks
-        running = [task for task in kept.plan.awaited() if task.uid in tasks and task.status not in TERMINATED]
-        return max(self._planner.known_ends(kept.job, running, self._ssn.now).values(), default=0.0) < kept.plan.at
 
     def _try_to_move(self, kept: ActiveReservation) -> bool:
         """Look for better nodes if the session's search budget allows it, and return whether it does."""

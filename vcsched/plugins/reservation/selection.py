@@ -226,7 +226,8 @@ class Selection:
     def _cannot_wait(self, job: Job) -> bool:
         if job.partially_bound or self._ranking.is_starving(job) or self._ssn.compat.fixed_reservations:
             return True
-        return any(kept.priority < job.priority for kept in self._table.in_queue(job.queue))
+        reserved = self._table.in_queue(job.queue)  # mostly empty, and this runs for a whole backlog
+        return bool(reserved) and any(kept.priority < job.priority for kept in reserved)
 
     def _horizon_s(self, job: Job) -> float:
         return self._ranking.horizon_s(job, self._prospect(job).rank)

@@ -159,7 +159,12 @@ def test_csv_has_no_formulas(run):
 
 
 @pytest.mark.parametrize(
-    "line", ["usage --by team", "usage --since soon", "jobs --since 1h --until 2h", "explain --history", "replay"]
+    "line",
+    [
+        *("usage --by team", "usage --since soon", "jobs --since 1h --until 2h", "explain --history", "replay"),
+        *("usage --by queue --by team", "usage --month 2026-13", "usage --month 2026-03 --since 1d"),
+        "usage --by queue,user,namespace,gpu-type,label:a,label:b",
+    ],
 )
 def test_wrong_use_is_one_line(run, line):
     done = run(line)
@@ -171,6 +176,32 @@ def test_usage_is_split_and_filtered_by_gpu_type(run):
     assert columns(run("usage --by gpu-type -n vision"), 0, 2)[1:3] == ["NVIDIA-H100 24.00", "unknown 1.00"]
     assert columns(run("usage --gpu-type NVIDIA-H100"), 0, 1, 2)[1:3] == ["vision 1 24.00", "speech 1 8.00"]
     assert "did you mean NVIDIA-H100?" in run("usage --gpu-type h100").stderr
+
+
+def test_usage_combines_groupings_in_the_table_and_in_csv(run):
+    line = "usage --by queue --by gpu-type --since 1d --until 2h"
+    bill = csv.DictReader(run(f"{line} -o csv").stdout.splitlines())
+
+    assert columns(run(line), 0, 1, 3) == [
+        "QUEUE GPU-TYPE GPU-HOURS",
+        "speech NVIDIA-H100 8.00",
+        "vision NVIDIA-H100 24.00",
+        "vision unknown 1.00",
+        "<total> - 33.00",
+    ]
+    assert {(row["queue"], row["gpu-type"]): row["gpuHours"] for row in bill} == {
+        ("speech", "NVIDIA-H100"): "8.0",
+        ("vision", "NVIDIA-H100"): "24.0",
+        ("vision", "unknown"): "1.0",
+    }
+
+
+@pytest.mark.parametrize(("month", "following"), [("2020-02", "2020-03"), ("2020-12", "2021-01")])
+def test_a_month_lasts_from_its_first_day_to_that_of_the_next(run, month, following):
+    by_month, by_days = run(f"usage --month {month}"), run(f"usage --since {month}-01 --until {following}-01")
+
+    assert by_month.stdout == by_days.stdout
+    assert f"{month}-01 00:00:00 to {following}-01 00:00:00" in by_month.stdout
 
 
 def test_a_history_that_ignores_the_gpu_type_gives_no_sums(serve):  # noqa: F811

@@ -82,6 +82,34 @@ def test_usage_is_clipped_to_the_period_and_includes_running_jobs(store):
     assert len(found.gaps) == 1
 
 
+def test_usage_combines_groupings_and_each_hour_counts_once(engine):
+    batch = Batch()
+    for name, user, model in (
+        ("a/1", "x, y", "H100"),
+        ("a/2", "x, y", "A100"),
+        ("a/3", "x\ny", "H100"),
+        ("b/4", "", "H100"),
+    ):
+        job = add_job(batch, name, NOW - 3 * HOUR, NOW - 2 * HOUR, user=user)
+        for run in batch.runs.values():
+            run.gpu_type = model if run.job == job.uid else run.gpu_type
+    write(engine, batch)
+
+    answer = ask(engine, "usage", by="namespace,user,gpu-type,namespace", step=HOUR)
+
+    assert answer.by == "namespace,user,gpu-type"
+    assert sorted(row.keys for row in answer.rows) == [
+        ["a", "x, y", "A100"],
+        ["a", "x, y", "H100"],
+        ["a", "x\\u000ay", "H100"],
+        ["b", "", "H100"],
+    ]
+    for row in answer.rows:
+        assert (row.jobs, row.gpu_hours, sum(each.gpu_hours for each in row.buckets)) == pytest.approx((1, 1, 1))
+    by_label = ask(engine, "usage", by="label:team,namespace").rows
+    assert [(row.keys, row.jobs) for row in by_label] == [(["", "a"], 3), (["", "b"], 1)]
+
+
 @pytest.mark.slow
 def test_a_batch_that_is_written_twice_counts_once(store):
     write(store, sample(NOW))

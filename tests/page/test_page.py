@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import csv
 import hashlib
 import itertools
 import json
 import urllib.request
 from collections.abc import Iterator
+from datetime import datetime
 from pathlib import Path
 from typing import Any
 
@@ -320,6 +322,34 @@ def test_the_history_has_timelines_and_usage_and_names_stay_text(page: Page, add
     bars = page.get_by_role("img", name="GPU-hours of ada").locator("title").all_text_contents()
     assert sum(float(bar.split()[0]) for bar in bars) == pytest.approx(25, abs=1)
     assert ODD in look(page, address, "usage?by=user&days=30")
+
+
+def downloaded_bill(page: Page) -> list[dict[str, str]]:
+    with page.expect_download() as download:
+        page.get_by_role("button", name="Download CSV").click()
+    return list(csv.DictReader(download.value.path().read_text().splitlines()))
+
+
+def test_the_usage_can_be_downloaded_by_gpu_type_and_without_formulas(page: Page, address: str) -> None:
+    look(page, address, "usage?by=user&days=30")
+    page.get_by_role("link", name="By GPU type").click()
+    expect(page.get_by_label("Sums")).to_contain_text("ada, NVIDIA-H100")
+
+    hours = {(row["user"], row["gpu-type"]): float(row["gpuHours"]) for row in downloaded_bill(page)}
+
+    assert (hours["ada", "NVIDIA-H100"], hours["'=1+1;'@a,\"<b>x</b>", "unknown"]) == (24, 100)
+
+
+def test_the_bill_of_a_month_without_records_says_that_it_is_incomplete(page: Page, address: str) -> None:
+    look(page, address, "usage")
+    (month,) = page.get_by_label("Calendar month").select_option(index=4)
+    expect(page.get_by_text("No jobs.")).to_be_visible()
+
+    (row,) = downloaded_bill(page)
+
+    since, until = (datetime.fromisoformat(each).astimezone() for each in row["gaps"].split()[0].split("/"))
+    assert (row["coverage"], f"{since:%Y-%m-%d %H}", until.day) == ("incomplete", f"{month}-01 00", 1)
+    assert until.month == since.month % 12 + 1
 
 
 def test_the_views_of_the_history_warn_while_its_storage_is_temporary(page: Page, address: str) -> None:

@@ -11,8 +11,9 @@ from vcsched.cli.client import suggestions
 from vcsched.cli.client.asking import ask, asks, namespace_or_default, show
 from vcsched.cli.client.options import ALL_NAMESPACES, NAMESPACE, SELECTOR
 from vcsched.cli.explain.words import age
-from vcsched.cli.past.times import length, period_options
+from vcsched.cli.past.times import period_options
 from vcsched.cli.text.tables import table
+from vcsched.history.durations import length
 from vcsched.model.waiting.codes import DEPENDENCY
 
 _LIVE = ("pending", "running", "suspended")

@@ -2,36 +2,44 @@
 
 from __future__ import annotations
 
-import csv
-import io
-import re
 from collections.abc import Sequence
 from functools import partial
 from typing import Any
 
 import click
+from click.core import ParameterSource
 
 from vcsched.cli.client import suggestions
 from vcsched.cli.client.asking import SCHEDULER, ask, show
 from vcsched.cli.client.options import ALL_NAMESPACES, SELECTOR
-from vcsched.cli.past.coverage import COLUMNS, TEMPORARY, Coverage
 from vcsched.cli.past.questions import warn_of_gaps
-from vcsched.cli.past.times import length, moment, period_options
+from vcsched.cli.past.times import moment, month_bounds, period_options
 from vcsched.cli.text.gpu_types import type_advice
 from vcsched.cli.text.tables import table
+from vcsched.history.bill import Coverage, as_csv, gaps_text, keys_of
+from vcsched.history.durations import length
 from vcsched.kube.printable import printable
 
 _HOURS = {"gpuHours": "GPU-HOURS", "cpuHours": "CPU-HOURS", "lostGpuHours": "LOST-GPU-H", "lostCpuHours": "LOST-CPU-H"}
 _SUMS = ("jobs", *_HOURS, "evictions", "started")
 _WAITS = ("meanWaitSeconds", "maxWaitSeconds")
 _HARDWARE = {"hardwareLostGpuHours": "HW-LOST-GPU-H", "hardwareLostCpuHours": "HW-LOST-CPU-H"}
+_TEMPORARY = (
+    "the history is on temporary storage, and is erased whenever its pod is replaced; an administrator can set"
+    " custom.history_storage_class or custom.history_database_secret"
+)
 
 
-@click.command(epilog="Example: vcsched usage --by label:project --since 2026-03-01 --until 2026-04-01 -o csv")
+@click.command(epilog="Example: vcsched usage --by queue --by gpu-type --month 2026-03 -o csv")
 @click.option(
-    "--by", default="queue", show_default=True, help="Group by queue, namespace, user, gpu-type or label:KEY."
+    "--by",
+    default=["queue"],
+    multiple=True,
+    show_default=True,
+    help="Group by queue, namespace, user, gpu-type or label:KEY. Repeat it to combine them.",
 )
 @period_options("30d")
+@click.option("--month", default="", help="A calendar month in local time, such as 2026-03, as the period.")
 @click.option("-n", "--namespace", default="", help="Only this namespace; by default all that you may see.")
 @ALL_NAMESPACES
 @SELECTOR
@@ -47,7 +55,16 @@ _HARDWARE = {"hardwareLostGpuHours": "HW-LOST-GPU-H", "hardwareLostCpuHours": "H
 @click.option(
     "-o", "--output", type=click.Choice(["table", "csv", "json", "yaml"]), default="table", help="Output format."
 )
-def usage(all_namespaces: bool, gpu_type: str, daemon: str, token: str, output: str, **query: str) -> None:
+def usage(
+    by: tuple[str, ...],
+    month: str,
+    all_namespaces: bool,
+    gpu_type: str,
+    daemon: str,
+    token: str,
+    output: str,
+    **query: str,
+) -> None:
     """Sum GPU-hours, CPU-hours, waits and work lost over a period.
 
     Hours count what pods requested while they were on a node, running ones included. Lost hours are the part that
@@ -55,6 +72,10 @@ def usage(all_namespaces: bool, gpu_type: str, daemon: str, token: str, output: 
     A wait lasts from a job's submission to its first start.
     Every output format says whether records of the period are missing.
     """
+    source = click.get_current_context().get_parameter_source
+    if month and ParameterSource.COMMANDLINE in (source("since"), source("until")):
+        raise click.UsageError("--month is a whole period; leave out --since and --until")
+    query |= {"by": ",".join(dict.fromkeys(by))} | (month_bounds(month) if month else {})
     query |= {"namespace": ""} if all_namespaces else {}
     answer = ask(daemon, token, "/history/usage", query | {"gpuType": gpu_type})
     if gpu_type and not answer.get("gpuType"):
@@ -67,12 +88,22 @@ def usage(all_namespaces: bool, gpu_type: str, daemon: str, token: str, output: 
             )
     coverage = Coverage(answer, query)
     if output == "csv":
-        click.echo(_csv(answer, coverage), nl=False)
+        click.echo(as_csv(answer, coverage), nl=False)
     else:
-        show(answer, output, partial(_lines, remarks=coverage.remarks()))
+        show(answer, output, partial(_lines, remarks=_remarks(coverage)))
     warn_of_gaps(answer, query["since"])
     if answer.get("temporaryStorage"):
-        click.echo(f"Warning: {TEMPORARY}", err=True)
+        click.echo(f"Warning: {_TEMPORARY}", err=True)
+
+
+def _remarks(coverage: Coverage) -> list[str]:
+    """Return the reasons to distrust the sums, as clauses."""
+    since, until, remarks = coverage.since, coverage.until, []
+    if coverage.missing:
+        span = f"{moment(since)} to {moment(until)}" if since < until else "none of it"
+        count = sum(since <= gap.since < until for gap in coverage.missing)
+        remarks.append(f"incomplete: the records cover {span}" + (f", with {gaps_text(count)}" if count else ""))
+    return remarks + (["the history is on temporary storage"] if coverage.storage == "temporary" else [])
 
 
 def _lines(answer: dict[str, Any], _: bool, remarks: Sequence[str] = ()) -> list[str]:
@@ -81,9 +112,10 @@ def _lines(answer: dict[str, Any], _: bool, remarks: Sequence[str] = ()) -> list
     span += f" ({'; '.join(remarks)})" if remarks else ""
     if not rows:
         return [f"No jobs found {span}."]
+    groupings = [each.removeprefix("label:").upper() for each in answer["by"].split(",")]
     hardware = [name for name in _HARDWARE if any(row.get(name) for row in rows)]
     titles = (
-        answer["by"].removeprefix("label:").upper(),
+        *groupings,
         "JOBS",
         *_HOURS.values(),
         "EVICTIONS",
@@ -91,7 +123,9 @@ def _lines(answer: dict[str, Any], _: bool, remarks: Sequence[str] = ()) -> list
         "MAX-WAIT",
         *(_HARDWARE[name] for name in hardware),
     )
-    rows = [*rows, _total(rows)] if rows[1:] else rows
+    if len(groupings) > 1:
+        rows = sorted(rows, key=lambda row: row["keys"][:-1])  # within these, the most hours stay first
+    rows = [*rows, _total(rows) | {"keys": ["<total>", *["-"] * len(groupings[1:])]}] if rows[1:] else rows
     cells = ((*_cells(row), *(f"{row[name]:,.2f}" for name in hardware)) for row in rows)
     return [f"Usage {span}", *table(titles, cells)]
 
@@ -100,25 +134,10 @@ def _total(rows: list[dict[str, Any]]) -> dict[str, Any]:
     sums = {name: sum(row.get(name, 0) for row in rows) for name in (*_SUMS, *_HARDWARE)}
     mean_s = sum(row["meanWaitSeconds"] * row["started"] for row in rows) / max(1, sums["started"])
     longest_s = max(row["maxWaitSeconds"] for row in rows)
-    return {"key": "<total>", **sums, "meanWaitSeconds": mean_s, "maxWaitSeconds": longest_s}
+    return {**sums, "meanWaitSeconds": mean_s, "maxWaitSeconds": longest_s}
 
 
 def _cells(row: dict[str, Any]) -> tuple[object, ...]:
     waits = (length(row[name]) if row["started"] else "-" for name in _WAITS)
-    return row["key"] or "<none>", row["jobs"], *(f"{row[name]:,.2f}" for name in _HOURS), row["evictions"], *waits
-
-
-def _csv(answer: dict[str, Any], coverage: Coverage) -> str:
-    """Return the sums, with the coverage at the end of each row. A comment or a footer would break CSV readers."""
-    text, numbers, covered = io.StringIO(), (*_SUMS, *_WAITS, *_HARDWARE), [_inert(each) for each in coverage.cells()]
-    rows = answer["rows"] or ([{"key": ""}] if coverage.remarks() else [])  # a header alone would claim zero usage
-    writer = csv.writer(text, quoting=csv.QUOTE_NONNUMERIC, lineterminator="\n")
-    writer.writerow([answer["by"], *numbers, *COLUMNS])
-    for row in rows:
-        writer.writerow([_inert(row["key"]), *(round(row.get(name, 0), 4) for name in numbers), *covered])
-    return text.getvalue()
-
-
-def _inert(text: str) -> str:
-    """Return text with an apostrophe wherever a spreadsheet would see a formula, also after a `;` or a tab."""
-    return re.sub(r"""(^|[;\t])(?=[\s"]*[-+=@])""", r"\1'", printable(text))
+    keys = (key or "<none>" for key in keys_of(row))
+    return *keys, row["jobs"], *(f"{row[name]:,.2f}" for name in _HOURS), row["evictions"], *waits

@@ -146,7 +146,8 @@ class Bucket(Part, kw_only=True):
 
 
 class UsageRow(Part, kw_only=True):
-    """The sums of one group; `key` is "" for jobs without a user or the label, and for pods without GPUs.
+    """The sums of one group. `keys` has its value for each grouping, and `key` has them joined by ", ". A value is ""
+    for jobs without a user or the label, and for pods without GPUs.
 
     Hours are clipped to the period, and lost hours are the part of them that evictions discarded. `jobs` counts as
     `JobPage` does. The waits, from submission to first start, are those of the `started` jobs that first started in
@@ -155,6 +156,7 @@ class UsageRow(Part, kw_only=True):
     """
 
     key: str
+    keys: list[str] = []
     jobs: int = 0
     gpu_hours: float = 0.0
     cpu_hours: float = 0.0
@@ -172,9 +174,10 @@ class UsageRow(Part, kw_only=True):
 class Usage(Answer, kw_only=True):
     """`/history/usage`: sums by group, most GPU-hours first, running jobs included.
 
-    Parameters: the period, the filters, `by` (queue, the default; namespace; user; gpu-type; or label:KEY), `gpuType`
-    and `step`. With `step`, every row has a bucket for each `step` seconds from `since`, at most 400. With `gpuType`,
-    only the pods count that had GPUs of that type. A job counts for each type on which it ran in the period.
+    Parameters: the period, the filters, `by`, `gpuType`, `step` and `csv`. `by` is queue (the default), namespace,
+    user, gpu-type or label:KEY, or up to five of them with commas between. With `step`, every row has a bucket for each
+    `step` seconds from `since`, at most 400. With `gpuType`, only the pods count that had GPUs of that type. A job
+    counts for each type on which it ran in the period. With `csv=true`, the field `csv` has the output of `-o csv`.
     `complete` says that the period has ended, has no gap, and does not begin before `recorded_since`.
     """
 
@@ -184,6 +187,7 @@ class Usage(Answer, kw_only=True):
     until: float
     complete: bool = False
     rows: list[UsageRow]
+    csv: str | msgspec.UnsetType = msgspec.UNSET
 
 
 class Role(Part, kw_only=True):

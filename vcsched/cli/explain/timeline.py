@@ -11,9 +11,10 @@ import click
 from vcsched.cli.client.asking import NotAllowedError, NotFoundError, ask, namespace_or_default, show
 from vcsched.cli.explain.words import number
 from vcsched.cli.past.questions import first_submission, warn_of_gaps
-from vcsched.cli.past.times import length, moment
+from vcsched.cli.past.times import moment
 from vcsched.cli.text.tables import table
 from vcsched.cli.workloads.targets import Target
+from vcsched.history.durations import length
 
 
 def find_timeline(about: Target | None, own_namespace: str, daemon: str, token: str) -> Any:

@@ -12,9 +12,10 @@ import click
 
 from vcsched.cli.client.asking import UnavailableError, ask, show
 from vcsched.cli.past.questions import first_submission, paged, warn_of_gaps
-from vcsched.cli.past.times import length, moment
+from vcsched.cli.past.times import moment
 from vcsched.cli.text.tables import table
 from vcsched.history.answers import ENDED
+from vcsched.history.durations import length
 
 _ROUNDING_S = 2.0
 _PROGRESS = re.compile(r"[\d,]+ of ([\d,]+) tasks succeeded[^;]*")

@@ -10,8 +10,6 @@ import click
 from vcsched.cli.client.options import Decorator, together
 from vcsched.cli.text.durations import distance_s
 
-_UNITS_S = {"d": 86400, "h": 3600, "m": 60, "s": 1}
-
 
 def _unix_time(_: click.Context, __: click.Parameter, text: str) -> str:
     if (ago_s := distance_s(text)) is not None:
@@ -31,16 +29,16 @@ def period_options(since: str = "") -> Decorator:
     )
 
 
+def month_bounds(text: str) -> dict[str, str]:
+    """Return the values of `--since` and `--until` for a calendar month, such as `2026-03`."""
+    try:
+        first = datetime.strptime(text, "%Y-%m").astimezone()
+        following = datetime(first.year + first.month // 12, first.month % 12 + 1, 1).astimezone()
+    except (ValueError, OverflowError):
+        raise click.BadParameter(f"{text!r} is no month; write 2026-03", param_hint="'--month'") from None
+    return {"since": str(max(0.0, first.timestamp())), "until": str(max(0.0, following.timestamp()))}
+
+
 def moment(at: float | None) -> str:
     """Return `2026-03-01 09:00:00`, or `-` for None."""
     return "-" if at is None else time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(at))
-
-
-def length(seconds: float) -> str:
-    """Return a duration in its two largest units, such as `1h30m`."""
-    left, parts = max(0, round(seconds)), list[str]()
-    for unit in "dhms":
-        count, left = divmod(left, _UNITS_S[unit])
-        if count or parts:
-            parts.append(f"{count}{unit}" if count else "")
-    return "".join(parts[:2]) or "0s"

@@ -5,19 +5,24 @@ from __future__ import annotations
 from collections.abc import Sequence
 from math import ceil
 
-from sqlalchemy import ColumnElement, Executable, Subquery, case, func, select
+import msgspec
+from sqlalchemy import ColumnElement, Executable, Subquery, Text, case, func, select
 
 from vcsched.history.answers import COMPLETED, Bucket, Usage, UsageRow
+from vcsched.history.bill import Coverage, as_csv
 from vcsched.history.coverage import missing_parts
 from vcsched.history.store.peers import HARDWARE, PEERS_AFTER_S, PEERS_BEFORE_S
 from vcsched.history.store.query import Query, QueryError, label
 from vcsched.history.store.tables import jobs, objects, runs
 from vcsched.kube.keys import GPU_PRODUCT
+from vcsched.kube.printable import printable
 from vcsched.model.amounts.gpu_types import UNKNOWN
 
 MOST_BUCKETS = 400
 MOST_VALUES = 200_000
 """Rows times buckets of one answer."""
+MOST_GROUPINGS = 5
+_BETWEEN = "\n"  # joins the values of several groupings
 
 _PRODUCT = objects.c.body["metadata", "labels", GPU_PRODUCT].as_string()
 _IS_NODE = objects.c.key.startswith("Node/")  # a Queue may have text that only a UTF8 database can parse
@@ -30,20 +35,23 @@ _GPU_TYPE = case((runs.c.gpus > 0, func.coalesce(runs.c.gpu_type, _NODES.c.gpu_t
 class _Rows(dict[str, UsageRow]):
     """The rows by key. A new one has an empty bucket for each of `starts`."""
 
-    def __init__(self, starts: list[float]) -> None:
+    def __init__(self, groupings: int, starts: list[float]) -> None:
+        self._groupings = groupings
         self._starts = starts
 
     def __missing__(self, key: str) -> UsageRow:
         if len(self) * max(1, len(self._starts)) >= MOST_VALUES:
             raise QueryError(f"there are more than {len(self):,} groups; use a filter or a shorter period")
-        self[key] = UsageRow(key=key, buckets=[Bucket(since=at, gpu_hours=0.0, cpu_hours=0.0) for at in self._starts])
+        keys = key.split(_BETWEEN, self._groupings - 1)
+        buckets = [Bucket(since=at, gpu_hours=0.0, cpu_hours=0.0) for at in self._starts]
+        self[key] = UsageRow(key=", ".join(keys), keys=keys, buckets=buckets)
         return self[key]
 
 
 def usage(query: Query) -> Usage:
     """Answer `/history/usage`."""
-    by, step = query.text("by") or "queue", query.number("step", 0.0, 1)
-    key, until = _key(by).label("key"), min(query.until, query.now)
+    by, step = _groupings(query), query.number("step", 0.0, 1)
+    key, until = _joined_key(by).label("key"), min(query.until, query.now)
     since = query.since
     if not query.text("since"):
         since = query.db.scalar(select(func.min(jobs.c.submitted)).where(*query.filters())) or until
@@ -51,12 +59,12 @@ def usage(query: Query) -> Usage:
     count = ceil((until - since) / step) if step else 0
     if count > MOST_BUCKETS:
         raise QueryError(f"step is {step:g}, which makes {count:,} buckets; at most {MOST_BUCKETS} are allowed")
-    rows = _Rows([since + number * step for number in range(count)])
+    rows = _Rows(len(by), [since + number * step for number in range(count)])
     spans = _spans(query, key, since, until)
     for statement in (_waits(query, key, spans if _has_types(query) else None), _hours(spans)):
         for sums in query.db.execute(statement).mappings():
-            for name, value in sums.items():
-                setattr(rows[sums["key"]], name, value)
+            for name in sums.keys() - {"key"}:
+                setattr(rows[sums["key"]], name, sums[name])
     for name, gpu_hours, cpu_hours, more_gpu_hours, more_cpu_hours in query.db.execute(_hardware(spans, since)):
         rows[name].hardware_lost_gpu_hours, rows[name].hardware_lost_cpu_hours = gpu_hours, cpu_hours
         rows[name].lost_gpu_hours += more_gpu_hours
@@ -71,11 +79,32 @@ def usage(query: Query) -> Usage:
     gpu_type, covered = query.text("gpuType"), query.coverage(query.since, until)
     asked = query.number("since", since), query.number("until", until)
     missing = missing_parts(*asked, recorded=(covered["recorded_since"], until), gaps=covered["gaps"])
-    return Usage(by=by, gpu_type=gpu_type, since=since, until=until, complete=not missing, rows=ordered, **covered)
+    answer = Usage(
+        by=",".join(by), gpu_type=gpu_type, since=since, until=until, complete=not missing, rows=ordered, **covered
+    )
+    if query.text("csv") == "true":
+        plain = msgspec.to_builtins(answer)
+        answer.csv = as_csv(plain, Coverage(plain, {name: query.text(name) for name in ("since", "until")}))
+    return answer
+
+
+def _groupings(query: Query) -> list[str]:
+    by = list(dict.fromkeys((query.text("by") or "queue").split(",")))
+    if len(by) > MOST_GROUPINGS:
+        raise QueryError(f"by has {len(by)} groupings; it may have {MOST_GROUPINGS}")
+    return by
 
 
 def _has_types(query: Query) -> bool:
-    return query.text("by") == "gpu-type" or bool(query.text("gpuType"))
+    return "gpu-type" in _groupings(query) or bool(query.text("gpuType"))
+
+
+def _joined_key(by: list[str]) -> ColumnElement[str]:
+    """Return one text with the values of all groupings. Only the last may contain `_BETWEEN`."""
+    *others, key = map(_key, by)
+    for other in reversed(others):
+        key = func.replace(other, _BETWEEN, printable(_BETWEEN), type_=Text).concat(_BETWEEN).concat(key)
+    return key
 
 
 def _key(by: str) -> ColumnElement[str]:

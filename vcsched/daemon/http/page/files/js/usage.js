@@ -1,4 +1,4 @@
-// The usage of a period by queue, namespace or user: a chart for each of the largest, on one scale, and a table.
+// The usage of a period by queue, namespace or user: a chart for each of the largest, on one scale, a table, and its download.
 
 import { html, svg } from "../lib/lit-html.js";
 import { get } from "./api.js";
@@ -6,32 +6,78 @@ import { chips, gaps, moment, period, periods, storage } from "./past.js";
 import { age, count, number, tail } from "./words.js";
 
 const GROUPS = { queue: "Queue", namespace: "Namespace", user: "User" };
+const TYPES = { "": "All GPU types", split: "By GPU type" };
 const UNITS = { gpuHours: "GPU-hours", cpuHours: "CPU-hours" };
 const LOST = { gpuHours: "lostGpuHours", cpuHours: "lostCpuHours" };
 const BAR_HOURS = { 1: 1, 7: 6, 30: 24, 365: 120 }; // by the days of the period
 const CHARTS = 10;
 
 export async function usage({ query }) {
-  const { days, name, since, until } = period(query);
-  const by = Object.hasOwn(GROUPS, query.by) ? query.by : "queue";
-  const answer = await get("history/usage", { since, until, by, step: BAR_HOURS[days] * 3600 });
+  const months = lastMonths();
+  const month = months.find(({ id }) => id === query.month);
+  const { days, name, since, until } = month ?? period(query);
+  const group = Object.hasOwn(GROUPS, query.by) ? query.by : "queue";
+  const byType = query.types === "split";
+  const by = byType ? `${group},gpu-type` : group;
+  const barHours = month ? 24 : BAR_HOURS[days];
+  const answer = await get("history/usage", { since, until, by, step: barHours * 3600 });
   const unit = Object.hasOwn(UNITS, query.unit) ? query.unit : answer.rows[0]?.gpuHours ? "gpuHours" : "cpuHours";
-  const rows = answer.rows.map((row) => ({ ...row, key: row.key || "(none)" })).sort((a, b) => b[unit] - a[unit]);
+  const rows = answer.rows.map((row) => ({ ...row, key: nameOf(row) })).sort((a, b) => b[unit] - a[unit]);
   const sum = (field) => number(rows.reduce((total, row) => total + row[field], 0));
   const link = (change) => `#/usage${tail({ ...query, ...change })}`;
+  const save = (event) => download(event.target, month ? { since, until, by } : { since, by }, month?.id ?? `${days}d`);
   return html`
-    <h1><b>${sum(unit)} ${UNITS[unit]}</b> in the last ${name}, ${sum(LOST[unit])} of them lost to evictions.</h1>
+    <h1><b>${sum(unit)} ${UNITS[unit]}</b> in ${month ? name : `the last ${name}`}, ${sum(LOST[unit])} of them lost to evictions.</h1>
     <div class="choices">
-      ${periods(days, (days) => link({ days }))}
-      <div class="tools">${chips(GROUPS, by, (by) => link({ by }))}</div>
+      ${periods(days, (days) => link({ days, month: "" }))}
+      <div class="tools">
+        <select aria-label="Calendar month" @change=${(event) => (location.hash = link({ month: event.target.value }))}>
+          <option value="" .selected=${!month}>Calendar month</option>
+          ${months.map(({ id, name }) => html`<option value=${id} .selected=${id === month?.id}>${name}</option>`)}
+        </select>
+      </div>
+      <div class="tools">${chips(GROUPS, group, (by) => link({ by }))}</div>
+      <div class="tools">${chips(TYPES, byType ? "split" : "", (types) => link({ types }))}</div>
       <div class="tools">${chips(UNITS, unit, (unit) => link({ unit }))}</div>
+      <div class="tools"><button @click=${save}>Download CSV</button><span class="bad" role="alert"></span></div>
     </div>
     ${storage(answer)} ${gaps(answer, since)}
-    ${rows.length ? [charts(rows.slice(0, CHARTS), unit, since, BAR_HOURS[days]), sums(rows, unit, by)] : html`<p class="sheet first">No jobs.</p>`}
+    ${rows.length
+      ? [charts(rows.slice(0, CHARTS), unit, answer, barHours), sums(rows, unit, GROUPS[group] + (byType ? ", GPU type" : ""))]
+      : html`<p class="sheet first">No jobs.</p>`}
   `;
 }
 
-function charts(rows, unit, since, barHours) {
+// A history of release 0.4.0 or earlier sends only `key`.
+const nameOf = (row) => (row.keys ?? [row.key]).map((key) => key || "(none)").join(", ");
+
+// This month and the twelve before it, in the browser's time zone.
+function lastMonths() {
+  const now = new Date();
+  const first = (back) => new Date(now.getFullYear(), now.getMonth() - back, 1);
+  return Array.from({ length: 13 }, (_, back) => ({
+    id: `${first(back).getFullYear()}-${String(first(back).getMonth() + 1).padStart(2, "0")}`,
+    name: first(back).toLocaleString("en-GB", { month: "long", year: "numeric" }),
+    since: first(back) / 1000,
+    until: first(back - 1) / 1000,
+  }));
+}
+
+async function download(button, asked, periodName) {
+  const failure = button.nextElementSibling;
+  try {
+    const { csv } = await get("history/usage", { ...asked, csv: true });
+    if (csv === undefined) throw new Error("The job history is of a release that has no downloads. Upgrade it.");
+    const href = URL.createObjectURL(new Blob([csv], { type: "text/csv" }));
+    Object.assign(document.createElement("a"), { href, download: `usage-${periodName}.csv` }).click();
+    URL.revokeObjectURL(href);
+    failure.textContent = "";
+  } catch (error) {
+    failure.textContent = error.message;
+  }
+}
+
+function charts(rows, unit, { since, until }, barHours) {
   const most = Math.max(0, ...rows.flatMap((row) => row.buckets.map((bucket) => bucket[unit])));
   const bar = (bucket, index) => {
     const height = bucket[unit] / (most || 1);
@@ -49,14 +95,14 @@ function charts(rows, unit, since, barHours) {
         <b class="number">${number(row[unit])}</b>
       </div>`,
     )}
-    <small>From ${moment(since)} to now. Each bar covers ${count(barHours, "hour")}, and the highest is ${number(most)} ${UNITS[unit]}.</small>
+    <small>From ${moment(since)} to ${moment(until)}. Each bar covers ${count(barHours, "hour")}, and the highest is ${number(most)} ${UNITS[unit]}.</small>
   </section>`;
 }
 
-const sums = (rows, unit, by) => html`<section class="sheet sums" aria-label="Sums" tabindex="0">
+const sums = (rows, unit, grouping) => html`<section class="sheet sums" aria-label="Sums" tabindex="0">
   <table>
     <tr>
-      ${[GROUPS[by], "Jobs", UNITS[unit], "Lost", "Evictions", "Mean wait", "Longest wait"].map((title) => html`<th>${title}</th>`)}
+      ${[grouping, "Jobs", UNITS[unit], "Lost", "Evictions", "Mean wait", "Longest wait"].map((title) => html`<th>${title}</th>`)}
     </tr>
     ${rows.map(
       (row) => html`<tr>

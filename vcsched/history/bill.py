@@ -1,0 +1,80 @@
+"""An answer to `/history/usage` as CSV, with the part of its period that it covers. `usage` and the page share it."""
+
+from __future__ import annotations
+
+import csv
+import io
+import re
+from datetime import UTC, datetime
+from typing import Any
+
+import msgspec
+
+from vcsched.history.answers import Gap
+from vcsched.history.coverage import missing_parts
+from vcsched.history.durations import length
+from vcsched.kube.printable import printable
+
+_NUMBERS = (
+    *("jobs", "gpuHours", "cpuHours", "lostGpuHours", "lostCpuHours", "evictions", "started"),
+    *("meanWaitSeconds", "maxWaitSeconds", "hardwareLostGpuHours", "hardwareLostCpuHours"),
+)
+_COVERAGE = ("coveredSince", "coveredUntil", "coverage", "gaps", "storage")
+_MOST_NAMED = 20  # spreadsheets and CSV readers limit the length of a cell
+
+
+class Coverage:
+    """Of an answer. `asked` has the parameters `since` and `until`, which may lie in the future."""
+
+    def __init__(self, answer: dict[str, Any], asked: dict[str, str]) -> None:
+        since, until = (float(asked[name] or answer[name]) for name in ("since", "until"))
+        self.since: float = max(since, answer["recordedSince"])
+        self.until: float = answer["until"]
+        gaps = msgspec.convert(answer["gaps"], list[Gap])
+        self.missing = missing_parts(since, until, recorded=(answer["recordedSince"], self.until), gaps=gaps)
+        self.storage = {True: "temporary", False: "persistent", None: "unknown"}[answer.get("temporaryStorage")]
+
+    def cells(self) -> list[str]:
+        """Return the values of its columns. All are text, so that no sum of a sheet's numbers includes them."""
+        span = [_stamp(self.since), _stamp(self.until)] if self.since < self.until else ["", ""]
+        by_length = sorted(self.missing, key=_length_s, reverse=True)
+        named, others = sorted(by_length[:_MOST_NAMED], key=lambda gap: gap.since), by_length[_MOST_NAMED:]
+        texts = [f"{_stamp(gap.since)}/{_stamp(gap.since + _length_s(gap))} ({gap.cause})" for gap in named]
+        texts += [f"{gaps_text(len(others))} more ({length(sum(map(_length_s, others)))} in all)"] if others else []
+        return [*span, "incomplete" if self.missing else "complete", " | ".join(texts), self.storage]
+
+
+def as_csv(answer: dict[str, Any], coverage: Coverage) -> str:
+    """Return the sums, with the coverage at the end of each row. A comment or a footer would break CSV readers."""
+    text, groupings, covered = io.StringIO(), answer["by"].split(","), [_inert(each) for each in coverage.cells()]
+    is_doubtful = coverage.missing or coverage.storage == "temporary"
+    rows = answer["rows"] or ([{"keys": [""] * len(groupings)}] if is_doubtful else [])  # no row would claim no usage
+    writer = csv.writer(text, quoting=csv.QUOTE_NONNUMERIC, lineterminator="\n")
+    writer.writerow([*groupings, *_NUMBERS, *_COVERAGE])
+    for row in rows:
+        writer.writerow([*map(_inert, keys_of(row)), *(round(row.get(name, 0), 4) for name in _NUMBERS), *covered])
+    return text.getvalue()
+
+
+def keys_of(row: dict[str, Any]) -> list[str]:
+    """Return a row's value for each grouping. A history of release 0.4.0 or earlier sends only `key`."""
+    return list(row.get("keys") or [row["key"]])
+
+
+def gaps_text(count: int) -> str:
+    return "1 gap" if count == 1 else f"{count} gaps"
+
+
+def _inert(text: str) -> str:
+    """Return text with an apostrophe wherever a spreadsheet would see a formula, also after a `;` or a tab."""
+    return re.sub(r"""(^|[;\t])(?=[\s"]*[-+=@])""", r"\1'", printable(text))
+
+
+def _length_s(gap: Gap) -> float:
+    assert gap.until is not None
+    return gap.until - gap.since
+
+
+def _stamp(at: float) -> str:
+    """Return a local time in ISO 8601 with its offset, so that the file can be read anywhere."""
+    return datetime.fromtimestamp(at, UTC).astimezone().isoformat(timespec="seconds")

@@ -103,8 +103,9 @@ def test_a_gang_admitted_earlier_keeps_its_part_until_its_pods_are_overdue():
     gang(world, "second")
 
     assert not is_admitted(world, "second")
-    assert "another 4 promised, 4 asked" in world.why("second")
-    assert world.why("second").endswith("; first goes first, and its pods do not all exist yet")
+    assert world.why("second").endswith(
+        "another 4 promised, 4 asked (waiting pods count too); first goes first, and its pods do not all exist yet"
+    )
 
     world.now += 300
     world.play()

@@ -1,0 +1,50 @@
+"""The time limits and idle times that a Queue states in annotations, and inherits from its parents.
+
+A child can only lower the maximum. Of the other settings, the nearest counts, and `0` turns an inherited one off.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from math import inf
+from typing import Final, NamedTuple
+
+from vcsched.conf.duration import parse_duration
+from vcsched.kube.keys import DEFAULT_TIME_LIMIT, IDLE_END_AFTER, IDLE_WARN_AFTER, MAX_TIME_LIMIT
+
+KEYS: Final = (DEFAULT_TIME_LIMIT, MAX_TIME_LIMIT, IDLE_WARN_AFTER, IDLE_END_AFTER)
+
+
+class QueueTimes(NamedTuple):
+    """Seconds, or infinity for a setting that is off. `default_s` is at most `max_s`."""
+
+    default_s: float = inf
+    max_s: float = inf
+    idle_warn_s: float = inf
+    idle_end_s: float = inf
+
+
+def queue_times(lineage: Sequence[Mapping[str, str]]) -> QueueTimes:
+    """Return the settings of a queue from the annotations of itself and of its named parents, nearest first."""
+    default, most, warn, end = (
+        [seconds for each in lineage if key in each and (seconds := _seconds(each[key])) is not None] or [inf]
+        for key in KEYS
+    )
+    return QueueTimes(min(default[0], *most), min(most), warn[0], end[0])
+
+
+def unreadable_times(annotations: Mapping[str, str]) -> list[str]:
+    """Return a sentence for each of these settings that cannot be read."""
+    return [
+        f"annotation {key} is {annotations[key][:80]!r} and is ignored; use a duration such as 30m, 12h or 7d"
+        for key in KEYS
+        if key in annotations and _seconds(annotations[key]) is None
+    ]
+
+
+def _seconds(text: str) -> float | None:
+    try:
+        seconds = parse_duration(text, with_days=True)
+    except ValueError:
+        return None
+    return None if seconds < 0 else seconds or inf

@@ -423,6 +423,8 @@ OWN_FAILURE = "vcsched.io/OwnFailure"
 """Pod condition, written by vcsched: Whether the failure of this pod uses a retry."""
 TIME_LIMIT_REACHED = "vcsched.io/TimeLimitReached"
 """Pod condition, written by vcsched: The pod has reached its time limit, and is not retried."""
+STOPPED = "vcsched.io/Stopped"
+"""Pod condition, written by vcsched: A rule of its queue ends the pod. The reason is `TimeLimit` or `Idle`."""
 EVICTED_FOR = "vcsched.io/EvictedFor"
 """Pod condition, written by vcsched: The reason is the evicting action, and the message the UID of a pod or PodGroup of
 the job that it evicts for."""

@@ -27,7 +27,7 @@ from tests.history.served import served
 from tests.programs import program
 from tests.workloads import operators
 from vcsched.daemon.questions import node_map
-from vcsched.daemon.questions.schema import Estimate, Reason
+from vcsched.daemon.questions.schema import Estimate, Outside, Reason
 from vcsched.kube.keys import GPU_PRODUCT, GROUP_MIN_MEMBER
 from vcsched.simulator.cluster import ApiServer, Settings
 from vcsched.simulator.workers.kubelet import Pace
@@ -136,6 +136,20 @@ def test_a_pause_of_evictions_is_shown_as_text_and_only_while_it_lasts(page: Pag
     page.reload()
 
     expect(page.get_by_role("alert")).to_contain_text("paused (<b>storage</b>)")
+
+
+@pytest.mark.parametrize("view", ["queues", "nodes"])
+def test_gpus_outside_any_queue_are_shown_by_namespace(page: Page, address: str, view: str) -> None:
+    table = page.get_by_role("table", name="Outside any queue")
+    look(page, address, view)
+    expect(table).to_have_count(0)
+    rows = [Outside("<b>speech</b>", GPU, "8", 1), Outside("", GPU, "500m", 2)]
+    answer = told(address, view) | {"outside": msgspec.to_builtins(rows)}
+
+    page.route(f"**/api/{view}*", lambda route: route.fulfill(json=answer))
+    page.reload()
+
+    expect(table.get_by_role("row")).to_contain_text(["Namespace", "<b>speech</b> 8 GPUs 1 pod", "500m 2 pods"])
 
 
 def test_a_job_is_found_by_its_own_name_and_shows_why_it_does_not_run(page: Page, tmp_path: Path) -> None:

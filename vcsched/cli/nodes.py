@@ -8,7 +8,7 @@ import click
 
 from vcsched.cli.client.asking import ask, asks, show
 from vcsched.cli.client.options import SELECTOR
-from vcsched.cli.explain.words import listed
+from vcsched.cli.explain.words import listed, outside
 from vcsched.cli.text.tables import table
 from vcsched.kube.keys import ZONE
 from vcsched.kube.printable import printable
@@ -25,7 +25,8 @@ def nodes(by: str, selector: str, daemon: str, token: str, output: str) -> None:
 
     IDLE nodes have all their GPUs free, or all their CPUs in a cluster without GPUs. DOWN nodes are cordoned, not
     ready, set aside, in maintenance or marked for removal, and nothing on them counts as free. HELD is the part of FREE
-    that is withheld for waiting jobs. Nodes that boot, have a fault or await maintenance are named below the table.
+    that is withheld for waiting jobs. Nodes that boot, have a fault or await maintenance are named below the table, as
+    are the namespaces that use GPUs outside any queue.
     """
     answer = ask(daemon, token, "/nodes", {"by": by, "selector": selector})
     show(answer, output, _lines)
@@ -48,4 +49,5 @@ def _lines(answer: dict[str, Any], wide: bool) -> list[str]:
         for each in answer["groups"]
     )
     marked = [f"{mark}: {listed(names, len(names) if wide else 5)}" for mark, names in answer.get("marked", {}).items()]
-    return table(titles, rows) + (["", *marked] if marked else [])
+    footer = marked + outside(answer, wide)
+    return table(titles, rows) + (["", *footer] if footer else [])

@@ -8,6 +8,7 @@ from typing import Any
 import click
 
 from vcsched.cli.client.asking import ask, asks, show
+from vcsched.cli.explain.words import outside
 from vcsched.conf.duration import short_duration
 from vcsched.kube.printable import printable
 
@@ -35,6 +36,7 @@ def queues(resource: str, daemon: str, token: str, output: str) -> None:
 def lines(answer: dict[str, Any], wide: bool = False) -> Iterator[str]:
     """Yield a table for the resource, and one for each of its GPU types."""
     yield from _table(answer, ("jobs", "waits"), wide)
+    yield from outside(answer, wide)
     for of_type in answer.get("types", ()):
         yield ""
         yield from _table(of_type, ())

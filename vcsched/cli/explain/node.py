@@ -7,7 +7,7 @@ from typing import Any
 from vcsched.cli.explain import words
 
 
-def lines(answer: dict[str, Any], _: bool = False) -> list[str]:
+def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
     """The answer as a person reads it."""
     outage = answer.get("outage", "")
     against = [outage] if outage in ("not ready", "set aside") else []
@@ -28,5 +28,6 @@ def lines(answer: dict[str, Any], _: bool = False) -> list[str]:
             words.row("" if number else "cards", f"{card['id']}: {use}{'' if card['healthy'] else ', unhealthy'}")
         )
     shown += [words.row("problem", problem) for problem in answer.get("cardProblems", ())]
+    shown += words.outside_rows(answer, wide)
     listed = ", ".join(f"{each['job']} ({each['pods']})" for each in answer["jobs"])
     return [*shown, words.row("pods", f"{answer['pods']:,}" + (f": {listed}" if listed else ""))]

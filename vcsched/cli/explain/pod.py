@@ -32,12 +32,13 @@ def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
         devices = ", ".join(claim["devices"]) or "not allocated"
         shown.append(words.row("claim", f"{claim['claim']}  class {', '.join(claim['classes']) or '?'}  {devices}"))
     if group is None:
-        return [*shown, words.row("", "another scheduler has placed it")]
+        return [*shown, words.row("", "another scheduler has placed it, and it counts for no queue")]
     if answer["status"] == "Pending":
         shown += words.ahead(group.get("ahead"))
     return [
         *shown,
         words.gang(group["gang"]),
+        *words.outside_rows(group, wide),
         *words.warnings(group),
         *words.queue(group["queue"], group["queueUsage"]),
         *words.helps(group.get("helps") if answer["status"] == "Pending" else None, wide),

@@ -22,6 +22,7 @@ def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
         *([words.row("array", answer["progress"])] if answer.get("progress") else []),
         *([words.row("domain", answer["domain"])] if answer.get("domain") else []),
         *(words.trouble(answer) or words.not_started(answer) or words.reason(answer["why"], answer["nodes"])),
+        *words.outside_rows(answer, wide),
         *words.warnings(answer),
         *words.ahead(answer.get("ahead")),
     ]

@@ -18,6 +18,6 @@ def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
         shown[0] += "" if answer["isOpen"] else f"  {answer['state'] or 'without a state'}: takes no new jobs"
     if (limit_s := answer.get("protectionLimitSeconds")) is not None:
         shown.insert(1, words.row("", f"protection limit {short_duration(limit_s)}"))
-    shown += words.warnings(answer)
+    shown += words.outside_rows(answer, wide) + words.warnings(answer)
     shown.append(words.row("jobs", f"{answer['jobs']:,}, {count:,} of them waiting"))
     return shown + (["", *waiting.lines(answer["waiting"], wide)] if count else [])

@@ -12,6 +12,7 @@ _TITLES = ("NAME", "QUEUE", "AGE", "PODS", "STAGE", "WHY")
 def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
     """A table, and how many more there are. A wide one has the stage of each reason."""
     footer = ["", *answer["stranded"]] if answer.get("stranded") else []
+    footer += ["", *words.outside(answer, wide)] if answer.get("outside") else []
     footer += ["", f"Warning: {answer['evictionsPaused']}"] if answer.get("evictionsPaused") else []
     if not answer["count"]:
         return ["Nothing waits.", *footer]

@@ -9,6 +9,7 @@ from typing import Any
 NOTHING = "nothing holds it back"
 ASK_THE_KUBELET = "`kubectl describe pod` shows why (image, volumes, init containers)"
 QUEUES = 3  # that are named
+NAMESPACES = 5  # likewise
 _OF_PLACED_PODS = ("not started", "not ready")  # kinds of trouble
 
 
@@ -41,6 +42,23 @@ def listed(names: Sequence[str], most: int) -> str:
 def counted(pods: Sequence[tuple[str, int]], most: int = sys.maxsize) -> str:
     """Nodes or jobs, each with its number of pods."""
     return listed([f"{name} ({count:,})" for name, count in pods], most)
+
+
+def outside(answer: dict[str, Any], wide: bool) -> list[str]:
+    """A sentence for each device that pods hold outside any queue. A wide one names every namespace."""
+    held: dict[str, list[str]] = {}
+    for each in answer.get("outside", ()):
+        where = each["namespace"] or "namespaces that you may not see"
+        held.setdefault(each["resource"], []).append(f"{each['used']} in {where} ({number(each['pods'], 'pod')})")
+    return [
+        f"{resource} outside any queue: {listed(parts, len(parts) if wide else NAMESPACES)}"
+        for resource, parts in held.items()
+    ]
+
+
+def outside_rows(answer: dict[str, Any], wide: bool) -> list[str]:
+    """The same as lines of `explain`."""
+    return [row("note", text) for text in outside(answer, wide)]
 
 
 def sentence(why: dict[str, str] | None) -> str:

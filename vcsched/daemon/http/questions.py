@@ -120,9 +120,9 @@ def question_routes(ask: Ask, see: See) -> Mapping[str, Route]:
         return await told(ask, "plan", {**args, "hidden": sight.hidden})
 
     async def queues(asked: Asked) -> Any:
-        await sight_of(asked, "", see)
-        resource = asked.query.get("resource", "")
-        return await told(ask, "queues", {"resource": resource}, f"no node has {resource or 'cpu'}")
+        sight, resource = await sight_of(asked, "", see), asked.query.get("resource", "")
+        args = {"resource": resource, "hidden": sight.hidden}
+        return await told(ask, "queues", args, f"no node has {resource or 'cpu'}")
 
     async def when(asked: Asked) -> Any:
         key = asked.query.get("key", "")
@@ -145,8 +145,9 @@ def question_routes(ask: Ask, see: See) -> Mapping[str, Route]:
         return await told(ask, "listing", {**args, "selector": _selector(asked), "hidden": sight.hidden}, unknown)
 
     async def nodes(asked: Asked) -> Any:
-        await sight_of(asked, "", see)
-        return await told(ask, "capacity", {"by": asked.query.get("by", ""), "selector": _selector(asked)})
+        sight = await sight_of(asked, "", see)
+        args = {"by": asked.query.get("by", ""), "selector": _selector(asked), "hidden": sight.hidden}
+        return await told(ask, "capacity", args)
 
     async def maintenance(asked: Asked) -> Any:
         sight, start = await sight_of(asked, "", see), asked.query.get("start", "")

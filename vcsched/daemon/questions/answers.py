@@ -8,11 +8,11 @@ from typing import Any
 from vcsched.cache.dumper.dump import dump_gzip
 from vcsched.daemon.questions import board, node_map
 from vcsched.daemon.questions.capacity import capacity
-from vcsched.daemon.questions.explain import explain
+from vcsched.daemon.questions.explain import explain, explain_all
 from vcsched.daemon.questions.maintenance import maintenance
 from vcsched.daemon.questions.questions import Answer, tried
 from vcsched.daemon.questions.queues import queues
-from vcsched.daemon.questions.waiting import namespaces, waiting
+from vcsched.daemon.questions.waiting import namespaces
 from vcsched.daemon.recorder import Recorder
 from vcsched.daemon.trials.ahead import ahead
 from vcsched.daemon.trials.estimates import Estimates
@@ -41,7 +41,7 @@ def answers(directory: str) -> Mapping[str, Answer]:
     return {
         "explain": explain,
         "queues": queues,
-        "waiting": tried(waiting),
+        "waiting": tried(explain_all),
         "namespaces": namespaces,
         "overview": tried(board.overview),
         "nodes": tried(node_map.nodes),

@@ -11,8 +11,11 @@ from collections import Counter
 from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Any
 
+import msgspec
+
 from vcsched.cache.gangs.job_states import counts_as_running
 from vcsched.daemon.questions.domains import domain_of
+from vcsched.daemon.questions.outside import outside
 from vcsched.daemon.questions.podless import needed_pods, podless
 from vcsched.daemon.questions.queue import bounds, deserved_of, offered_types
 from vcsched.daemon.questions.states import SUSPENDED, jobs_by_queue, state_of, trouble_of
@@ -36,7 +39,7 @@ PAGE = 100
 UNITS = {resources.MEMORY: 2.0**30}
 
 
-def overview(cache: SchedulerCache, scheduler: Scheduler, _: Mapping[str, Any]) -> dict[str, Any]:
+def overview(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> dict[str, Any]:
     """Every queue with its shares, and how many jobs wait for what."""
     cluster_state = cache.cluster_state
     shown = resources_shown(cluster_state)
@@ -75,6 +78,7 @@ def overview(cache: SchedulerCache, scheduler: Scheduler, _: Mapping[str, Any]) 
         "unavailable": round(unavailable(cluster_state, shown[0]) / 1000, 1),
         "waiting": sum(waits.values()),
         "evictionsPaused": cache.evictor.pause,
+        "outside": msgspec.to_builtins(outside(cache, shown[0], args.get("hidden", ()))),
         "why": [list(pair) for pair in why.most_common()],
         "queues": {
             "name": [queue.name for queue in queues],

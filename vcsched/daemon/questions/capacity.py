@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 from vcsched.cache.gpu_types.offers import type_of_node
 from vcsched.daemon.questions.board import resources_shown
+from vcsched.daemon.questions.outside import outside
 from vcsched.daemon.questions.schema import Capacity, NodeGroup
 from vcsched.kube.keys import GPU_PRODUCT, ZONE
 from vcsched.kube.selector_text import parse_selector
@@ -29,14 +30,14 @@ def capacity(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> Ca
     rule, shown = compile_label_selector(parse_selector(args.get("selector", ""))), resources_shown(state)
     groups: dict[tuple[str, str], dict[int, str]] = defaultdict(dict)  # the closure of each row
     marked: dict[str, list[str]] = {}
-    for node in state.nodes_by_name.values():
-        if rule.matches(node.labels):
-            closure = _closure(cache, node)
-            groups[type_of_node(state.devices.inventory, node), node.labels.get(by, "")][node.row] = closure
-            if closure in (NOT_READY, _BOOTING, _LEAVING):
-                marked.setdefault(closure, []).append(node.name)
-            for mark, detail in node.health.marks().items():
-                marked.setdefault(f"{mark} ({detail})", []).append(node.name)
+    selected = [node for node in state.nodes_by_name.values() if rule.matches(node.labels)]
+    for node in selected:
+        closure = _closure(cache, node)
+        groups[type_of_node(state.devices.inventory, node), node.labels.get(by, "")][node.row] = closure
+        if closure in (NOT_READY, _BOOTING, _LEAVING):
+            marked.setdefault(closure, []).append(node.name)
+        for mark, detail in node.health.marks().items():
+            marked.setdefault(f"{mark} ({detail})", []).append(node.name)
     alloc, index = state.nodes.alloc[:, : state.nodes.n], state.space.index
     free = cache.withheld.unused()
 
@@ -53,7 +54,7 @@ def capacity(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> Ca
         amounts = summed(alloc, rows), summed(used, rows), summed(free, usable), summed(held, usable)
         found.append(NodeGroup(gpu_type, domain, len(rows), down, idle, *amounts))
     pool_types = cache.autoscaler.found.labels.get(GPU_PRODUCT, []) if cache.autoscaler.is_on else None
-    return Capacity(by, shown, found, marked, pool_types)
+    return Capacity(by, shown, found, marked, pool_types, outside(cache, shown[0], args.get("hidden", ()), selected))
 
 
 def _closure(cache: SchedulerCache, node: Node) -> str:

@@ -9,8 +9,10 @@ from typing import TYPE_CHECKING, Any
 from vcsched.cache.health.lost_devices import losses_of
 from vcsched.cache.sharing.reporting import cards_of
 from vcsched.daemon.questions.names import shown
+from vcsched.daemon.questions.outside import outside
 from vcsched.daemon.questions.schema import AboutNode, Free, Holder, SharedCard
 from vcsched.model.amounts import resources
+from vcsched.model.amounts.gpu_types import is_typed
 from vcsched.model.job_names import called
 from vcsched.model.maintenance import maintenance_flaw
 from vcsched.model.outages import closure_of
@@ -59,6 +61,7 @@ def node(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> AboutN
         outage=closure_of(found),
         maintenance=found.health.maintenance.words() if found.health.maintenance is not None else "",
         health=health_of(cache, found),
+        outside=[row for name in total if not is_typed(name) for row in outside(cache, name, hidden, [found])],
     )
 
 

@@ -6,11 +6,14 @@ from collections import Counter
 from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any
 
+import msgspec
+
 from vcsched.cache.gpu_types.offers import type_of_node
 from vcsched.daemon.questions.board import UNITS, resources_shown
 from vcsched.daemon.questions.domains import name_of, network_of
 from vcsched.daemon.questions.names import shown
 from vcsched.daemon.questions.node import health_of
+from vcsched.daemon.questions.outside import outside
 from vcsched.kube.keys import DEVICE_CLASS_PREFIX, IMPLICIT_DEVICE_PREFIX, ZONE
 from vcsched.model.amounts import resources
 from vcsched.model.amounts.gpu_types import is_typed
@@ -64,6 +67,7 @@ def nodes(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) 
         "closed": [bool(outage) for outage in outages],
         "outage": outages,
         "mark": [", ".join(node.health.marks()) for node in found],
+        "outside": msgspec.to_builtins(outside(cache, resource, args.get("hidden", ()))),
     }
 
 

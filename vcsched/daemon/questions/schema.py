@@ -117,6 +117,16 @@ class QueueUsage(Answer, omit_defaults=True):
     history: list[History] = []
 
 
+class Outside(Answer):
+    """What the pods of a namespace that count for no queue hold of a device. The namespace "" stands for all that the
+    caller may not see."""
+
+    namespace: str
+    resource: str
+    used: str
+    pods: int
+
+
 class Prediction(Answer):
     """What becomes of a job in a trial. `stopped`: there was no time to see the end, and this is what was found.
     `domain`: the topology domain in which it starts, if any. The hours are the work that the evicted pods lose."""
@@ -176,6 +186,7 @@ class AboutPodGroup(Versioned):
     state: str = ""
     trouble: Trouble | None = None
     progress: str = ""
+    outside: list[Outside] = []
 
 
 class PodClaim(Answer):
@@ -224,6 +235,7 @@ class AllWaiting(Versioned):
     first: list[Waiting]
     stranded: list[str] = []  # a sentence for each running job with a pod on a node that is not ready
     evictions_paused: str = ""  # a sentence while they are
+    outside: list[Outside] = []
 
 
 class AboutQueue(Versioned):
@@ -239,6 +251,7 @@ class AboutQueue(Versioned):
     queue_usage: QueueUsage | None
     protection_limit_seconds: float | None = None
     warnings: list[str] = []
+    outside: list[Outside] = []
 
 
 class Free(Answer):
@@ -286,6 +299,7 @@ class AboutNode(Versioned):
     outage: str = ""
     maintenance: str = ""
     health: list[str] = []
+    outside: list[Outside] = []
 
 
 # ------------------------------------------------------------------ who holds what
@@ -337,6 +351,7 @@ class Queues(Versioned):
     types: list[TypeShares] = []
     warnings: list[str] = []
     autoscaled: bool = False
+    outside: list[Outside] = []
 
 
 # ------------------------------------------------------------------ what if, and when
@@ -470,6 +485,7 @@ class Capacity(Versioned):
     groups: list[NodeGroup]
     marked: dict[str, list[str]] = {}
     pool_types: list[str] | None = None
+    outside: list[Outside] = []
 
 
 ANSWERS = {

@@ -8,6 +8,7 @@ from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 
 from vcsched.cache.gangs.job_states import counts_as_waiting, owner_of
+from vcsched.daemon.questions.outside import pods_without_queue
 from vcsched.daemon.questions.podless import podless
 from vcsched.daemon.questions.schema import AllWaiting, Reason, Waiting
 from vcsched.daemon.questions.states import PENDING, is_stopped, trouble_of
@@ -67,9 +68,11 @@ def unreadable(cache: SchedulerCache, namespace: str = "") -> list[tuple[str, st
 
 
 def namespaces(cache: SchedulerCache, _: Scheduler, __: Mapping[str, Any]) -> list[str]:
-    """All that have jobs, or workloads of this scheduler."""
+    """All that have jobs, workloads of this scheduler, or pods with devices outside any queue."""
     workloads, ours = cache.derived.workloads.by_uid.values(), cache.options.scheduler_names
     found = {each.metadata.namespace for each in workloads if each.summary and each.summary.scheduler in ours}
+    holders = {(task.namespace, task.request) for task in pods_without_queue(cache)}
+    found |= {namespace for namespace, request in holders if any("/" in name for name in request.by_name)}
     return list(found | {job.namespace for job in cache.cluster_state.jobs.values()})
 
 

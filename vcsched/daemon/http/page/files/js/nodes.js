@@ -2,6 +2,7 @@
 
 import { html, nothing } from "../lib/lit-html.js";
 import { get } from "./api.js";
+import { outsideQueues } from "./outside.js";
 import { amount, count, number, tail, title } from "./words.js";
 
 const PIECES = [1, 2, 4, 8, 16, 32, 64];
@@ -74,6 +75,7 @@ export async function nodes({ path, query }) {
       </section>
       <aside class=${chosen >= 0 ? "chosen" : ""}>
         ${chosen >= 0 ? html`<a class="back" href=${link({})}>All nodes</a>${about(all, chosen, detail)}` : ""}
+        ${outsideQueues(all.outside)}
         <h2>How many more pods fit</h2>
         <table>
           <tr><th>Each requests</th><th>pods</th><th>on</th></tr>

@@ -3,6 +3,7 @@
 import { html } from "../lib/lit-html.js";
 import { repeat } from "../lib/directives/repeat.js";
 import { get } from "./api.js";
+import { outsideQueues } from "./outside.js";
 import { amount, count, number, stage, title } from "./words.js";
 
 const state = { resource: "", open: null, text: "" };
@@ -55,6 +56,7 @@ export async function queues({ path, again }) {
         </div>
       </section>
       <aside>
+        ${outsideQueues(all.outside)}
         <h2>Why jobs wait</h2>
         ${all.why.map(
           ([name, jobs]) => html`<a class="why" href="#/jobs?why=${encodeURIComponent(name)}">
@@ -68,12 +70,12 @@ export async function queues({ path, again }) {
   `;
 }
 
-function headline({ resources, total, unavailable, queues, waiting }) {
+function headline({ resources, total, unavailable, queues, waiting, outside = [] }) {
   const name = resources[0];
   const top = queues.parent.map((parent, row) => (parent < 0 ? row : -1)).filter((row) => row >= 0);
   const used = top.reduce((sum, row) => sum + queues[name].used[row], 0);
   const closed = unavailable ? `, and ${number(unavailable)} idle on unavailable nodes` : "";
-  return html`<b>${number(used)} of ${amount(total[name], name)}</b> are in use${closed}. ${count(waiting, "job")}
+  return html`<b>${number(used)} of ${amount(total[name], name)}</b> are in use${outside.length ? " by queues" : ""}${closed}. ${count(waiting, "job")}
     ${waiting === 1 ? "waits" : "wait"}.`;
 }
 

@@ -19,6 +19,9 @@ custom:
   # which would make a new one with each sync, let cert-manager do it.
   webhook_enable: false
   webhook_cert_manager: false
+  # In namespaces with the label vcsched.io/route=devices, pods that ask for devices go to vcsched, whatever scheduler they
+  # name; with vcsched.io/route=all, all pods do (docs/reference/routing.md). Before Kubernetes 1.36, this starts the webhook.
+  pod_routing_enable: false
   # CRDs that exist and belong to something else are left alone. `helm template` and Argo CD cannot see them: there, set
   # this to false if Volcano's CRDs are to stay.
   crds_enable: true

@@ -200,6 +200,9 @@ HIERARCHY_WEIGHTS = "volcano.sh/hierarchy-weights"
 """Queue annotation: The weights along that path, such as `1/2/4`."""
 FAIRSHARE_WEIGHT = "volcano.sh/fairshare-weight"
 """Namespace annotation: The plugin `fairshare` divides the namespace's usage by this number."""
+ROUTE = "vcsched.io/route"
+"""Namespace label: With the chart's `custom.pod_routing_enable`, `devices` sends the pods that ask for devices to
+vcsched, and `all` sends all pods."""
 NODE_GROUP_LIMITS = "volcano.sh/nodegroup-resource-limits"
 """Queue annotation: A JSON map from node group to resource limits, for the plugin `nodegroup`."""
 

@@ -17,7 +17,7 @@ The rules of deploy/controllers/rbac.yaml that an enabled controller needs. Ther
 {{- end }}
 {{- if hasPrefix "-" $word }}{{ $excluded = append $excluded $name }}{{ else }}{{ $named = append $named $name }}{{ end }}
 {{- end }}
-{{- $enabled := $custom.webhook_enable | ternary (list "all" "webhook") (list "all") }}
+{{- $enabled := include "vcsched.servesWebhook" . | empty | ternary (list "all") (list "all" "webhook") }}
 {{- range $all }}
 {{- if and (or (has . $named) (has "*" $named) (not $named)) (not (has . $excluded)) }}{{ $enabled = append $enabled . }}{{ end }}
 {{- end }}

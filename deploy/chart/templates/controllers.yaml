@@ -41,7 +41,7 @@ data:
             - --{{ $flag }}={{ int $value }}
             {{- end }}
             {{- end }}
-            {{- if $custom.webhook_enable }}
+            {{- if include "vcsched.servesWebhook" . }}
             - --webhook-address=:8443
             - --tls-cert-file=/tls/tls.crt
             - --tls-private-key-file=/tls/tls.key
@@ -58,7 +58,7 @@ data:
 {{- $ingress := list }}
 {{- $secrets := dict }}
 {{- with (.Values.tls).secret }}{{ $_ := set $secrets "certificate" . }}{{ end }}
-{{- if $custom.webhook_enable }}
+{{- if include "vcsched.servesWebhook" . }}
 {{- /* From anywhere: the API server's address is not known. */}}
 {{- $ingress = list (dict "ports" (list (dict "port" 8443))) }}
             - { name: webhook, containerPort: 8443 }

@@ -1,12 +1,13 @@
 {{- /*
 The optional webhook, served by the controllers. Its self-signed certificate is made at the first install and kept on
-upgrades; with custom.webhook_cert_manager, cert-manager issues it.
+upgrades; with custom.webhook_cert_manager, cert-manager issues it. Without custom.webhook_enable, it only routes pods
+(_routing.tpl).
 
 A configuration that is not yet in force is applied with `failurePolicy: Ignore`, since no pod serves the webhook. A hook
 waits until one does, and a later hook replaces the configuration by the final one. That stays part of the release, so
 `helm uninstall` deletes it. Where the cluster cannot be seen, as in `helm template`, only the final one is rendered.
 */}}
-{{- if .Values.custom.webhook_enable }}
+{{- if include "vcsched.servesWebhook" . }}
 {{- if not .Values.custom.controller_enable }}
 {{- fail "custom.webhook_enable needs custom.controller_enable: the controllers serve the webhook" }}
 {{- end }}
@@ -55,6 +56,13 @@ spec:
 {{- $isStaged := false }}
 {{- range .Files.Get "files/admission/webhook/configurations.yaml" | splitList "\n---\n" }}
 {{- $object := fromYaml . }}
+{{- $webhooks := $.Values.custom.webhook_enable | ternary $object.webhooks list }}
+{{- if and (eq $object.kind "MutatingWebhookConfiguration") (eq (include "vcsched.routesBy" $) "webhook") }}
+{{- /* First, because only a pod of this scheduler gets the scheduling gate. */}}
+{{- $webhooks = concat (include "vcsched.routingWebhooks" $ | fromYamlArray) $webhooks }}
+{{- end }}
+{{- if not $webhooks }}{{ continue }}{{ end }}
+{{- $_ := set $object "webhooks" $webhooks }}
 {{- $metadata := dict "name" $.Release.Name "labels" (include "vcsched.labels" $this | fromYaml) }}
 {{- if not $caBundle }}
 {{- $_ := set $metadata "annotations" (dict "cert-manager.io/inject-ca-from" (print $.Release.Namespace "/" $name)) }}

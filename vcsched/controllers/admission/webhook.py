@@ -71,6 +71,8 @@ class Webhook:
         for resource, mutation in mutations.items():
             selector = resource.group, resource.version, resource.plural
             kopf.on.mutate(*selector, id=f"{resource.plural}/mutate", registry=registry)(_mutating(mutation))
+        route = kopf.on.mutate(kinds.POD.group, kinds.POD.version, kinds.POD.plural, id="pods/route", registry=registry)
+        route(_mutating(self._route_pod))
         for resource, check in validations.items():
             selector = resource.group, resource.version, resource.plural
             kopf.on.validate(*selector, id=f"{resource.plural}/validate", registry=registry)(self._validating(check))
@@ -104,6 +106,11 @@ class Webhook:
         except ValueError as error:
             log.warning("%s; the earlier resource groups stay in force", error)
         return {"spec": pods.spec_changes(pod, self._groups, self._settings.scheduler_names)}
+
+    async def _route_pod(self, pod: Obj) -> Obj:
+        """Name this scheduler. The chart's match conditions decide which pods are sent here."""
+        names = self._settings.scheduler_names
+        return {} if at(pod, "spec", "schedulerName") in names else {"spec": {"schedulerName": names[0]}}
 
     async def _mutate_job(self, job: Obj) -> Obj:
         given = job.get("spec") or {}

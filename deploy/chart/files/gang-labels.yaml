@@ -1,0 +1,11 @@
+# The labels that make a pod a member of a gang, for templates/_routing.tpl. A test compares them with vcsched/kube/workloads.
+- grove.io/podclique
+- jobset.sigs.k8s.io/replicatedjob-name
+- kueue.x-k8s.io/pod-group-name
+- leaderworkerset.sigs.k8s.io/worker-index
+- pod-group.scheduling.sigs.k8s.io
+- ray.io/group
+- scheduling.x-k8s.io/pod-group
+- spark-role
+- training.kubeflow.org/job-role
+- training.kubeflow.org/replica-type

@@ -145,7 +145,7 @@ class BetweenJobs(VictimRules):
         if may_hold(self.ssn, ask.queue, ask.task):
             return None
         index, limit = self.index(ask)[0], under_limit(self.ssn, ask)
-        key = index, frozenset(limit.columns) if limit is not None else None
+        key = index, (frozenset(limit.columns), limit.covers) if limit is not None else None
         if key not in self._limit_victims:
             self._limit_victims[key] = LimitVictims(index.jobs, limit)
         return self._limit_victims[key]

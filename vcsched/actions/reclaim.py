@@ -201,7 +201,7 @@ class BetweenQueues(VictimRules):
             return None
         if all(queue is ask.queue for queue in limit.queues):
             return ()
-        key = frozenset(limit.queues), frozenset(limit.columns)
+        key = frozenset(limit.queues), frozenset(limit.columns), limit.covers
         if key not in self._limit_victims:
             self._limit_victims[key] = LimitVictims(partial(_jobs_under, limit), limit)
         return self._limit_victims[key]

@@ -26,6 +26,6 @@ def could_get_nodes(ssn: Session, job: Job) -> bool:
     wanted = by_column(ssn.space, needs_of(job).limited())
     for capability, column in ssn.limits.exceeded(job, wanted):
         unused = partial(capability.unused, column)
-        ssn.retry_on_hint(job, RetryHint(unused, wanted[column], (capability, column)))
+        ssn.retry_on_hint(job, RetryHint(unused, (wanted | capability.per_job(job))[column], (capability, column)))
         return False
     return True

@@ -24,11 +24,12 @@ from vcsched.columns.intern import InternColumn
 from vcsched.columns.rowlog import RowLog
 from vcsched.columns.space import Space
 from vcsched.columns.sparse import shrink
-from vcsched.columns.table import FloatArray
+from vcsched.columns.table import Cells, FloatArray
 from vcsched.model.lengths import Lengths
 from vcsched.model.waiting.passed_over import PassedOver
 from vcsched.queues.limits import Limits
 from vcsched.queues.table import QueueTable
+from vcsched.queues.user_caps import UserCaps
 
 if TYPE_CHECKING:
     from vcsched.cache.affinity.counters import PodCounters
@@ -84,6 +85,7 @@ class ClusterState:
         self.nodes = NodeTable(self.space)
         self.job_table = JobTable(self.space)
         self.queue_table: QueueTable = QueueTable(self.space)
+        self.user_caps: UserCaps = UserCaps(self)
         self.limits = Limits(self)
 
         self.node_at: list[Node | None] = []
@@ -225,6 +227,10 @@ class ClusterState:
         return total
 
     # -- jobs
+
+    def charged_to_jobs(self) -> Cells:
+        """Return what each job is charged, by resource column and row."""
+        return self.job_table.cells.charged
 
     def pending_jobs(self) -> Mapping[str, Job]:
         """All jobs that wait, by key. Most jobs run, and to look at them all takes long: what is known is brought up to

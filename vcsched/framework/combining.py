@@ -231,7 +231,8 @@ class Vote(Point[Callable[[T], int]], Generic[T]):
     @property
     def may_be_overruled(self) -> bool:
         """Whether an earlier tier could start to permit a rejected job without unblocking it."""
-        registered = self.registered
+        # A limit that unblocks its own jobs cannot be overruled, so its tier does not count.
+        registered = [r for r in self.registered if r.plugin not in self._limits or r.plugin not in self._unblocking]
         return any(each.tier != registered[-1].tier and each.plugin not in self._unblocking for each in registered)
 
     def despite_shortage(self, subject: T) -> bool:

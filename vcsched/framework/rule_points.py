@@ -94,10 +94,11 @@ VictimFunction = Callable[[Any, Sequence["Task"]], "tuple[Sequence[Task], int]"]
 
 class Limit(NamedTuple):
     """A limit that holds a task back: the queues whose pods count against it, and the resource columns in which it is
-    reached."""
+    reached. `covers` says which jobs of those queues count, if not all do."""
 
     queues: Collection[Queue]
     columns: Collection[int]
+    covers: Callable[[Job], bool] | None = None
 
     def counts(self, request: Request) -> bool:
         """Return whether a pod with this request counts against the limit."""

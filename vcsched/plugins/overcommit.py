@@ -6,7 +6,7 @@ plugin never revokes an admission.
 A job that was passed over, because no node takes it or its pods were not made in time, keeps nobody from room
 that is idle. It counts against the enlargement alone, for jobs that are no more important: else a full cluster
 would admit its whole backlog, part by part. Idle resources of cordoned, unhealthy and control-plane nodes count as
-part of the enlargement.
+part of the enlargement. A job that exceeds its user's cap does not count at all.
 """
 
 from __future__ import annotations
@@ -86,7 +86,8 @@ class Overcommit(Plugin):
             return 0.0
         if not self._ssn.cluster.passed_over.jobs:
             return self._promised[column]
-        return self._promised[column] + min(self._asked_in_vain(priority).get(name, 0.0), self._enlargement[column])
+        asked = self._asked_in_vain(priority).get(name, 0.0) - self._ssn.usable.capped.passed_over(priority, column)
+        return self._promised[column] + min(max(0.0, asked), self._enlargement[column])
 
     def _asked_in_vain(self, priority: int) -> Mapping[str, float]:
         """The minima of jobs of at least this priority that were passed over."""

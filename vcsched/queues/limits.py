@@ -16,8 +16,9 @@ from vcsched.columns.space import PODS
 from vcsched.kube import keys
 from vcsched.model.queue import ROOT, lineage
 from vcsched.model.status import SUCCEEDED
+from vcsched.queues.demand import by_column, needs_of
 from vcsched.queues.device_quotas import DeviceQuotaRules
-from vcsched.queues.reasons import title
+from vcsched.queues.reasons import over_limit, title
 from vcsched.queues.tree import flat, grow
 
 if TYPE_CHECKING:
@@ -26,11 +27,15 @@ if TYPE_CHECKING:
     from vcsched.columns.space import Space
     from vcsched.columns.table import Cells, FloatArray
     from vcsched.conf.configuration import Configuration
+    from vcsched.model.amounts.limits import Excess
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
     from vcsched.model.task import Task
+    from vcsched.model.waiting.notes import Why
+    from vcsched.queues.demand import Needs
     from vcsched.queues.table import QueueTable
     from vcsched.queues.tree import Tree
+    from vcsched.queues.user_caps import UserCaps
 
 ENFORCING_PLUGINS: Final = ("capacity", "proportion")
 _STALE: Final = (-1, -1)
@@ -43,15 +48,18 @@ class QueueState(Protocol):
     queue_table: QueueTable
     space: Space
     global_version: int
+    user_caps: UserCaps
 
 
 class Capability:
     """One limit of the queue named `queue`. `most` has its amounts by resource column, and `members` the table rows of
-    the queues in which it applies, by name."""
+    the queues in which it applies, by name. It `is_narrow` if it covers only some jobs of those queues. Shares know
+    nothing of such a limit, and a job that exceeds it is not admitted, reserves nothing and is no demand."""
 
     def __init__(self, table: QueueTable, queue: str, most: list[float]) -> None:
         self._table, self.queue, self.most = table, queue, most
         self.members: dict[str, int] = {}
+        self.is_narrow = False
 
     def __contains__(self, queue: object) -> bool:
         return queue in self.members
@@ -64,6 +72,14 @@ class Capability:
         """Return how a message to a job of `queue` names this limit."""
         return title(self.queue, queue)
 
+    def reason(self, queue: str, found: list[Excess], needs: Needs) -> Why:
+        """Explain to a job of `queue` that it would exceed this limit."""
+        return over_limit(self.title(queue), found, needs)
+
+    def per_job(self, job: Job) -> dict[int, float]:
+        """Return by column what a job needs of this limit once, beside the requests of its pods."""
+        return {}
+
     def wanted(self, task: Task, held_pods: float) -> dict[int, float]:
         """Return by column what must be unused for `pod-limit` to allow a pod. All pods that its gang lacks beside
         `held_pods` count, because pods without requests are placed last."""
@@ -74,6 +90,18 @@ class Capability:
         """Return what the jobs that this limit covers are charged of a resource."""
         charged = self._table.cells.charged[column]
         return sum([charged[row] for row in self.members.values()], 0.0)
+
+    def admitted(self, column: int) -> float:
+        """Return what the admitted jobs under a narrow limit still lack of a resource."""
+        return 0.0
+
+    def held_below(self, queue: str, priority: int, column: int) -> float:
+        """Return what a queue's jobs of less than a priority hold under a narrow limit."""
+        return 0.0
+
+    def is_obsolete(self) -> bool:
+        """Return whether `Limits` has dropped this limit, because it covers no job any more."""
+        return False
 
     def unused(self, column: int) -> float:
         """Return what is left of a resource. It is negative if the limit is exceeded."""
@@ -121,18 +149,44 @@ class Limits:
 
     def over(self, subject: Job | str) -> list[Capability]:
         """Return the capabilities that apply to a job or queue, nearest first."""
-        return self.by_queue().get(subject if isinstance(subject, str) else subject.queue_name) or []
+        if isinstance(subject, str):
+            return self.by_queue().get(subject) or []
+        found = self.by_queue().get(subject.queue_name) or []
+        return [*self._state.user_caps.over(subject), *found] if self._state.user_caps.columns else found
+
+    def narrow(self, job: Job) -> list[Capability]:
+        """Return the limits over a job that cover only some jobs of its queue."""
+        return [each for each in self.over(job) if each.is_narrow] if self.narrow_columns() else []
+
+    def narrow_columns(self) -> list[int]:
+        """Return the columns in which any narrow limit applies."""
+        self.by_queue()
+        return self._state.user_caps.columns
+
+    def narrow_needs(self, job: Job) -> dict[int, float]:
+        """Return what a job needs of its narrow limits to start, or else for one more pod."""
+        narrow, needs = self.narrow(job), {}
+        amounts = by_column(self._state.space, needs_of(job).limited()) if narrow else {}
+        for each in narrow:
+            needs.update({column: n for column, n in amounts.items() if each.most[column] < inf} | each.per_job(job))
+        return needs
+
+    def holds_back(self, job: Job) -> bool:
+        """Return whether a job exceeds a narrow limit, so that no free node could start it."""
+        needs = self.narrow_needs(job)
+        return bool(needs) and any(n > each.unused(column) for each in self.narrow(job) for column, n in needs.items())
 
     def go_beyond_shares(self) -> bool:
         """Return whether `pod-limit` must run, because some capability has a limit in `Capability.wanted`."""
-        return bool(self.pod_limits())
+        return bool(self.pod_limits() or self.narrow_columns())
 
     def by_queue(self) -> dict[str, list[Capability]]:
-        """Return `over` for all queues that have a capability. The result is the same object while none changes."""
+        """Return `over` for all queues that have a capability. The result is the same object while no limit
+        changes, whether narrow or not."""
         if self._version != (version := self._current_version()):
             self._version, self._lowest = version, None
             found = self._read() if self.are_enforced else {}
-            if _contents(found) != _contents(self._by_queue):
+            if self._state.user_caps.read() or _contents(found) != _contents(self._by_queue):
                 self._by_queue = found
             pods = {path[0].members[name]: min([each.most[PODS] for each in path]) for name, path in found.items()}
             self._pod_limits = {row: most for row, most in sorted(pods.items()) if most < inf}
@@ -147,7 +201,9 @@ class Limits:
         return [
             (each, column)
             for each in self.over(subject)
-            for column, amount in amounts.items()
+            for column, amount in (
+                amounts if isinstance(subject, str) else {**amounts, **each.per_job(subject)}
+            ).items()
             if amount > 0 and each.most[column] < inf and amount > each.unused(column)
         ]
 

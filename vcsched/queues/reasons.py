@@ -6,13 +6,14 @@ from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING
 
 from vcsched.model.amounts.resources import dearness, human
+from vcsched.model.user_caps import JOBS, ONE
 from vcsched.model.waiting import messages
-from vcsched.model.waiting.words import unit, units
+from vcsched.model.waiting.words import counted, unit, units
 
 if TYPE_CHECKING:
     from vcsched.model.amounts.limits import Excess
     from vcsched.model.queue import Queue
-    from vcsched.model.waiting.notes import Why
+    from vcsched.model.waiting.notes import Message, Why
     from vcsched.queues.demand import Needs
 
 
@@ -29,9 +30,21 @@ def title(owner: str, queue: str) -> str:
 
 def over_limit(queue: str, found: list[Excess], needs: Needs) -> Why:
     """Explain that a job would exceed a queue's capability."""
+    return _over(messages.OVER_CAPABILITY, found, needs, queue=queue)
+
+
+def over_user_cap(user: str, queue: str, found: list[Excess], needs: Needs) -> Why:
+    """Explain that a job would exceed the cap on its user: that on GPUs, or else that on jobs."""
+    if gpus := [each for each in found if each.name != JOBS]:
+        return _over(messages.OVER_USER_GPUS, gpus, needs, user=user, queue=queue)
+    limit, running = counted(int(found[0].limit // ONE), "job"), int(found[0].taken // ONE)
+    return messages.OVER_USER_JOBS(user=user, queue=queue, limit=limit, running=running)
+
+
+def _over(message: Message, found: list[Excess], needs: Needs, **owner: str) -> Why:
     asked = ", ".join([f"{e.name} {human(e.name, e.asked)}" for e in found])
-    why = messages.OVER_CAPABILITY(
-        queue=queue,
+    why = message(
+        **owner,
         usage=", ".join([_usage(e) for e in found]),
         limits=", ".join([f"{e.name} {human(e.name, e.limit)}" for e in found]),
         who=needs.who,

@@ -9,7 +9,6 @@ import numpy as np
 from vcsched.model.amounts.algebra import add_into
 from vcsched.model.amounts.limits import Excess
 from vcsched.queues.demand import by_column, needs_of
-from vcsched.queues.reasons import over_limit
 from vcsched.topology.topology import asks_for_topology
 
 if TYPE_CHECKING:
@@ -32,9 +31,10 @@ def over_capabilities(cache: SchedulerCache, job: Job, needs: Needs | None) -> l
     found: dict[Capability, list[Excess]] = {}
     for capability, column in state.limits.exceeded(job, wanted):
         name, most = state.space.names[column], capability.most[column]
-        if (bound := capability.used(column) - _withheld(cache, job, capability, name)) + wanted[column] > most:
-            found.setdefault(capability, []).append(Excess(name, bound, most, wanted[column]))
-    return [over_limit(capability.title(job.queue_name), excesses, needs) for capability, excesses in found.items()]
+        amount = (wanted | capability.per_job(job))[column]
+        if (bound := capability.used(column) - _withheld(cache, job, capability, name)) + amount > most:
+            found.setdefault(capability, []).append(Excess(name, bound, most, amount))
+    return [capability.reason(job.queue_name, excesses, needs) for capability, excesses in found.items()]
 
 
 def _withheld(cache: SchedulerCache, job: Job, capability: Capability, name: str) -> float:

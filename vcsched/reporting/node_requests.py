@@ -85,6 +85,8 @@ class NodeRequests:
         state = ssn.cluster_state
         if (capabilities := ssn.limits.by_queue()) is not self._capabilities:
             self._start_again(ssn, capabilities)
+        if ssn.limits.narrow_columns():
+            self._caps = {each: cap for each, cap in self._caps.items() if not each.is_obsolete()}
         if self._of_job:
             for key in (*state.departed, *ssn.touched):
                 self.withdraw(key)
@@ -104,7 +106,9 @@ class NodeRequests:
             lefts = [each - cap.promised(ssn, tasks[0]) for cap, each in zip(caps, lefts, strict=True)]
         left: list[float] = np.min(lefts, axis=0).tolist()
         asked, count, short = [0.0] * len(left), 0, -1
-        for task in tasks:
+        for column, amount in [each for cap in caps for each in cap.limit.per_job(job).items()] if tasks else []:
+            asked[column], short = amount, column if amount > left[column] else short
+        for task in tasks if short < 0 else []:
             if (short := _short_of(task, asked, left)) >= 0:
                 break
             count += 1
@@ -122,8 +126,8 @@ class NodeRequests:
             return None
         full = caps[int(np.argmin([each[short] for each in lefts]))]
         full.denied[job.key] = None
-        name = ssn.space.names[short]
-        why = messages.NO_NEW_NODES(queue=full.limit.queue, resource=name, limit=human(name, full.most[short]))
+        name, owner = ssn.space.names[short], full.limit.title(full.limit.queue)
+        why = messages.NO_NEW_NODES(queue=owner, resource=name, limit=human(name, full.most[short]))
         if ssn.scale_ups is not None and ssn.reserved_in is not None and not job.partially_bound:
             reserved, gang = ssn.reserved_in(full.limit, tasks[0])
             why.holder = gang if reserved.get(short) else ""
@@ -161,7 +165,7 @@ class NodeRequests:
     def _start_again(self, ssn: Session, capabilities: dict[str, list[Capability]]) -> None:
         """Forget all node requests after capabilities change, and mark the affected pending jobs for another check."""
         for job in [] if self._capabilities is None else list(ssn.cluster_state.pending_jobs().values()):
-            if job.queue is not None and (job.key in self._of_job or job.queue_name in capabilities):
+            if job.queue is not None and (job.key in self._of_job or ssn.limits.over(job)):
                 ssn.touched.setdefault(job.key, job)
         self._capabilities, self._caps, self._of_job = capabilities, {}, {}
 

@@ -158,9 +158,9 @@ class Diagnoser:
     def _limits(self, demand: JobDemand) -> list[Why]:
         """Return the reasons that more free resources would not remove: capabilities, quotas and other limits."""
         refusal, limits = demand.job.refusal, self.over_capabilities(demand.job, demand.needs)
-        if refusal is None or refusal.message is messages.OVER_CAPABILITY:
+        if refusal is None or refusal.message in messages.OVER_ANY_CAPABILITY:
             return limits
-        if refusal.message is messages.HELD_FOR_PURCHASES:
+        if refusal.message in (messages.HELD_FOR_PURCHASES, messages.HELD_FOR_ADMITTED):
             return limits or [refusal]
         return [*limits, refusal] if refusal.stage in (codes.LIMIT, codes.QUOTA) else limits
 

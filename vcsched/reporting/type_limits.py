@@ -8,7 +8,7 @@ from vcsched.model.amounts.gpu_types import split_name
 from vcsched.model.amounts.resources import human
 from vcsched.model.waiting import messages
 from vcsched.model.waiting.words import units
-from vcsched.shares.type_filter import OVER_TYPE_LIMIT
+from vcsched.shares.type_filter import OVER_NARROW_LIMIT, OVER_TYPE_LIMIT
 
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
@@ -21,7 +21,8 @@ if TYPE_CHECKING:
 def type_limits(state: ClusterState, demand: JobDemand, fit: FitRecord) -> list[Why]:
     """Return a note for each GPU type whose nodes the limits of the job's queue refused in `fit`."""
     names = state.space.names
-    refused = [c for c in state.gpu_types.columns.typed if OVER_TYPE_LIMIT.format(name=names[c]) in fit.decisive]
+    texts, typed = (OVER_TYPE_LIMIT, OVER_NARROW_LIMIT), state.gpu_types.columns.typed
+    refused = [c for c in typed if any(text.format(name=names[c]) in fit.decisive for text in texts)]
     found = [_capability(state, demand, column) or _guarantee(state, demand.job, column) for column in refused]
     return [why for why in found if why is not None]
 
@@ -30,7 +31,7 @@ def _capability(state: ClusterState, demand: JobDemand, column: int) -> Why | No
     """Name the nearest capability for a GPU type that would not hold all GPUs that a job needs."""
     name = state.space.names[column]
     amount = demand.needs.amounts.get(split_name(name)[0], 0.0)
-    for capability, _ in state.limits.exceeded(demand.job, {column: amount}):
+    for capability in [each for each, c in state.limits.exceeded(demand.job, {column: amount}) if c == column]:
         return messages.TYPE_CAPABILITY(
             queue=capability.title(demand.job.queue_name),
             limit=human(name, capability.most[column]),

@@ -25,6 +25,7 @@ if TYPE_CHECKING:
     from vcsched.queues.limits import Limits
 
 OVER_TYPE_LIMIT: Final = "node(s) with {name}, of which the queue may take no more"
+OVER_NARROW_LIMIT: Final = "node(s) with {name}, of which its user may take no more"
 
 
 def type_rules(configuration: Configuration, limits: Limits) -> TypeRules:

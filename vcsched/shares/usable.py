@@ -23,6 +23,7 @@ from vcsched.model.queue import ROOT
 from vcsched.model.status import SUCCEEDED
 from vcsched.model.task import Request
 from vcsched.queues.demand import by_column, minimum_of
+from vcsched.shares.capped_demand import CappedDemand
 from vcsched.shares.node_groups import Groups, allowed_groups, capacity_of_groups, shared_groups
 from vcsched.shares.reach import NodePools, filters_of
 
@@ -71,6 +72,8 @@ class Usable:
         self.shared_groups: tuple[FloatArray, BoolArray] = _NO_GROUPS
         self._limits = cluster_state.limits
         self.pod_limits: dict[int, float] = {}  # by the row of each queue that has one
+        self.capped = CappedDemand(cluster_state)
+        self._capped: dict[int, FloatArray] = {}  # `capped.by_queue`, if it counts for shares
         self._pods_left: dict[int, int] = {}  # how many more pods those queues may start
         self._pools: NodePools | None = None
         self._nodes_version: tuple[int, ...] = ()
@@ -100,6 +103,9 @@ class Usable:
         if not self._is_on:
             self.in_service = state.total("alloc")
             return
+        self.capped.refresh()
+        if not self._configuration.compatibility.shares_are_limits:  # as for `pod_limits` below
+            self._capped = self.capped.by_queue
         pools = self.pools()
         version = (*self._nodes_version, state.global_version, state.queue_table.n, state.health.version())
         if is_next and version == self._version:
@@ -134,6 +140,8 @@ class Usable:
         requested: FloatArray = table.requested[:, : table.n].copy()
         if self._unmet_rows:
             requested -= self._unmet
+        for row, capped in self._capped.items():  # a pod may be in both sums
+            requested[:, row] = np.minimum(requested[:, row], table.requested[:, row] - capped)
         return self.within_groups(requested)
 
     def within_groups(self, requested: FloatArray) -> FloatArray:
@@ -155,6 +163,8 @@ class Usable:
         expected, left = np.zeros((state.space.width, state.queue_table.n)), dict(self._pods_left)
         for job in state.pending_jobs().values():
             if not job.tasks and job.min_resources and job.queue is not None and not self._is_held_back(job):
+                if self._limits.holds_back(job):
+                    continue
                 if job.queue.row in left:
                     if job.min_available > left[job.queue.row]:
                         continue
@@ -171,7 +181,7 @@ class Usable:
 
     def has_unmet(self, queue: Queue) -> bool:
         """Return whether a queue has pending pods that `requested` leaves out."""
-        return queue.row in self._unmet_rows
+        return queue.row in self._unmet_rows or queue.row in self._capped
 
     def is_unmet(self, queue: Queue, task: Task) -> bool:
         """Return whether a pending task could not start even if all resources became free."""

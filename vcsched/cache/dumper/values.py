@@ -42,6 +42,7 @@ READ = frozenset((
     keys.VGPU_NO_USE_UUID, keys.VGPU_GROUP_POLICY, keys.VGPU_IDS, keys.VOLCANO_GROUP_NAME, keys.USE_GPU_TYPE,
     keys.NO_USE_GPU_TYPE, keys.HAMI_VNPU_CORE, keys.VNPU_MODE, keys.NPU_CORE, keys.NPU_BASE_DEVICES, keys.ASCEND_REAL,
     keys.WORK_KIND,
+    keys.USER, keys.HUB_USER, keys.MAX_GPUS_PER_USER, keys.MAX_JOBS_PER_USER,
 ))  # fmt: skip
 """The annotations that the scheduler reads. Others may contain anything: kubectl, kapp and Rancher keep a copy of the
 whole object there, including secrets in environment variables."""

@@ -9,6 +9,7 @@ from vcsched.columns.space import MEMORY
 from vcsched.model.amounts import resources
 from vcsched.model.eviction_pause import pause_of
 from vcsched.model.queue import ROOT, Queue
+from vcsched.model.user_caps import stated_caps
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -83,6 +84,7 @@ def limits_of(obj: QueueObject, space: Space) -> dict[str, tuple[resources.Amoun
 def read_limits(cache: SchedulerCache, queue: Queue) -> str:
     """Write the limits of a queue's spec into the queue table, and return what is wrong with them."""
     limits = limits_of(queue.obj, cache.cluster_state.space)
+    cache.cluster_state.space.ask(stated_caps(queue.obj.metadata.annotations), is_of_admin=True)
     table, index, row = cache.cluster_state.queue_table, cache.cluster_state.space.index, queue.row
     table.alive[row] = True
     table.weight[row] = queue.obj.spec.weight

@@ -9,6 +9,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from vcsched.columns.space import MOST_UNOFFERED, NO_COLUMN
+from vcsched.model.user_caps import stated_caps
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -37,6 +38,7 @@ def _unused(state: ClusterState) -> set[str]:
     for queue in state.queues.values():
         spec = queue.obj.spec
         unused.difference_update(spec.capability, spec.deserved, spec.guarantee.resource)
+        unused.difference_update(stated_caps(queue.obj.metadata.annotations))
     unused = {name for name in unused if not _has_amounts(state, state.space.index[name])}
     if not unused:
         return unused

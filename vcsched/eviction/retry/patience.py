@@ -69,7 +69,7 @@ def waiting_owners(ssn: Session) -> list[Job]:
     kinds = {
         (job.queue, next(iter(job.pending.values())).form, job.missing_pods(), bool(_spared_work(ssn, job))): job
         for job in (ssn.cluster_state.pending_jobs().values() if reclaims else ())
-        if job.pending and job.queue is not None and not job.pending_phase
+        if job.pending and job.queue is not None and not job.pending_phase and not ssn.limits.holds_back(job)
     }
     return [job for job in kinds.values() if _spared_work(ssn, job) or not borrows(ssn, job)]
 

@@ -38,7 +38,8 @@ class LimitVictims:
         if self._unlisted is None:
             self._unlisted = defaultdict(list)
             for job in self._jobs():
-                self._unlisted[job.priority].append(job)
+                if self._limit is None or self._limit.covers is None or self._limit.covers(job):
+                    self._unlisted[job.priority].append(job)
         first = self._sorted  # the evictions that were committed are at the front
         first[:AT_ONCE] = [task for task in first[:AT_ONCE] if not (task.status == RELEASING and task.assumed)]
         place = 0

@@ -103,7 +103,8 @@ def under_limit(ssn: Session, ask: Ask) -> Limit | None:
         entry.plugin in knowing or entry.plugin in ssn.allocatable.under for entry in ssn.allocatable.registered
     )
     columns = set[int]().union(*(limit.columns for limit in found)) if is_all else range(ssn.space.width)
-    return Limit(set.intersection(*(set(limit.queues) for limit in found)), columns)
+    covers = found[0].covers if all(limit.covers is not None for limit in found) else None
+    return Limit(set.intersection(*(set(limit.queues) for limit in found)), columns, covers)
 
 
 def predictors(ssn: Session) -> list[TakesBack]:

@@ -60,7 +60,9 @@ QUOTA: Final[str] = _code(
     "Wait for jobs of the namespace to end, or raise its ResourceQuota. Without the plugin `resourcequota`, "
     "such a job may have `no pods` or `gang incomplete`.",
 )
-LIMIT: Final[str] = _code("queue limit", "Wait for jobs of the queue to end, or raise its `capability`.")
+LIMIT: Final[str] = _code(
+    "queue limit", "Wait for jobs of the queue to end, or raise its `capability` or its cap on users."
+)
 NO_ROOM: Final[str] = _code("no room", "Wait for jobs to end, add nodes, or enable preemption.", nodes_help=True)
 NEW_NODES: Final[str] = _code(
     "waiting for nodes", "Wait. The job has asked an autoscaler, and starts when its nodes are ready.", nodes_help=True

@@ -160,6 +160,17 @@ _OVER: Final = "queue {queue} may use {usage}; {who} needs {needs}"
 _OVER_BRIEF: Final = "queue {queue} has a capability of {limits}, which {who} would exceed{alone}"
 OVER_CAPABILITY: Final = Message(codes.LIMIT, _OVER + ", which would exceed that capability{alone}", _OVER_BRIEF)
 RAISE_CAPABILITY: Final = Message(codes.LIMIT, _OVER + ": raise its capability by {missing}", _OVER_BRIEF)
+OVER_USER_GPUS: Final = Message(
+    codes.LIMIT,
+    "{user} may use {usage} in queue {queue}; {who} needs {needs}, which would exceed that cap{alone}",
+    "{user} has a cap of {limits} in queue {queue}, which {who} would exceed{alone}",
+)
+_USER_JOBS: Final = "{user} may run {limit} at once in queue {queue}"
+OVER_USER_JOBS: Final = Message(codes.LIMIT, _USER_JOBS + ", and runs {running}", _USER_JOBS)
+OVER_ANY_CAPABILITY: Final = (OVER_CAPABILITY, OVER_USER_GPUS, OVER_USER_JOBS)
+HELD_FOR_ADMITTED: Final = Message(
+    codes.LIMIT, "the rest of what queue {queue} may use is held for jobs that were admitted before"
+)
 CLASS_NOT_ALLOWED: Final = Message(
     codes.LIMIT, "queue {queue} limits class {deviceClass} and has no {resource}: add it to its capability"
 )

@@ -217,7 +217,7 @@ class QueueGates(Plugin):
         return all(function(queue, together) for function in others) and self._is_within_limit(queue, tasks)
 
     def _could_evict(self, job: Job, queue: Queue, tasks: list[Task], starting: dict[str, float]) -> bool:
-        signature = queue, job.priority, tuple([task.request for task in tasks])
+        signature = queue, tuple(self._ssn.limits.narrow(job)), job.priority, tuple([task.request for task in tasks])
         if signature in self._beyond_help:
             return False
         can_hold = partial(self._can_hold, queue, tasks, starting)

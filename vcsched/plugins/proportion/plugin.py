@@ -375,7 +375,7 @@ class Proportion(Plugin):
 
     def is_within_capability(self, queue: Queue, task: Task) -> bool:
         """Return whether the queue is open and could hold the task on a cluster of any size."""
-        return self._is_open(queue) and not self._ssn.limits.exceeded(task.job or queue.name, total_of([task.request]))
+        return self._is_open(queue) and not self._ssn.limits.exceeded(queue.name, total_of([task.request]))
 
     def _covers(self, allowance: Cells, queue: Queue, task: Task) -> bool:
         row, charged = queue.row, self._charged

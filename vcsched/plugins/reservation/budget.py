@@ -95,9 +95,10 @@ def _fit_capabilities(ssn: Session, table: ReservationTable, job: Job, rank: Ran
     """Return whether the capabilities of a job's queue let it run at the same time as the jobs ahead of it."""
     for capability in ssn.limits.over(job):
         under = [other for other in table.all.values() if capability.covers(other.job)]
-        others = [other.wanted for other in _ahead_of(job, rank, under)]
-        for column, amount in amounts_to_start(ssn.space, job).items() if others else ():
-            if amount + sum([each.get(column, 0.0) for each in others]) > capability.most[column]:
+        others = [other.wanted | capability.per_job(other.job) for other in _ahead_of(job, rank, under)]
+        for column, amount in (amounts_to_start(ssn.space, job) | capability.per_job(job)).items() if others else ():
+            most = capability.unused(column) if capability.is_narrow else capability.most[column]
+            if amount + sum([each.get(column, 0.0) for each in others]) > most:
                 return False
     return True
 

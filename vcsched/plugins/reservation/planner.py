@@ -101,7 +101,7 @@ class Planner:
             return None
         try:
             with self.planning():
-                if not may_be_placed(ssn, job):
+                if not may_be_placed(ssn, job) or ssn.limits.holds_back(job):
                     return None
                 if self._will_buy_nodes(job):
                     return self._without_nodes(job, tasks)
@@ -199,7 +199,7 @@ class Planner:
 
     def _with_those_ahead(self, job: Job, total: dict[int, float]) -> dict[int, float]:
         """Return a gang's amounts, increased by the reservations that go first under its capability."""
-        if not self._ssn.limits.over(job):
+        if not self._ssn.limits.over(job.queue_name):
             return total
         own, rank = self._table.all.get(job.key), self.rank_of(job)
         place = -job.priority, inf if own is None else own.number
@@ -228,13 +228,13 @@ class Planner:
     def _plan_anywhere(self, job: Job, tasks: list[Task], taken: Collection[str]) -> Plan | None:
         """Return a plan on any nodes but `taken`. A failure can take a pass over all pods, and a backlog has many equal
         gangs, so it is cached by priority, `taken` and pod shapes until the cluster changes or the session ends. The
-        queue counts too, because filters may depend on it."""
+        queue and narrow limits count too, because filters may depend on them."""
         ssn = self._ssn
         if self._no_nodes_at != ssn.cluster.changes:
             self._no_nodes_at = ssn.cluster.changes
             self._no_nodes.clear()
         shapes = Counter([ssn.search.ask(task).shape for task in tasks])
-        signature = job.queue, job.priority, frozenset(taken), frozenset(shapes.items())
+        signature = job.queue, tuple(ssn.limits.narrow(job)), job.priority, frozenset(taken), frozenset(shapes.items())
         if signature in self._no_nodes:
             return None
         plan = make_plan(ssn, tasks, taken, self._outlook(job), None, 0.0)

@@ -97,7 +97,7 @@ def capability_ends(ssn: Session, job: Job, wanted: dict[int, float], outlook: O
     """Return the pods that must end for the capabilities over a job to allow `wanted`, with their times; None if they
     never do. Shares do not count, because they grow with the nodes that the job will get."""
     awaited: dict[Task, float] = {}
-    for capability in ssn.limits.over(job):
+    for capability in [each for each in ssn.limits.over(job) if not each.is_narrow]:  # no plan waits for those
         short = {column: n - capability.unused(column) for column, n in wanted.items()}
         queues = [ssn.queues[name] for name in capability.members] if max(short.values()) > 0 else []
         for end, task in _ends_in(ssn, queues, outlook):

@@ -289,6 +289,11 @@ class Rules:
     def _share_covers(self, queue: Queue, task: Task, asker: ReservationQuery) -> bool:
         """Return whether the queue and its parents could hold the task together with the reservations before it."""
         for capability in self._capabilities_to_check(queue, task):
+            if capability.is_narrow:
+                if (gang := self._displaced_under(capability, task, asker)) is None:
+                    continue
+                self._share_for[task.job_key] = gang
+                return False
             beside = self._table.beside_under(self._ssn, asker, capability, task.request)
             if beside is not None and _exceeds(capability, beside.request, task.request):
                 self._share_for[task.job_key] = beside.gang
@@ -303,6 +308,18 @@ class Rules:
         finally:
             self._is_asking = False
 
+    def _displaced_under(self, limit: Capability, task: Task, asker: ReservationQuery) -> Job | None:
+        """Return a reserved gang that a task would take beyond a narrow limit. That would end the gang's reservation,
+        so the task may not do it for a short time either."""
+        before = self._table.before_in(asker._replace(end=inf, is_guest=False), limit)
+        if not before or task.job is None:
+            return None
+        for column, amount in (dict(task.request.items) | limit.per_job(task.job)).items():
+            reserved = sum([(kept.request | limit.per_job(kept.job)).get(column, 0.0) for kept in before], 0.0)
+            if 0 < amount <= limit.unused(column) < amount + reserved:
+                return before[0].job
+        return None
+
     def under(self, queue: Queue, task: Task) -> list[Limit]:
         """Return the queue limits that refuse the task when the reservations that it must respect are added."""
         beside = self._table.beside(self._ssn, self.asker(self.standing(task), task.form), queue, task.request)
@@ -310,9 +327,10 @@ class Rules:
 
     def share_hint(self, queue: Queue, task: Task) -> RetryHint | None:
         """Return a retry hint that is met when the queue's share covers the task and the reservations. Tasks with the
-        same queue, standing and request share the hint, so it is evaluated once for all of them."""
+        same queue, limits, standing and request share the hint, so it is evaluated once for all of them."""
         if task.job is None or task.job.partially_bound or not self._ssn.allocatable.all_give_hints:
             return None
+        narrow = tuple(self._ssn.limits.narrow(task.job))
         task = copy(task)  # the pod's request can change while the hint lasts
         standing, gang = self.standing(task), self._share_for[task.job_key].key
 
@@ -322,7 +340,8 @@ class Rules:
                 return inf
             return inf if self._share_covers(queue, task, self.asker(standing, task.form)) else 0.0
 
-        return RetryHint(room, inf, (NAME, gang, queue.row, standing, task.form if self._learns else task.request))
+        size = task.form if self._learns else task.request
+        return RetryHint(room, inf, (NAME, gang, queue.row, narrow, standing, size))
 
     def why_not(self, queue: Queue, task: Task) -> Why:
         """Return the reason for a refusal by `leaves_share`. It names the gang of that time, whose reservation may

@@ -263,7 +263,8 @@ class Selection:
             backs_off = False  # an autoscaler is about to remove them
         if job.key in self._table.all or backs_off:
             return False
-        return _may_enter(ssn, job, job.queue) if job.pending_phase else _is_stuck(job)
+        is_next = _may_enter(ssn, job, job.queue) if job.pending_phase else _is_stuck(job)
+        return is_next and not ssn.limits.holds_back(job)
 
     def _is_due(self, job: Job) -> bool:
         """Return whether an overdue job is worth a plan now, and the budget leaves it any node."""

@@ -344,10 +344,13 @@ def _version_of(ssn: Session, queue: Queue) -> object:
 
 
 def _still_waits(ssn: Session, kept: ActiveReservation) -> bool:
-    """Return whether the gang of a reservation still has pods in the same queue, is admitted, and has not started."""
+    """Return whether the gang of a reservation still has pods in the same queue, is admitted, is within its narrow
+    limits, and has not started."""
     job = kept.job
     if not kept.rows and job.scale_up is not None and (job.scale_up.is_open or job.scale_up.cause):
         return False  # it has had its turn to ask for nodes
+    if not job.is_pipelined() and ssn.limits.holds_back(job):
+        return False
     is_same = job.uid == kept.uid and job.queue is kept.queue
     has_pods = bool(job.pending) or readiness.holding(job.counts) + readiness.waiting(job.counts) > 0
     return is_same and has_pods and ssn.jobs.get(job.key) is job and not job.is_ready() and not job.pending_phase

@@ -1,0 +1,232 @@
+"""The caps on each user of a queue, as one `Capability` for each capping queue and user with jobs below it.
+
+The rules are in docs/reference/queues.md. Usage follows the log of changed jobs, which also has the tentative moves of
+a session. It is brought up to date when it is read, so a cluster without caps does no work here.
+"""
+
+from __future__ import annotations
+
+from itertools import islice
+from math import inf
+from typing import TYPE_CHECKING, NamedTuple, Protocol
+
+from vcsched.columns.change_log import Cursor
+from vcsched.columns.space import PODS
+from vcsched.kube.keys import HUB_USER
+from vcsched.model.job_names import LONGEST_USER, user_of
+from vcsched.model.queue import lineage
+from vcsched.model.user_caps import JOBS, ONE, stated_caps
+from vcsched.queues.demand import minimum_of
+from vcsched.queues.limits import Capability
+from vcsched.queues.reasons import over_user_cap, title
+
+if TYPE_CHECKING:
+    from vcsched.columns.change_log import ChangeLog
+    from vcsched.columns.space import Space
+    from vcsched.columns.table import Cells
+    from vcsched.model.amounts.limits import Excess
+    from vcsched.model.job import Job
+    from vcsched.model.queue import Queue
+    from vcsched.model.task import Task
+    from vcsched.model.waiting.notes import Why
+    from vcsched.model.waiting.passed_over import PassedOver
+    from vcsched.queues.demand import Needs
+    from vcsched.queues.table import QueueTable
+
+
+class JobState(Protocol):
+    """The part of the cluster state that usage is read from."""
+
+    queues: dict[str, Queue]
+    queue_table: QueueTable
+    space: Space
+    attached: dict[str, Job]
+    job_log: ChangeLog[Job]
+    passed_over: PassedOver
+
+    def charged_to_jobs(self) -> Cells: ...
+
+
+class User(NamedTuple):
+    """A user's name, or else the namespace whose jobs name none."""
+
+    name: str
+    namespace: str
+
+    def __str__(self) -> str:
+        return f"user {self.name}" if self.name else f"the unnamed user of namespace {self.namespace}"
+
+
+class _Rule(NamedTuple):
+    """What one queue allows each user, by column, and the rows of the queues in which that applies, by name."""
+
+    queue: str
+    most: list[float]
+    members: dict[str, int]
+
+
+class UserCap(Capability):
+    """The cap of one queue on one user. `holders` has what each of the user's jobs holds, if anything, and `expected`
+    the sum of what admitted jobs lack of their minimum. `jobs` counts all jobs that it covers."""
+
+    def __init__(self, caps: UserCaps, state: JobState, rule: _Rule, user: User) -> None:
+        super().__init__(state.queue_table, rule.queue, rule.most)
+        self._caps, self._state, self.user = caps, state, user
+        self.members, self.is_narrow = rule.members, True
+        self.jobs = 0
+        self.holders: dict[Job, dict[int, float]] = {}
+        self.held: dict[int, float] = {}
+        self.expected: dict[int, float] = {}
+
+    def covers(self, job: Job | None) -> bool:
+        return job is not None and any(each is self for each in self._caps.over(job))
+
+    def title(self, queue: str) -> str:
+        return f"{title(self.queue, queue)} (for {self.user})"
+
+    def reason(self, queue: str, found: list[Excess], needs: Needs) -> Why:
+        return over_user_cap(str(self.user), title(self.queue, queue), found, needs)
+
+    def wanted(self, task: Task, held_pods: float) -> dict[int, float]:
+        """A request without names comes from `ask_with`, and may include the reservations of other users."""
+        items = task.request.items if task.request.by_name else ()
+        wanted = {column: amount for column, amount in items if self.most[column] < inf}
+        return wanted if task.job is None else wanted | self.per_job(task.job)
+
+    def per_job(self, job: Job) -> dict[int, float]:
+        column = self._state.space.index.get(JOBS)
+        if column is None or self.most[column] == inf or job.is_service() or _runs(self._state, job):
+            return {}
+        return {column: ONE}
+
+    def used(self, column: int) -> float:
+        self._caps.follow()
+        return self.held.get(column, 0.0)
+
+    def admitted(self, column: int) -> float:
+        self._caps.follow()
+        return self.expected.get(column, 0.0)
+
+    def held_below(self, queue: str, priority: int, column: int) -> float:
+        self._caps.follow()
+        lower = [held for job, held in self.holders.items() if job.priority < priority and job.queue_name == queue]
+        return sum([held.get(column, 0.0) for held in lower], 0.0)
+
+    def is_obsolete(self) -> bool:
+        return not self.jobs
+
+
+class _Counted(NamedTuple):
+    """What a job has added to its caps, by column."""
+
+    caps: list[UserCap]
+    held: dict[int, float]
+    expected: dict[int, float]
+
+
+class UserCaps:
+    """The caps in force. `columns` are those that any of them limits.
+
+    It caches usage. Key: a capping queue and a user, for as long as the user has a job there. An entry is updated from
+    `job_log`, and all are dropped when a rule changes.
+    """
+
+    def __init__(self, state: JobState) -> None:
+        self._state = state
+        self._rules: dict[str, list[_Rule]] = {}  # by the name of each queue that has any over it, nearest first
+        self._caps: dict[tuple[str, User], UserCap] = {}
+        self._counted: dict[Job, _Counted] = {}
+        self._cursor: Cursor[Job] = Cursor()
+        self.columns: list[int] = []
+
+    def read(self) -> bool:
+        """Read the caps from the queues, and return whether they have changed."""
+        queues, names = self._state.queues, self._state.space.names
+        own = {
+            name: _Rule(name, [stated.get(each, inf) for each in names], {})
+            for name, queue in queues.items()
+            if (stated := stated_caps(queue.obj.metadata.annotations))
+        }
+        rules: dict[str, list[_Rule]] = {}
+        for queue in list(queues.values()) if own else []:
+            for above in lineage(queue, queues):
+                if above.name in own:
+                    own[above.name].members[queue.name] = queue.row
+                    rules.setdefault(queue.name, []).append(own[above.name])
+        if own == {name: found[0] for name, found in self._rules.items() if found[0].queue == name}:
+            return False
+        self._rules, self._caps, self._counted, self._cursor = rules, {}, {}, Cursor()
+        self.columns = [column for column in range(len(names)) if any(each.most[column] < inf for each in own.values())]
+        return True
+
+    def over(self, job: Job) -> list[UserCap]:
+        """Return the caps on a job's user, nearest first."""
+        if job.queue_name not in self._rules:
+            return []
+        self.follow()
+        counted = self._counted.get(job)
+        return [] if counted is None else counted.caps
+
+    def follow(self) -> None:
+        """Count the jobs that have changed since the last call."""
+        changed = self._cursor.take(self._state.job_log)
+        if changed is None:
+            changed = [*self._counted, *self._state.attached.values()]
+        for job in changed:
+            if (old := self._counted.pop(job, None)) is not None:
+                _count(job, old, -1)
+            if job.queue is not None and job.queue.name in self._rules:
+                self._counted[job] = self._read_job(job, self._rules[job.queue.name])
+                _count(job, self._counted[job], 1)
+            for cap in [] if old is None else old.caps:
+                if not cap.jobs:
+                    del self._caps[cap.queue, cap.user]
+
+    def _read_job(self, job: Job, rules: list[_Rule]) -> _Counted:
+        state, user = self._state, capped_user(job)
+        caps = []
+        for rule in rules:
+            if (rule.queue, user) not in self._caps:
+                self._caps[rule.queue, user] = UserCap(self, state, rule, user)
+            caps.append(self._caps[rule.queue, user])
+        is_expected = job.phase == "Inqueue" and job.key not in state.passed_over and not job.has_started()
+        minimum = minimum_of(job) if is_expected else {}
+        held: dict[int, float] = {}
+        expected: dict[int, float] = {}
+        for column in self.columns:
+            name = state.space.names[column]
+            if name != JOBS:
+                amount, least = state.charged_to_jobs()[column][job.row], minimum.get(name, 0.0)
+            else:
+                slot = 0.0 if job.is_service() else ONE
+                amount, least = slot if _runs(state, job) else 0.0, slot if minimum else 0.0
+            if amount:
+                held[column] = amount
+            if least > amount:
+                expected[column] = least - amount
+        return _Counted(caps, held, expected)
+
+
+def _count(job: Job, counted: _Counted, sign: int) -> None:
+    for cap in counted.caps:
+        cap.jobs += sign
+        for sums, amounts in (cap.held, counted.held), (cap.expected, counted.expected):
+            for column, amount in amounts.items():
+                sums[column] = sums.get(column, 0.0) + sign * amount
+        if sign > 0 and counted.held:
+            cap.holders[job] = counted.held
+        else:
+            cap.holders.pop(job, None)
+
+
+def capped_user(job: Job) -> User:
+    """Return the user against whose caps a job counts. That of a JupyterHub server is read as the history reads it."""
+    name = user_of(job)
+    for task in () if name else islice(job.tasks.values(), 1):
+        if not job.owner:
+            name = task.pod.metadata.annotations.get(HUB_USER, "")[:LONGEST_USER]
+    return User(name, "" if name else job.namespace)
+
+
+def _runs(state: JobState, job: Job) -> bool:
+    return state.charged_to_jobs()[PODS][job.row] > 0

@@ -1,0 +1,107 @@
+"""The demand of pending jobs that only a narrow limit, such as their user's cap, keeps from starting.
+
+It must not count for shares or admission, or the backlog of one user would take both from jobs that could start.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, NamedTuple
+
+import numpy as np
+
+from vcsched.columns.change_log import Cursor
+from vcsched.columns.table import FloatArray
+from vcsched.queues.limits import Capability
+
+if TYPE_CHECKING:
+    from vcsched.cache.cluster_state import ClusterState
+    from vcsched.model.job import Job
+
+
+class _Kind(NamedTuple):
+    """What equal pending jobs have in common. `needs` is what each needs next of its limits, by column."""
+
+    limits: tuple[Capability, ...]
+    row: int
+    needs: tuple[tuple[int, float], ...]
+    priority: int
+
+
+class _Sums:
+    """Of some jobs, by column: the requests of their pending pods, and the minima of those that were passed over."""
+
+    def __init__(self, jobs: int, pending: FloatArray, passed_over: FloatArray) -> None:
+        self.jobs, self.pending, self.passed_over = jobs, pending, passed_over
+
+    def add(self, other: _Sums, sign: int) -> None:
+        self.jobs += sign * other.jobs
+        self.pending = self.pending + sign * other.pending
+        self.passed_over = self.passed_over + sign * other.passed_over
+
+
+class CappedDemand:
+    """`by_queue` has, by queue row, the pending requests beyond narrow limits as of the last `refresh`.
+
+    It caches sums of pending jobs, so that a session's cost follows the number of `_Kind`s and not of jobs. They are
+    updated from `job_log`, and dropped when a limit changes.
+    """
+
+    def __init__(self, state: ClusterState) -> None:
+        self._state = state
+        self._limits: object = None  # `Limits.by_queue` when the sums were begun
+        self._cursor: Cursor[Job] = Cursor()
+        self._of_job: dict[Job, tuple[_Kind, _Sums]] = {}
+        self._of_kind: dict[_Kind, _Sums] = {}
+        self._stopped: list[_Kind] = []  # those of which no job can start
+        self.by_queue: dict[int, FloatArray] = {}
+
+    def refresh(self) -> None:
+        """Take in the changed jobs, and divide what each limit has left among the kinds of jobs that wait for it."""
+        limits = self._state.limits
+        if self._limits is not limits.by_queue():
+            self._limits, self._cursor, self._of_job, self._of_kind = limits.by_queue(), Cursor(), {}, {}
+        self.by_queue, self._stopped = {}, []
+        if not limits.narrow_columns():
+            return
+        changed = self._cursor.take(self._state.job_log)
+        for job in [*self._of_job, *self._state.pending_jobs().values()] if changed is None else changed:
+            self._recount(job)
+        given: dict[tuple[Capability, int], float] = {}
+        for kind, sums in self._of_kind.items():
+            part = _part_within(kind, sums, given)
+            if part < 1.0:
+                self.by_queue[kind.row] = np.floor((1.0 - part) * sums.pending) + self.by_queue.get(kind.row, 0.0)
+            if any(amount > each.unused(column) for each in kind.limits for column, amount in kind.needs):
+                self._stopped.append(kind)
+
+    def passed_over(self, priority: int, column: int) -> float:
+        """Return the minima of the passed-over jobs of at least a priority that exceed a narrow limit."""
+        sums = [self._of_kind[kind] for kind in self._stopped if kind.priority >= priority]
+        return sum([float(each.passed_over[column]) for each in sums], 0.0)
+
+    def _recount(self, job: Job) -> None:
+        state = self._state
+        if (old := self._of_job.pop(job, None)) is not None:
+            self._of_kind[old[0]].add(old[1], -1)
+            if not self._of_kind[old[0]].jobs:
+                del self._of_kind[old[0]]
+        if job.queue is None or not job.pending or not (needs := state.limits.narrow_needs(job)):
+            return
+        table, zero = state.job_table, np.zeros(state.space.width)
+        kind = _Kind(tuple(state.limits.narrow(job)), job.queue.row, tuple(needs.items()), job.priority)
+        minimum = table.minimum[:, job.row].copy() if job.key in state.passed_over else zero
+        self._of_job[job] = kind, _Sums(1, table.requested[:, job.row] - table.alloc[:, job.row], minimum)
+        self._of_kind.setdefault(kind, _Sums(0, zero, zero)).add(self._of_job[job][1], 1)
+
+
+def _part_within(kind: _Kind, sums: _Sums, given: dict[tuple[Capability, int], float]) -> float:
+    """Return the fraction of some jobs' pending pods that their limits allow, and add it to what these have `given`."""
+    part, asked = 1.0, {column: max(float(sums.pending[column]), amount * sums.jobs) for column, amount in kind.needs}
+    for limit in kind.limits:
+        for column, amount in kind.needs:
+            left = limit.unused(column) - given.get((limit, column), 0.0)
+            part = min(part, left / asked[column] if left >= amount else 0.0)
+    for limit in kind.limits:
+        for column, amount in asked.items():
+            given[limit, column] = given.get((limit, column), 0.0) + part * amount
+    return part

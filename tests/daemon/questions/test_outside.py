@@ -1,6 +1,7 @@
 """GPUs that count for no queue are shown by namespace, to those who may see it."""
 
 import asyncio
+from dataclasses import replace
 
 import msgspec
 import pytest
@@ -115,6 +116,16 @@ def test_a_pod_with_a_node_name_that_no_queue_takes_counts(world):
     answer = ask(world, queues)
 
     assert (rows(answer), [each["used"] for each in answer["queues"]]) == ([("speech", "8", 1)], ["0"])
+
+
+def test_a_shard_leaves_out_the_pods_of_other_shards(full):
+    full.pod("of-another-shard", namespace="lab", node="n", gang="unknown", cpu=1, requests={GPU: 1})
+    full.session()
+    assert ("lab", "1", 1) in rows(ask(full, queues))
+
+    full.cache.options = replace(full.cache.options, shard="a")
+
+    assert [name for name, *_ in rows(ask(full, queues))] == ["speech", "vision", "audio"]
 
 
 def test_the_devices_of_a_claim_count(world):

@@ -41,5 +41,5 @@ def pods_without_queue(cache: SchedulerCache, nodes: Iterable[Node] | None = Non
         for task in node.tasks.values()
         if (task.job is None or task.job.queue is None)
         and task.status != RELEASING
-        and task.pod.spec.scheduler_name not in of_shards
+        and not (of_shards and task.pod.spec.scheduler_name in of_shards)
     ]

@@ -1,8 +1,9 @@
 """The kubelet stand-in: bound pods start after a delay, end when their time is over, and stop when deleted.
 
 A pod's annotation `simulator.vcsched.io/run-seconds` says how long it runs (without it: `run_s`, None is for ever)
-and `…/exit-code` whether it then has Succeeded (0) or Failed. A pod waits until its claims have volumes. It runs no
-containers, and does not check whether the node has room: the scheduler under test must do that.
+and `…/exit-code` whether it then has Succeeded (0) or Failed. It fails at its `activeDeadlineSeconds`, and waits until
+its claims have volumes. The kubelet runs no containers, and does not check whether the node has room: the scheduler
+under test must do that.
 
 A deleted pod first becomes Failed, with terminated containers, and disappears a moment later. Its other conditions
 stay. The kubelet does not add `DisruptionTarget`: the scheduler or the Eviction API sets it, and a plain deletion
@@ -16,7 +17,9 @@ import heapq
 import itertools
 import time
 from dataclasses import dataclass
+from datetime import datetime
 from functools import lru_cache
+from math import inf
 from typing import Literal
 
 from vcsched.simulator.fragments import EXIT_CODE, RUN_SECONDS
@@ -32,7 +35,7 @@ _ACCEPT_S = 0.5  # a pod that starts within this time gets its `startTime` with 
 _CLEAN_UP_S = 0.1  # at most so long a stopped pod stays
 _SIGKILL, _SIGTERM = 137, 143  # exit codes
 _READY = ("Initialized", "ContainersReady", "Ready")
-Step = Literal["accept", "start", "end", "stop", "remove"]
+Step = Literal["accept", "start", "end", "expire", "stop", "remove"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -92,6 +95,16 @@ class Kubelet:
             seconds = _seconds(pod, self._pace.run_s)
             if seconds is not None:
                 self._plan("end", pod, seconds)
+            if (left_s := self._left_s(pod)) < inf:
+                self._planned.discard(("expire", pod["metadata"]["uid"]))  # the deadline may have been lowered
+                self._plan("expire", pod, left_s)
+
+    def _left_s(self, pod: Obj) -> float:
+        limit_s, started = pod["spec"].get("activeDeadlineSeconds"), pod["status"].get("startTime")
+        if not (limit_s and started):
+            return inf
+        age = datetime.fromisoformat(self._registry.now()) - datetime.fromisoformat(started)
+        return float(limit_s) - age.total_seconds()
 
     def _plan(self, step: Step, pod: Obj, delay_s: float) -> None:
         meta = pod["metadata"]
@@ -111,6 +124,8 @@ class Kubelet:
             status = _stopped(pod, now, killed=self._pace.stop_s > _grace_s(pod))
         elif step == "end" and is_live(pod):
             status = _ended(pod, now, _exit_code(pod))
+        elif step == "expire" and is_live(pod):
+            status = _ended(pod, now, _SIGTERM) | {"reason": "DeadlineExceeded"}
         elif step == "start" and is_live(pod):
             if self._has_volumes(pod):
                 status = _running(pod, now)

@@ -40,6 +40,7 @@ nav:
       - Run beside kube-scheduler: docs/tasks/coexist.md
       - Run with a node autoscaler: docs/tasks/autoscaling.md
       - Share a cluster between teams: docs/tasks/share-a-cluster.md
+      - Set rules for GPU use: docs/tasks/rules.md
       - Several clusters: docs/tasks/several-clusters.md
       - Scheduling gates: docs/tasks/scheduling-gates.md
       - Namespace queues: docs/tasks/namespace-queues.md
@@ -77,6 +78,7 @@ nav:
       - DRA devices: docs/reference/devices.md
       - Shared GPUs: docs/reference/shared-gpus.md
       - Controllers and vcjobs: docs/reference/controllers.md
+      - Time limits: docs/reference/time-limits.md
       - Job history: docs/reference/history.md
       - Search limits and timers: docs/reference/timers.md
   - Reference:

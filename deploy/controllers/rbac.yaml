@@ -82,7 +82,7 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     verbs: [patch]
-  # retry, podgroup
+  # retry, podgroup, stop
   - apiGroups: [""]
     resources: [pods/status]
     verbs: [patch]
@@ -148,6 +148,19 @@ rules:
   - apiGroups: [""]
     resources: [resourcequotas, limitranges]
     verbs: [list, watch]
+  # stop: a workload that has reached its queue's time limit, or is idle, is ended so that it replaces no pod.
+  - apiGroups: [batch]
+    resources: [jobs]
+    verbs: [get, patch]
+  - apiGroups: [ray.io]
+    resources: [rayclusters, rayjobs]
+    verbs: [get, patch]
+  - apiGroups: [workspace.devfile.io]
+    resources: [devworkspaces]
+    verbs: [get, patch]
+  - apiGroups: [kubeflow.org]
+    resources: [pytorchjobs, tfjobs, xgboostjobs, jaxjobs, paddlejobs, notebooks]
+    verbs: [get, patch]
   # job, podgroup, retry, webhook: the default queue of a namespace, and whether it is being deleted
   - apiGroups: [""]
     resources: [namespaces]

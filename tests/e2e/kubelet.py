@@ -98,6 +98,8 @@ class Kubelet:
             return
         if "deletionTimestamp" in meta:
             self._do(self._finish_deleting(pod))
+        elif pod["status"]["phase"] == "Running" and pod["spec"].get("activeDeadlineSeconds") == 1:
+            self._do(self._status(pod, {"phase": "Failed", "reason": "DeadlineExceeded"}))
         elif pod["status"]["phase"] == "Pending" and meta["uid"] not in self._started:
             self._started.add(meta["uid"])
             self._do(self._run(pod))

@@ -92,6 +92,7 @@ def job_lines(jobs: list[dict[str, Any]], wide: bool) -> Iterator[str]:
         if job["queue"]:
             name += f"  queue {job['queue']}"
         notes = [f"       note: {job['note']}"] if job.get("note") else []
+        notes += [f"       time: {job['timeLimit']}"] if job.get("timeLimit") else []
         if not job["starts"]:
             would = "may start" if job["stopped"] else "would wait"
             yield f"{name}  {would}: {(job['why'] or {}).get('sentence', 'its turn has not come')}"

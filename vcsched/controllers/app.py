@@ -31,6 +31,7 @@ from vcsched.controllers.pods import Pods
 from vcsched.controllers.queue import QueueController
 from vcsched.controllers.retry.controller import RetryController
 from vcsched.controllers.settings import Address, Settings, WebhookSettings
+from vcsched.controllers.stop import StopController
 from vcsched.controllers.store import stores_for
 from vcsched.controllers.watches import Reflection, StoreWatch
 from vcsched.kube.http.client import Client
@@ -66,6 +67,7 @@ _CONTROLLERS: dict[str, tuple[Callable[[Cluster, Pods, Settings], Controller], t
     "jobflow": (JobFlowController, (kinds.JOB_FLOW, kinds.JOB_TEMPLATE, kinds.JOB)),
     "jobtemplate": (JobTemplateController, (kinds.JOB_TEMPLATE, kinds.JOB)),
     "retry": (RetryController, ()),
+    "stop": (StopController, ()),
 }
 """Name -> the controller and the resources whose stores it reads."""
 

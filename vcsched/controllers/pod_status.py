@@ -81,6 +81,7 @@ class _Condition(Wire, frozen=True, kw_only=True):
     type: str = ""
     status: str = ""
     reason: str = ""
+    message: str = ""
     last_transition_time: str | None = None
 
 

@@ -45,6 +45,7 @@ class JobPod(msgspec.Struct, gc=False):
     disrupted: bool = False  # Kubernetes ends it, as under node pressure or on a lost node
     disrupted_s: float = 0.0
     cause: str = ""  # see `cause_of`
+    stop: str = ""  # the message of the condition `keys.STOPPED`
     removed: bool = False  # it stands in for a succeeded pod that was deleted
     marked: bool = False  # the controller itself deletes it
     replaces: str = ""  # the annotation `keys.REPLACES`
@@ -75,8 +76,8 @@ class Pods(Known[Pod]):
     The listeners are set by the controllers that need them:
     `on_change(job key, departed pod or None)`, `on_ungrouped(pod JSON)` for an unfinished pod of one of
     `scheduler_names` that names no PodGroup, `on_settled(uid)` for any other or deleted pod, `on_volcano()` for a pod
-    with `VOLCANO_LABEL`, `on_judged(pod, whether it exists)` for one with `keys.JUDGE_FAILURES`, and `on_listed(keys of
-    all pods)` after each list.
+    with `VOLCANO_LABEL`, `on_judged(pod, whether it exists)` for one with `keys.JUDGE_FAILURES`, `on_stopped(pod)` for
+    one with `keys.STOPPED` that is not being deleted, and `on_listed(keys of all pods)` after each list.
     """
 
     def __init__(self, scheduler_names: Iterable[str] = ()) -> None:
@@ -86,6 +87,7 @@ class Pods(Known[Pod]):
         self.on_settled: Callable[[str], None] = lambda _: None
         self.on_volcano: Callable[[], None] = lambda: None
         self.on_judged: Callable[[WatchedPod, bool], None] = lambda *_: None
+        self.on_stopped: Callable[[WatchedPod], None] = lambda _: None
         self.on_listed: Callable[[Container[str]], None] = lambda _: None
         self._scheduler_names = frozenset(scheduler_names)
         self._by_job: dict[str, dict[str, JobPod]] = {}
@@ -118,6 +120,8 @@ class Pods(Known[Pod]):
             self.on_volcano()
         if self._is_judged(pod):
             self.on_judged(pod, True)
+        if pod.condition(keys.STOPPED).status == "True" and not meta.deletion_timestamp:
+            self.on_stopped(pod)
         owner = _job_of(pod)
         if owner is not None:
             self._put_pod(pod, owner, watched=True)
@@ -240,6 +244,7 @@ def _summary(pod: WatchedPod, owner: OwnerReference) -> JobPod:
         disrupted=target.status == "True" or cause in BLAMELESS,
         disrupted_s=seconds(target.last_transition_time) or max(pod.finished_s, began_s),
         cause=cause,
+        stop=pod.condition(keys.STOPPED).message,
         marked=keys.OUT_OF_SYNC in annotations,
         replaces=annotations.get(keys.REPLACES, ""),
     )

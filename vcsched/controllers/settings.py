@@ -7,7 +7,7 @@ from difflib import get_close_matches
 
 from vcsched.kube.settings import LeaseSettings
 
-CONTROLLERS = ("queue", "podgroup", "hypernode", "job", "gc", "cronjob", "jobflow", "jobtemplate", "retry")
+CONTROLLERS = ("queue", "podgroup", "hypernode", "job", "gc", "cronjob", "jobflow", "jobtemplate", "retry", "stop")
 JOB_PLUGINS = ("env", "svc", "ssh", "pytorch", "tensorflow", "mpi", "ray", "hcclrank")
 """The job plugins, in the order in which they change a pod."""
 

@@ -190,6 +190,9 @@ USER = "vcsched.io/user"
 """Pod or PodGroup annotation or label: Who submitted the job, for the history, `fairshare` and caps on users."""
 HUB_USER = "hub.jupyter.org/username"
 """Pod annotation: The user of a JupyterHub server, for the history and caps if `vcsched.io/user` is not set."""
+"""Pod annotation: The user of a JupyterHub server, for the history if `vcsched.io/user` is not set."""
+NOTEBOOK_STOPPED = "kubeflow-resource-stopped"
+"""Notebook annotation, written by vcsched: Stops a notebook that has reached its time limit or is idle."""
 EXIT_CODE = "vcsched.io/exit-code"
 """Job annotation, written by vcsched: The status with which a `shell` ended, for the history."""
 GUEST_OF = "volcano.sh/guest-of"
@@ -433,6 +436,8 @@ TIME_LIMIT_REACHED = "vcsched.io/TimeLimitReached"
 """Pod condition, written by vcsched: The pod has reached its time limit, and is not retried."""
 STOPPED = "vcsched.io/Stopped"
 """Pod condition, written by vcsched: A rule of its queue ends the pod. The reason is `TimeLimit` or `Idle`."""
+RUN_TIME = "vcsched.io/RunTime"
+"""Pod condition, written by vcsched: How much of its queue's time limit the job had used when this pod started."""
 EVICTED_FOR = "vcsched.io/EvictedFor"
 """Pod condition, written by vcsched: The reason is the evicting action, and the message the UID of a pod or PodGroup of
 the job that it evicts for."""
@@ -440,6 +445,10 @@ CHARGED_TO = "vcsched.io/ChargedTo"
 """Pod condition, written by vcsched: The message is the queue that the pod counts against. It is written only while
 some Queue has `allowedNamespaces`."""
 
+REASON_TIME_LIMIT = "TimeLimit"  # of the condition `STOPPED`; the next three are those of events
+REASON_TIME_LIMIT_SET = "TimeLimitSet"
+REASON_TIME_LIMIT_NEAR = "TimeLimitNear"
+REASON_TIME_LIMIT_REACHED = "TimeLimitReached"
 REASON_SCHEDULED = "Scheduled"  # also a condition of PodGroups
 REASON_UNSCHEDULABLE = "Unschedulable"  # also a condition of PodGroups
 REASON_SCHEDULABLE = "Schedulable"

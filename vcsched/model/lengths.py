@@ -3,7 +3,8 @@
 A pod declares its run time with `spec.activeDeadlineSeconds`, which the kubelet enforces, or with an estimate: the
 annotation `volcano.sh/running-estimate` on the pod or else on its PodGroup, or else the vcjob's `spec.runningEstimate`.
 Nothing enforces an estimate, so a namespace whose pod outruns one loses its credit: its estimates are ignored for
-`NO_CREDIT_S`. The run times of finished jobs are recorded, and can count as known for pods of the same form.
+`NO_CREDIT_S`. The time limit of a pod's queue counts as declared too. The run times of finished jobs are recorded, and
+can count as known for pods of the same form.
 """
 
 from __future__ import annotations
@@ -43,8 +44,8 @@ class Lengths:
     """Recent run times and the credit of namespaces. `estimates` has the `runningEstimate` of vcjobs, by
     `scoped_uid`, and `last_charge` returns what a finished pod has freed.
 
-    `credit_changes` grows whenever a namespace loses or regains its credit. `finished` has the jobs whose end the last
-    call of `observe` saw.
+    `credit_changes` grows whenever a namespace loses or regains its credit, or the time limit of a running job changes.
+    `finished` has the jobs whose end the last call of `observe` saw.
     """
 
     def __init__(self, estimates: Mapping[str, str], last_charge: Callable[[Task], Request]) -> None:
@@ -88,7 +89,7 @@ class Lengths:
     def note_overrun(self, task: Task, now: float, *, strict: bool = False) -> None:
         """Withdraw the credit of a pod's namespace if the pod, which has run until now, has outrun its estimate. With
         `strict` there is no tolerance."""
-        estimate, started = self._estimate_s(task), _started(task)
+        estimate, started = self.estimate_s(task), _started(task)
         if estimate is None or started is None:
             return
         if now - started > (estimate if strict else estimate * (1 + TOLERATED) + TOLERATED_S):
@@ -126,12 +127,16 @@ class Lengths:
         return max(alike) if len(alike) >= ENOUGH else None
 
     def known_end(self, task: Task, now: float, *, learned: bool) -> float | None:
-        """Return the unix time at which a running pod, or one that starts now, ends; None if that is unknown."""
+        """Return the unix time at which a running pod, or one that starts now, ends; None if that is unknown. A pod
+        that is being stopped at its time limit ends with its grace period."""
         length = self.known_s(task, learned=learned)
         if length is None:
             return None
         started = _started(task)
-        return (now if started is None else started) + length
+        end, spec = (now if started is None else started) + length, task.pod.spec
+        if end <= now and length in (task.limit_s, spec.active_deadline_seconds):
+            return end + (spec.termination_grace_period_seconds or 0) + TOLERATED_S
+        return end
 
     def known_ends(self, tasks: Collection[Task], now: float, *, learned: bool) -> dict[Task, float]:
         """Return `known_end` for those of these pods that have one."""
@@ -146,6 +151,7 @@ class Lengths:
             task
             for task in tasks
             if task.pod.spec.active_deadline_seconds is not None
+            or task.limit_s is not None
             or RUNNING_ESTIMATE in task.pod.metadata.annotations
             or (task.job and task.job.obj and RUNNING_ESTIMATE in task.job.obj.metadata.annotations)
         ]
@@ -192,12 +198,15 @@ class Lengths:
         """Return a pod's declared run time in seconds, or None. An estimate counts only while its namespace has
         credit."""
         deadline = task.pod.spec.active_deadline_seconds
-        estimate = None if task.namespace in self._no_credit else self._estimate_s(task)
-        if deadline is None or deadline <= 0:
+        estimate = None if task.namespace in self._no_credit else self.estimate_s(task)
+        limit = task.limit_s or None
+        if deadline is not None and deadline > 0:
+            limit = float(deadline) if limit is None else min(float(deadline), limit)
+        if limit is None:
             return estimate
-        return float(deadline) if estimate is None else min(float(deadline), estimate)
+        return limit if estimate is None else min(limit, estimate)
 
-    def _estimate_s(self, task: Task) -> float | None:
+    def estimate_s(self, task: Task) -> float | None:
         """Return the positive estimate in seconds that a pod, its PodGroup or its vcjob gives, or None."""
         group = task.job.obj if task.job is not None else None
         text = task.pod.metadata.annotations.get(RUNNING_ESTIMATE)
@@ -216,7 +225,8 @@ def never_ends(task: Task) -> bool:
     if task.status == RELEASING:
         return task.lingers
     if task.work_kind == INTERACTIVE:
-        return not task.pod.spec.active_deadline_seconds and RUNNING_ESTIMATE not in task.pod.metadata.annotations
+        has_limit = bool(task.pod.spec.active_deadline_seconds or task.limit_s)
+        return not has_limit and RUNNING_ESTIMATE not in task.pod.metadata.annotations
     return task.work_kind == SERVICE
 
 

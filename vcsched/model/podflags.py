@@ -24,6 +24,7 @@ from vcsched.kube.keys import (
     REVOCABLE_ZONE,
     SLA_WAITING_TIME,
     SLA_WAITING_TIME_SHORT,
+    STOPPED,
     TASK_PRIORITY,
     TASK_SPEC,
 )
@@ -44,6 +45,14 @@ def job_key(pod: Pod) -> str:
     """The "namespace/name" of the PodGroup a pod names, or ""."""
     group = pod.metadata.annotations.get(GROUP_NAME)
     return f"{pod.metadata.namespace}/{group}" if group else ""
+
+
+def stop_reason(pod: Pod) -> str:
+    """Return the reason for which a rule of its queue ends a pod, or ""."""
+    for each in pod.status.conditions:
+        if each.type == STOPPED and each.status == "True":
+            return each.reason
+    return ""
 
 
 def charged_queue(pod: Pod) -> str | None:

@@ -138,6 +138,7 @@ class Task:
         "job",
         "job_key",
         "key",
+        "limit_s",
         "lingers",
         "marked",
         "match_version",
@@ -186,6 +187,7 @@ class Task:
         self.is_placeholder = False  # for a pod that an operator creates later; see `cache.stages`
         self.is_stray = False  # it only names a node that is not known: it is bound, but is charged nothing
         self.lingers = False  # terminating for too long: it counts as occupying its node
+        self.limit_s: float | None = None  # how long its queue lets it run from its start; see `cache.time_limits`
         self.hidden = False  # evicted in this session: out of the view of ports, affinity, spread, pod count
         self.after_eviction = False  # pipelined onto room that evictions make
         self.hypernode = ""

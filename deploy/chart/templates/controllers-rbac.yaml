@@ -4,7 +4,7 @@ The rules of deploy/controllers/rbac.yaml that an enabled controller needs. Ther
 */}}
 {{- if .Values.custom.controller_enable }}
 {{- $custom := .Values.custom }}
-{{- $all := list "queue" "podgroup" "hypernode" "job" "gc" "cronjob" "jobflow" "jobtemplate" "retry" }}
+{{- $all := list "queue" "podgroup" "hypernode" "job" "gc" "cronjob" "jobflow" "jobtemplate" "retry" "stop" }}
 
 {{- /* The enabled controllers, by the rules of --controllers. */}}
 {{- $named := list }}

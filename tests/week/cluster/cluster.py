@@ -19,7 +19,8 @@ _FOLLOW_UPS_S = 1, 11
 class Cluster:
     """A session runs at each change, 1 and 11 s after it, and otherwise every `period_s`. Call `close` at the end.
 
-    `on_session` is called after each session, with the pods that it evicted and those that it nominated.
+    `on_session` is called after each session, with the pods that it evicted and those that it nominated, and
+    `on_event` with each event of the scheduler.
     """
 
     _SESSION_AT_EVERY_TIMER = True
@@ -28,7 +29,7 @@ class Cluster:
     def __init__(self, conf="shipped", seed=0, period_s=5 * MINUTE):
         self.clock, self.period_s = Clock(), period_s
         self.evicted = []  # a job for each eviction of some of its pods
-        self.on_session = None
+        self.on_session, self.on_event = None, lambda event: None
         self._conf, self._seed, self._due = conf, seed, set()
         self._api, self._loop = Api(self.clock, seed), self._LOOP(self.clock)
         self._client = MemoryClient(self._api.registry)
@@ -72,6 +73,9 @@ class Cluster:
 
     def set_protection_limit(self, team, limit):
         self._api.patch(self.queues()[team], {"metadata": {"annotations": {"vcsched.io/protection-limit": limit}}})
+
+    def annotate_queue(self, name, annotations):
+        self._api.patch(self._api.get(VOLCANO, "Queue", name), {"metadata": {"annotations": annotations}})
 
     def submit(self, name, team, **options):
         self._job_controller.submit([job := Job(name, team, **options)])
@@ -185,6 +189,7 @@ class Cluster:
 
     def _start_scheduler(self):
         self._scheduler = Replica(self._conf, self._seed, self.clock, self._loop, self._client)
+        self._scheduler.on_event = lambda event: self.on_event(event)
         self._follow_up()
 
     def _follow_up(self):

@@ -20,6 +20,7 @@ class JobController:
         self._api, self._clock = api, clock
         self._pod_watchers = []
         api.watch("v1", "Pod", self._pod_changed)
+        api.watch("batch/v1", "Job", self._expire)
 
     def watch_pods(self, watcher):
         """Call `watcher(pod, previous version)` after each change of a Job's pod."""
@@ -78,6 +79,12 @@ class JobController:
         self._forget_if_gone(job)
         for watcher in self._pod_watchers:
             watcher(pod, old)
+
+    def _expire(self, old, new):
+        """Of a Job's deadlines, only the one that the controller `stop` sets is simulated."""
+        if new and new["spec"].get("activeDeadlineSeconds") == 1:
+            for job in [job for job in self.jobs.values() if job.uid == new["metadata"]["uid"] and not job.state]:
+                self._stop(job, "Failed", reason="DeadlineExceeded")
 
     def _count_success(self, job):
         """All ranks succeed in the same second, so the real controller sees them in one pass."""

@@ -1,5 +1,7 @@
 """A stand-in for the kubelets, and for the programs in their pods."""
 
+from functools import partial
+
 from tests.week.clock import HOUR, stamp
 
 _SHUTDOWN_S = 20
@@ -17,9 +19,9 @@ class Kubelets:
     def run_pods_of(self, controller):
         controller.watch_pods(self._pod_changed)
 
-    def end(self, pod, phase):
+    def end(self, pod, phase, **status):
         if pod.node not in self.silent and pod in pod.job.pods:
-            self._api.set_status(pod.obj, {"Ready": "False"}, phase=phase)
+            self._api.set_status(pod.obj, {"Ready": "False"}, phase=phase, **status)
             if pod.is_terminating:
                 self._api.delete(pod.obj)
 
@@ -31,6 +33,8 @@ class Kubelets:
                 self._clock.after(pod.job.loads_s, self._become_ready, pod)
         if pod.is_terminating and "deletionTimestamp" not in old["metadata"]:
             self._clock.after(_SHUTDOWN_S, self.end, pod, "Failed")
+        if pod.obj["spec"].get("activeDeadlineSeconds") == 1 != old["spec"].get("activeDeadlineSeconds"):
+            self._clock.after(_SHUTDOWN_S, partial(self.end, reason="DeadlineExceeded"), pod, "Failed")
         job = pod.job
         is_whole = sum(each.node not in self.silent for each in job.placed) == job.size
         if is_whole and not job.is_running:

@@ -56,6 +56,7 @@ class Replica:
         gates = settings.gates_of(options, "v1.36.0")
         cache_options = settings.for_server(settings.cache_options_of(options), gates)
         self._clock, self._loop, self._client = clock, loop, client
+        self.on_event = lambda event: None
         self._cache = SchedulerCache(options=cache_options, clock=clock, steady=clock)
         self._scheduler = Scheduler(self._cache, parse(CONFIGURATIONS.get(conf, conf)), seed=seed)
         ungrouped = UngroupedPods(self._cache.link.put)
@@ -83,11 +84,17 @@ class Replica:
         self._scheduler.run_once()
         self._cache.outbox.flush()
         applied = []
-        while writes := [each for each in self._cache.link.take() if not isinstance(each, Event)]:
+        while writes := self._take_writes():
             self._loop.spawn(self._apply(writes))
             self._catch_up()
             applied += writes
         return applied
+
+    def _take_writes(self):
+        taken = self._cache.link.take()
+        for event in [each for each in taken if isinstance(each, Event)]:
+            self.on_event(event)
+        return [each for each in taken if not isinstance(each, Event)]
 
     def scale_ups(self):
         return [job.scale_up for job in self._cache.cluster_state.pending_jobs().values() if job.scale_up]

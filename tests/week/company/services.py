@@ -72,6 +72,8 @@ class Notebook(Service):
 
     def _reconcile(self):
         if not self.pods:
+            if failed := self._api.list("v1", "Pod").get(f"{self._job.team}/{self.name}-0"):
+                self._api.delete(failed)
             self._create_pod(self._obj, name=f"{self.name}-0")
 
 

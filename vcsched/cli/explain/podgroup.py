@@ -21,6 +21,7 @@ def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
         words.gang(answer["gang"]),
         *([words.row("array", answer["progress"])] if answer.get("progress") else []),
         *([words.row("domain", answer["domain"])] if answer.get("domain") else []),
+        *([words.row("time", answer["timeLimit"])] if answer.get("timeLimit") else []),
         *(words.trouble(answer) or words.not_started(answer) or words.reason(answer["why"], answer["nodes"])),
         *words.outside_rows(answer, wide),
         *words.warnings(answer),

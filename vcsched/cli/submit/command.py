@@ -189,5 +189,5 @@ def _try(objects: list[Obj], wanted: Obj, output: str) -> None:
         click.echo(printable(line), err=True)
     if never := "; ".join(refusals) or planned[0].get("never"):
         say(f"the job cannot run: {checks.with_remedy(never, wanted)}")
-    if refusals or not all(each["starts"] for each in planned):
+    if never or not all(each["starts"] for each in planned):
         raise SystemExit(1)

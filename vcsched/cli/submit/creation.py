@@ -115,4 +115,6 @@ def say_start(wanted: Obj, planned: Obj) -> None:
     else:
         if planned.get("note") and not planned["starts"]:
             say(f"Warning: {planned['note']}")
+        if planned.get("timeLimit"):
+            say(f"time limit: {planned['timeLimit']}; --time asks for another")
         say(checks.expected_start(wanted, planned))

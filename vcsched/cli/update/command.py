@@ -104,12 +104,12 @@ def _check(cluster: Cluster, job: Progress, old: Obj, new: Obj, given: Obj, *, i
     name = options.name_after(new["metadata"]["name"])
     before, trial = (each | {"metadata": each["metadata"] | {"name": name}} for each in (old, new))
     wanted = given | {"namespace": job.namespace, "array": job.is_submitted and at(new, "spec.maxFailedIndexes") != 0}
-    planned = checks.try_out(_runnable(job, trial), wanted)
+    planned = checks.try_out(_runnable(job, trial), wanted, "update")
     if "unchecked" in planned:
         raise click.ClickException(f"it is unchanged, as the scheduler cannot check it: {planned['unchecked']}")
     if obstacle := planned.get("never"):
         loses_pods = is_replaced and "job" not in planned  # there is no plan if its PriorityClass is gone
-        if loses_pods or obstacle != checks.try_out(_runnable(job, before), wanted).get("never"):
+        if loses_pods or obstacle != checks.try_out(_runnable(job, before), wanted, "update").get("never"):
             refusals.append(obstacle)
     if never := "; ".join(dict.fromkeys(filter(None, refusals))):
         raise click.ClickException(f"it is unchanged, as it could not run: {never}")

@@ -180,6 +180,9 @@ class JobController:
         if phase_of(obj) in ACTIVE and (pause_s := disruptions.pause_s(pods, now)):
             self._work.add(key, pause_s)
             return
+        if phase_of(obj) in ACTIVE and (why := dead_ends.stop_reason(pods)):
+            await self._write_status(memory.job, lifecycle.failed(memory.job, why, now))
+            return
         waiting = await self._follow_policies(memory, pods, departed, now)
         if waiting is None:
             return

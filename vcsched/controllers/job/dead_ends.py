@@ -34,6 +34,11 @@ def reason(job: Job, pods: Collection[JobPod]) -> str:
     return ""
 
 
+def stop_reason(pods: Collection[JobPod]) -> str:
+    """Return why a rule of its queue has ended a job, or "". No policy restarts such a job."""
+    return next((pod.stop for pod in pods if pod.stop and (pod.phase == FAILED or not pod.node)), "")
+
+
 def _is_changing(job: Job, pods: Collection[JobPod]) -> bool:
     """Whether some pod is about to be replaced or removed."""
     return any(

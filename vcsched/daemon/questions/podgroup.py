@@ -16,6 +16,7 @@ from vcsched.daemon.questions.protections import protections
 from vcsched.daemon.questions.queue import pause_warnings, usage
 from vcsched.daemon.questions.schema import AboutPodGroup, Against, Examined, Gang, Reservation
 from vcsched.daemon.questions.states import progress_of, state_of, trouble_of
+from vcsched.daemon.questions.time_limits import time_limit
 from vcsched.daemon.questions.waiting import job_age, obstacle, reason
 from vcsched.model import readiness
 from vcsched.model.amounts.gpu_types import split_name
@@ -72,6 +73,7 @@ def podgroup(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any
         + overruled_queue(job)
         + topology_warnings(job)
         + scaling_warnings(cache, scheduler, job),
+        time_limit=time_limit(cache, job),
         domain=domain_of(scheduler, job),
         devices=_devices(job) if cache.cluster_state.devices.is_in_use else [],
     )

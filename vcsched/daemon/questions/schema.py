@@ -162,7 +162,7 @@ class AboutPodGroup(Versioned):
     """`explain` of a PodGroup or job. `inCacheOnly`: no PodGroup defines it. `kind`, `name`: of its workload.
     `batchJob`: the batch/v1 Job that owns the pods, if any. `warnings`: what may harm the job later.
     `domain`: the topology domain of its placed pods. `devices`: how many devices its claims hold, by driver.
-    `progress`: how many tasks of an array have ended."""
+    `progress`: how many tasks of an array have ended. `timeLimit`: how long its queue lets it run."""
 
     pod_group: str
     name: str
@@ -187,6 +187,7 @@ class AboutPodGroup(Versioned):
     trouble: Trouble | None = None
     progress: str = ""
     outside: list[Outside] = []
+    time_limit: str = ""
 
 
 class PodClaim(Answer):
@@ -359,12 +360,13 @@ class Queues(Versioned):
 
 class Planned(Prediction, tag_field="formatVersion", tag=ANSWER, kw_only=True):
     """`plan -f`: what would become of one job of the manifest. `never`, for a manifest of one job: why it could not
-    start even if all other jobs had ended."""
+    start even if all other jobs had ended. `timeLimit`: what its queue allows, if that is less than it states."""
 
     job: str
     queue: str
     note: str = ""
     never: str = ""
+    time_limit: str = ""
 
 
 class Compared(Versioned):

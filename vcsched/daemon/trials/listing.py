@@ -219,15 +219,15 @@ def _add_from_workload(cache: SchedulerCache, job: Job, vcjob: Vcjob | None, row
 
 
 def _seconds_left(cache: SchedulerCache, tasks: list[Task]) -> int | None:
-    """Return when the last of some pods is stopped by its own deadline or its owner's; None if one has neither."""
+    """Return when the last of some pods is stopped by a limit of it, its owner or its queue; None if one has none."""
     now, last = cache.clock(), 0.0
     for task in tasks:
         owners = (
             cache.derived.workloads.owner(task.namespace, each.uid) for each in task.pod.metadata.owner_references
         )
         ends = [each.deadline - now for each in owners if each is not None and each.deadline]
-        if limit_s := task.pod.spec.active_deadline_seconds:
-            ends.append(limit_s - age_s(task, now))
+        limits = task.pod.spec.active_deadline_seconds, task.limit_s
+        ends += [limit_s - age_s(task, now) for limit_s in limits if limit_s]
         if not ends:
             return None
         last = max(last, min(ends))

@@ -14,6 +14,7 @@ from msgspec.structs import replace
 from vcsched.daemon.questions.autoscaling import pool_warning
 from vcsched.daemon.questions.names import shown
 from vcsched.daemon.questions.schema import Compared, Planned, Prediction, Reason
+from vcsched.daemon.questions.time_limits import above_maximum, time_limit
 from vcsched.daemon.questions.waiting import is_under_way, reason
 from vcsched.daemon.trials.apply import apply
 from vcsched.daemon.trials.branch import Branch, ForbiddenError, TookTooLongError, UnusableError, stop_after
@@ -87,6 +88,7 @@ def _of_manifest(cluster: SimulatedCluster, args: Mapping[str, Any]) -> list[Pla
     caveats = {f"{each.namespace}/{each.name}": caveat(each.given) for each in entries if each.is_workload}
     planned: list[Planned] = []
     obstacle = never(cluster.scheduler, cluster_state.jobs[keys[0]]) if len(keys) == 1 else ""
+    too_long = above_maximum(cluster.cache, cluster_state.jobs[keys[0]]) if keys and args.get("for") else ""
 
     def told(key: str, found: Prediction) -> Planned:
         job = cluster_state.jobs[key]
@@ -100,7 +102,15 @@ def _of_manifest(cluster: SimulatedCluster, args: Mapping[str, Any]) -> list[Pla
         if job.awaited is not None and job.awaited.message is not dependencies.WAITS:
             wording = dependencies.FOR_SUBMIT.get(job.awaited.message) if args.get("for") == "submit" else None
             lasting = lasting or (wording.format_map(job.awaited.facts) if wording else job.awaited.sentence)
-        return Planned(**structs.asdict(found), job=name, queue=job.queue_name, note=note, never=lasting)
+        limit = time_limit(cluster.cache, job)
+        return Planned(
+            **structs.asdict(found),
+            job=name,
+            queue=job.queue_name,
+            note=note,
+            never=lasting or too_long,
+            time_limit=limit,
+        )
 
     stop_after(TRIAL_S, lambda: planned + [told(key, unfinished(cluster, key)) for key in keys[len(planned) :]] + idle)
     for key in keys:

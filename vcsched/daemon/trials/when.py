@@ -386,7 +386,8 @@ class Future:
         if task.status == RELEASING:
             heapq.heappush(self._ends, (self._passed + GRACE_S, task.uid, True))
             return
-        if _awaits_its_gang(task) and not task.pod.spec.active_deadline_seconds and self._deadline(task) is None:
+        has_limit = task.pod.spec.active_deadline_seconds or task.limit_s or self._deadline(task) is not None
+        if _awaits_its_gang(task) and not has_limit:
             self._stalled.setdefault(task.job_key, []).append(task)
             return
         ran_s, said_s = age_s(task, now), lengths.said_s(task)

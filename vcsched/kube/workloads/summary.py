@@ -58,6 +58,11 @@ def user_in(obj: Obj) -> str:
     return next((str(each[keys.USER]) for each in places if each.get(keys.USER)), "")
 
 
+def is_array(job: Obj) -> bool:
+    """Return whether the tasks of a Job run in turns or may fail one by one."""
+    return bool(_progress(job)[0])
+
+
 def _progress(obj: Obj) -> tuple[str, int]:
     """Return the progress of an array, which is a Job whose tasks run in turns or may fail one by one, and how
     many tasks have yet to get their turn."""

@@ -136,6 +136,7 @@ function tell(told, again) {
       ${answer.progress ? `· ${answer.progress}` : ""}
     </p>
     <p class="reason">${(trouble ?? why)?.sentence ?? "Nothing holds it back."}</p>
+    ${answer.timeLimit ? html`<p class="time-limit">Time limit: ${answer.timeLimit}.</p>` : ""}
     ${answer.domain ? html`<p class="domain">Its pods are in <b>${answer.domain}</b>.</p>` : ""}
     ${answer.devices.length
       ? html`<p>It holds ${answer.devices.map(([driver, held]) => `${count(held, "device")} of ${driver}`).join(", ")}.</p>`

@@ -1,0 +1,223 @@
+"""The time limits of queues, with the real scheduler and controllers in virtual time."""
+
+import pytest
+
+from tests.week.clock import DAY, HOUR, MINUTE
+from tests.week.company.scenario import gpus
+from vcsched.kube import keys
+
+SLACK_S = 3 * MINUTE  # sessions are a minute apart, and a pod takes 20 seconds to end
+
+
+class Teams:
+    """Two nodes, and the queues `a` and `b` below `lab`. `events` has the time of each event about a time limit."""
+
+    def __init__(self, cluster, a=8, b=8):
+        self.cluster, self.events = cluster, {}
+        cluster.period_s, cluster.on_event = MINUTE, self._note
+        cluster.add_queue("a", gpus(h100=a), "lab")
+        cluster.add_queue("b", gpus(h100=b), "lab")
+
+    def limit(self, queue="lab", **limits):
+        names = {"default": keys.DEFAULT_TIME_LIMIT, "most": keys.MAX_TIME_LIMIT}
+        self.cluster.annotate_queue(queue, {names[name]: text for name, text in limits.items()})
+
+    def start(self, name, team="a", submit=None, **options):
+        job = (submit or self.cluster.submit)(name, team, **{"gpus": 4, "size": 2} | options)
+        assert self.cluster.starts(job, MINUTE)
+        return job
+
+    def ends_after(self, job, seconds):
+        """Return whether a job runs for so much longer, and has then freed its GPUs."""
+        if self.cluster.run(seconds - SLACK_S, lambda: not job.placed):
+            return False
+        return self.cluster.run(2 * SLACK_S, lambda: not job.placed)
+
+    def _note(self, event):
+        if event.reason.startswith("TimeLimit"):
+            self.events.setdefault((event.about.name, event.reason), []).append(self.cluster.clock.now)
+
+
+@pytest.fixture
+def teams(company_of):
+    return Teams(company_of(2, lab=16))
+
+
+def test_a_job_is_warned_and_fails_at_the_default_of_its_parent_queue_while_a_service_goes_on(teams):
+    teams.limit(default="2h", most="1d")
+    server = teams.cluster.add_server("chat", "b", 1, gpus=1)
+    job = teams.start("train")
+    began, replica = teams.cluster.clock.now, server.pods[0]
+
+    assert teams.ends_after(job, 2 * HOUR)
+    teams.cluster.run(HOUR)
+
+    assert (job.state, job.starts) == ("Failed", 1)
+    assert teams.events.keys() == {("train", "TimeLimitNear"), ("train", "TimeLimitReached")}
+    assert teams.events["train", "TimeLimitNear"] == [pytest.approx(began + 108 * MINUTE, abs=SLACK_S)]
+    assert server.pods == [replica]
+    assert replica.phase == "Running"
+
+
+def test_a_vcjob_and_a_notebook_end_at_the_limit(teams):
+    teams.limit(default="30m")
+    vcjob = teams.start("train", submit=teams.cluster.submit_vcjob)
+    assert teams.ends_after(vcjob, 30 * MINUTE)
+
+    notebook = teams.start("lab-book", submit=teams.cluster.add_notebook, size=1)
+    assert teams.ends_after(notebook, 30 * MINUTE)
+    assert (
+        teams.cluster.api.get("batch.volcano.sh/v1alpha1", "Job", "train", "a")["status"]["state"]["phase"] == "Failed"
+    )
+
+
+@pytest.mark.parametrize(("estimate_s", "runs_s"), [(10 * MINUTE, 30 * MINUTE), (HOUR, HOUR), (DAY, 2 * HOUR)])
+def test_an_estimate_asks_for_more_than_the_default_and_a_child_cannot_raise_the_maximum(teams, estimate_s, runs_s):
+    teams.limit(default="30m", most="2h")
+    teams.limit("a", most="7d")
+
+    assert teams.ends_after(teams.start("train", estimate_s=estimate_s), runs_s)
+
+
+@pytest.mark.parametrize("restarts", ["never", "while it waits", "while it runs again"])
+def test_running_time_adds_up_over_an_eviction_and_waiting_does_not_count(teams, restarts):
+    cluster = teams.cluster
+    teams.limit("a", default="90m")
+    job = teams.start("borrower", gpus=8)
+    cluster.run(HOUR)
+
+    urgent = cluster.submit("urgent", "a", gpus=8, priority="high", work_s=80 * MINUTE)
+    assert cluster.starts(urgent, SLACK_S)
+    cluster.run(10 * MINUTE)
+    if restarts == "while it waits":
+        cluster.restart_scheduler()
+    assert cluster.starts(job, 2 * HOUR)
+    cluster.run(10 * MINUTE)
+    if restarts == "while it runs again":
+        cluster.restart_scheduler()
+
+    assert teams.ends_after(job, 20 * MINUTE)
+
+
+def test_a_suspension_stops_the_clock(teams):
+    teams.limit(default="1h")
+    job = teams.start("train")
+    teams.cluster.run(40 * MINUTE)
+    teams.cluster.suspend(job)
+    teams.cluster.run(2 * HOUR)
+
+    teams.cluster.resume(job)
+
+    assert teams.cluster.starts(job, MINUTE)
+    assert teams.ends_after(job, 20 * MINUTE)
+
+
+def test_a_restart_after_the_warning_neither_repeats_it_nor_adds_time(teams):
+    teams.limit(default="100m")
+    job = teams.start("train")
+    teams.cluster.run(96 * MINUTE)
+
+    teams.cluster.restart_scheduler()
+
+    assert teams.cluster.run(5 * MINUTE + 30, lambda: not job.placed)
+    assert len(teams.events["train", "TimeLimitNear"]) == 1
+
+
+@pytest.mark.parametrize("earlier", [None, "7d"])
+@pytest.mark.parametrize(("limit", "left_s"), [("7m", HOUR), ("90m", 90 * MINUTE)])
+def test_a_new_or_lowered_limit_counts_from_its_event_and_leaves_at_least_an_hour(teams, earlier, limit, left_s):
+    teams.limit(most=earlier)
+    job = teams.start("train")
+    teams.cluster.run(2 * HOUR)
+
+    teams.limit(most=limit)
+    changed = teams.cluster.clock.now
+    teams.cluster.run(30 * MINUTE)
+    teams.cluster.restart_scheduler()
+
+    assert teams.ends_after(job, left_s - 30 * MINUTE)
+    assert teams.events["train", "TimeLimitSet"] == [pytest.approx(changed, abs=MINUTE)]
+
+
+@pytest.mark.parametrize("later", [None, "0", "1d", "soon"])
+def test_a_warned_job_goes_on_when_its_limit_is_raised_removed_or_unreadable(teams, later):
+    teams.limit(default="30m")
+    job = teams.start("train")
+    assert teams.cluster.run(HOUR, lambda: teams.events)
+
+    teams.limit(default=later)
+
+    assert not teams.cluster.run(HOUR, lambda: not job.is_running)
+
+
+def test_nothing_ends_while_evictions_are_paused(teams):
+    teams.limit(default="30m")
+    job = teams.start("train")
+    teams.cluster.annotate_queue("root", {keys.EVICTIONS_PAUSED: "storage is down"})
+    assert not teams.cluster.run(HOUR, lambda: not job.is_running)
+
+    teams.cluster.annotate_queue("root", {keys.EVICTIONS_PAUSED: None})
+
+    assert teams.cluster.run(SLACK_S, lambda: job.state == "Failed")
+
+
+def test_each_task_of_an_array_has_its_own_clock(teams):
+    teams.limit(default="30m")
+    tasks = teams.cluster.submit_array("sweep", "a", [DAY] + [20 * MINUTE] * 6, gpus=8)
+
+    assert teams.cluster.run(3 * HOUR, lambda: all(task.state for task in tasks))
+
+    assert [(task.state, task.starts) for task in tasks] == [("Failed", 1)] + [("Complete", 1)] * 6
+
+
+def test_the_limit_is_a_known_end_for_jobs_when_and_a_maintenance(teams):
+    cluster = teams.cluster
+    teams.limit("a", default="2h")
+    teams.start("first", gpus=8)
+    cluster.run(30 * MINUTE)
+    for node in "h0", "h1":
+        cluster.maintain(node, 4 * HOUR, HOUR)
+    limited, unlimited = cluster.submit("limited", "a", gpus=8, size=2), cluster.submit("unlimited", "b", gpus=8)
+    cluster.run(MINUTE)
+
+    row = cluster.listed(limited)
+    assert (row.seconds_left, row.start_is_guessed) == (2 * HOUR, False)
+    assert row.starts_in_seconds == pytest.approx(89 * MINUTE, abs=SLACK_S)
+    assert cluster.starts(limited, 89 * MINUTE + SLACK_S)
+    assert not unlimited.starts
+
+
+@pytest.mark.parametrize(("limit_h", "fills"), [(6, True), (3, False)])
+def test_a_job_fills_the_gap_before_a_reservation_only_if_it_ends_before_the_limit_of_the_running_one(
+    company_of, limit_h, fills
+):
+    teams = Teams(cluster := company_of(2, lab=16), a=16, b=0)
+    teams.limit(default=f"{limit_h}h")
+    teams.start("first", gpus=8, size=1)
+    gang = cluster.submit("gang", "a", gpus=8, size=2)
+    cluster.run(HOUR)
+
+    late = cluster.submit("late", "a", gpus=4, estimate_s=3 * HOUR, work_s=3 * HOUR, is_protected=True)
+
+    assert cluster.starts(late, 10 * MINUTE) == fills
+    assert cluster.starts(gang, (limit_h - 1) * HOUR + SLACK_S)
+
+
+def test_an_idle_job_that_the_history_has_marked_ends_and_is_not_retried(teams):
+    teams.cluster.annotate_queue("lab", {keys.IDLE_WARN_AFTER: "1h", keys.IDLE_END_AFTER: "1h"})
+    job, other = teams.start("idle"), teams.start("busy", "b")
+
+    for pod in list(job.pods):
+        teams.cluster.api.set_status(pod.obj, {keys.STOPPED: "True"}, reason="Idle")
+    teams.cluster.run(30 * MINUTE)
+
+    assert (job.state, job.starts, other.is_running) == ("Failed", 1, True)
+
+
+def test_without_a_limit_nothing_is_written(teams):
+    teams.limit("b", default="1h")
+    job = teams.start("train")
+    teams.cluster.run(2 * HOUR)
+
+    assert job.is_running
+    assert not any(pod.condition(keys.RUN_TIME) for pod in job.pods)

@@ -1,0 +1,1 @@
+"""The default and maximum run times of queues: `runs` counts, `limits` decides, and `stops` ends pods."""

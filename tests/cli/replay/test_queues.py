@@ -131,3 +131,15 @@ def test_only_the_json_file_has_all_of_many_reasons():
 )
 def test_a_job_that_never_starts_has_the_reason_of_the_plugin_that_refuses_it(spec, said):
     assert said in run(queue("a"), queue("b", **spec)).output
+
+
+def test_a_time_limit_cuts_a_job_short_and_counts_its_time_before_an_eviction():
+    limited = queue("a")
+    limited["metadata"]["annotations"] = {"vcsched.io/max-time-limit": "90m"}
+
+    done = run(limited, queue("B", deserved={NVIDIA_GPU: 16}))
+
+    found = json.loads(Path("replay.json").read_text())["runs"][0]["figures"]
+    assert (found["endedByTimeLimit"], done.exit_code) == (1, 0)
+    assert found["byQueue"]["a"]["resourceHours"] == pytest.approx(16 * 0.5, abs=0.5)  # of its last attempt
+    assert found["series"]["hours"][-1] == pytest.approx(2.5, abs=0.05)

@@ -11,6 +11,7 @@ import dataclasses
 import heapq
 from collections.abc import Iterator
 from datetime import UTC, datetime
+from math import inf
 from typing import TYPE_CHECKING, NamedTuple
 
 from msgspec.structs import replace
@@ -50,7 +51,7 @@ class Moved(NamedTuple):
 class _Job:
     """One job on its way; `begun` counts its runs, since it may be evicted and begin again."""
 
-    __slots__ = ("arrival", "begun", "number", "placed", "waiting")
+    __slots__ = ("arrival", "begun", "limit_at_s", "number", "placed", "waiting")
 
     def __init__(self, number: int, arrival: Arrival) -> None:
         self.number = number
@@ -58,10 +59,12 @@ class _Job:
         self.waiting = {pod.metadata.uid: pod for pod in arrival.pods}
         self.placed: dict[str, Pod] = {}
         self.begun = 0
+        self.limit_at_s = inf  # when the time limit of its queue ends it
 
 
 class Course:
-    """One run of a workload under a configuration. `started_s` and `ended_s` are by the number of the job."""
+    """One run of a workload under a configuration. `started_s` and `ended_s` are by the number of the job, as is
+    `cut_s`: the part of its run time that the time limit of its queue took."""
 
     def __init__(
         self,
@@ -76,6 +79,7 @@ class Course:
         self.now_s = 0.0
         self.started_s: dict[int, float] = {}
         self.ended_s: dict[int, float] = {}
+        self.cut_s: dict[int, float] = {}
         self.evicted = 0
         start = workload.start
         self.cache = SchedulerCache(
@@ -139,7 +143,8 @@ class Course:
     def delays_s(self) -> dict[int, float]:
         """Return the delay of each job that has ended: its completion minus its submission and its run time."""
         jobs = self.workload.arrivals
-        return {n: max(0.0, end_s - jobs[n].at_s - jobs[n].runs_s) for n, end_s in self.ended_s.items()}
+        runs_s = {n: jobs[n].runs_s - self.cut_s.get(n, 0.0) for n in self.ended_s}
+        return {n: max(0.0, end_s - jobs[n].at_s - runs_s[n]) for n, end_s in self.ended_s.items()}
 
     def never_started(self) -> Iterator[tuple[int, Diagnosis]]:
         """Yield the number of each job that has arrived and not started, and why it waits at the end of the run.
@@ -215,9 +220,11 @@ class Course:
                 yield from self._evict(message.uid)
         for number, pods in began.items():
             job = self._of[number]
+            if len(job.placed) == len(pods) and (task := self.cache.cluster_state.tasks.get(pods[0].metadata.uid)):
+                job.limit_at_s = self.now_s + (task.limit_s or inf)
             if not job.waiting or len(job.placed) == len(pods):
                 job.begun += 1
-                heapq.heappush(self._ends, (self.now_s + job.arrival.runs_s, number, job.begun, False))
+                self._plan_end(job)
             if job.arrival.group is not None and job.arrival.group.spec.min_resources:
                 self._is_owed = True
             self.started_s.setdefault(number, self.now_s)
@@ -235,8 +242,15 @@ class Course:
         self._jobs[again.metadata.uid] = job
         job.begun += 1  # the end that was planned does not come
         if job.placed:
-            heapq.heappush(self._ends, (self.now_s + job.arrival.runs_s, job.number, job.begun, False))
+            self._plan_end(job)
         self._put(Upsert(again))
+
+    def _plan_end(self, job: _Job) -> None:
+        done_s = self.now_s + job.arrival.runs_s
+        self.cut_s.pop(job.number, None)
+        if done_s > job.limit_at_s:
+            self.cut_s[job.number] = done_s - job.limit_at_s
+        heapq.heappush(self._ends, (min(done_s, job.limit_at_s), job.number, job.begun, False))
 
     def _end(self, when_s: float, number: int, run: int, goes: bool) -> Iterator[Moved]:
         job = self._of[number]

@@ -130,6 +130,7 @@ class History:
             "neverStarted": len(arrivals) - len(course.started_s),
             "whyNeverStarted": self._why_never_started(course),
             "evictedPods": course.evicted,
+            **({"endedByTimeLimit": cut} if (cut := len(course.cut_s.keys() & course.ended_s.keys())) else {}),
             "untilLastArrival": _part(used, offered, starts < until_s),
             "idleWhileJobsWait": 1.0 - _part(used, offered, beside) if beside.any() else 0.0,
             "freeInPieces": round(self._pieces.part_in_pieces(by_node, until_s), 4),
@@ -212,7 +213,7 @@ class History:
         for number, started_s in sorted(course.started_s.items()):
             arrival = self._workload.arrivals[number]
             wait_s = started_s - arrival.at_s
-            got = self._size[number] * arrival.runs_s / HOUR_S
+            got = self._size[number] * (arrival.runs_s - course.cut_s.get(number, 0.0)) / HOUR_S
             found[self._queue[number]].append((got, wait_s, (wait_s + arrival.runs_s) / max(arrival.runs_s, 60.0)))
         return {
             name: {

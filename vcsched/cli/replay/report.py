@@ -105,7 +105,10 @@ def _types(by_type: Mapping[str, Any]) -> str:
 
 
 def never_started_lines(figures: Mapping[str, Any]) -> Iterator[str]:
-    """Yield why the largest groups of jobs never started. Reports of earlier releases do not say."""
+    """Yield how many jobs were cut short, and why the largest groups of jobs never started. Reports of earlier releases
+    do not say."""
+    if cut := figures.get("endedByTimeLimit"):
+        yield f"the time limits of queues ended {counted(cut, 'job')} early"
     groups = figures.get("whyNeverStarted", [])
     for each in groups[:MOST_REASONS]:
         jobs, example = counted(each["jobs"], "job"), ", for example" if each["jobs"] > 1 else ""

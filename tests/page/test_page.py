@@ -127,6 +127,19 @@ def test_the_page_says_what_the_scheduler_says(page: Page, address: str) -> None
     assert "16 GPUs are free, at most 4 on one node" in look(page, address, "nodes")
 
 
+def test_a_queue_shows_its_settings_only_if_it_has_some(page: Page, address: str) -> None:
+    look(page, address, "queues")
+    expect(page.locator(".settings")).to_have_count(0)
+    answer = told(address, "queues")
+    setting = {"name": "max-jobs-per-user", "value": "5", "queue": "<b>lab</b>"}
+    answer["queues"]["settings"][answer["queues"]["name"].index("research")] = [setting]
+
+    page.route("**/api/queues*", lambda route: route.fulfill(json=answer))
+    page.reload()
+
+    expect(page.get_by_role("row").filter(has_text="research")).to_contain_text("max-jobs-per-user 5 (from <b>lab</b>)")
+
+
 def test_a_pause_of_evictions_is_shown_as_text_and_only_while_it_lasts(page: Page, address: str) -> None:
     look(page, address, "queues")
     expect(page.get_by_role("alert")).to_have_count(0)

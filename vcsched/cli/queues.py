@@ -9,6 +9,8 @@ import click
 
 from vcsched.cli.client.asking import ask, asks, show
 from vcsched.cli.explain.words import outside
+from vcsched.cli.text.queue_settings import value_in
+from vcsched.cli.text.tables import table
 from vcsched.conf.duration import short_duration
 from vcsched.kube.printable import printable
 
@@ -25,6 +27,7 @@ def queues(resource: str, daemon: str, token: str, output: str) -> None:
     A queue borrows what it uses beyond its share. Others may borrow the unused part of its share.
     With the plugin fairshare, AVERAGE is its recent average usage. A queue that is not open has its state at the end.
     A limit on pods is shown as "pods 3 of 20". On a cluster with several GPU types, a table for each type follows.
+    A last table has the caps on users, time limits and idle times, if any are set.
     -o wide adds the protection limit that is in force.
     """
     answer = ask(daemon, token, "/queues", {"resource": resource})
@@ -34,12 +37,25 @@ def queues(resource: str, daemon: str, token: str, output: str) -> None:
 
 
 def lines(answer: dict[str, Any], wide: bool = False) -> Iterator[str]:
-    """Yield a table for the resource, and one for each of its GPU types."""
+    """Yield a table for the resource, one for each of its GPU types, and one of settings."""
     yield from _table(answer, ("jobs", "waits"), wide)
     yield from outside(answer, wide)
     for of_type in answer.get("types", ()):
         yield ""
         yield from _table(of_type, ())
+    if rows := [row for row in answer["queues"] if row.get("settings")]:
+        yield ""
+        yield from _settings(rows)
+
+
+def _settings(rows: list[dict[str, Any]]) -> list[str]:
+    """Return a table with a column for each setting that is in force in some of these queues."""
+    names = sorted({each["name"] for row in rows for each in row["settings"]})
+
+    def cell(row: dict[str, Any], name: str) -> str:
+        return ", ".join(value_in(row["name"], each) for each in row["settings"] if each["name"] == name) or "-"
+
+    return table(["QUEUE", *map(str.upper, names)], [[row["name"], *(cell(row, n) for n in names)] for row in rows])
 
 
 def _table(answer: dict[str, Any], counts: tuple[str, ...], wide: bool = False) -> Iterator[str]:

@@ -33,6 +33,13 @@ def gpu_counts(text: str) -> dict[str, int] | None:
     return found if len(found) < MOST_OF_ONE else None
 
 
+def gpus_text(counts: Mapping[str, int]) -> str:
+    """Return the text that `gpu_counts` reads."""
+    if counts.keys() == {NVIDIA_GPU}:
+        return str(counts[NVIDIA_GPU])
+    return ",".join([f"{name}={counts[name]}" for name in sorted(counts)])
+
+
 def is_gpu_name(name: str) -> bool:
     """Return whether a name is that of a GPU resource, with at most one type."""
     parts = _NAME.fullmatch(name)

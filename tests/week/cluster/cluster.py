@@ -60,9 +60,6 @@ class Cluster:
         capability = {f"{GPU}:{model}" if model else GPU: str(gpus), **others}
         self._api.patch(self.queues()[team], {"spec": {"capability": capability}})
 
-    def annotate_queue(self, team, annotations):
-        self._api.patch(self.queues()[team], {"metadata": {"annotations": annotations}})
-
     def set_guarantee(self, team, gpus):
         amounts = {GPU: str(gpus)}
         self._api.patch(self.queues()[team], {"spec": {"guarantee": {"resource": amounts}, "deserved": amounts}})

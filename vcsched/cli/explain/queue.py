@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from vcsched.cli.explain import waiting, words
+from vcsched.cli.text.queue_settings import value_in
 from vcsched.conf.duration import short_duration
 
 
@@ -16,6 +17,7 @@ def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
     else:
         shown = words.queue(name, answer["queueUsage"])
         shown[0] += "" if answer["isOpen"] else f"  {answer['state'] or 'without a state'}: takes no new jobs"
+    shown[1:1] = [words.row("", f"{each['name']} {value_in(name, each)}") for each in answer.get("settings", ())]
     if (limit_s := answer.get("protectionLimitSeconds")) is not None:
         shown.insert(1, words.row("", f"protection limit {short_duration(limit_s)}"))
     shown += words.outside_rows(answer, wide) + words.warnings(answer)

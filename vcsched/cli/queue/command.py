@@ -11,7 +11,7 @@ import click
 from vcsched.cli.client.asking import OUTPUT, WrongUseError, ask, asks, show
 from vcsched.cli.client.cluster import Cluster, connected
 from vcsched.cli.client.options import CLUSTER, checked_name, together
-from vcsched.cli.queue import checks
+from vcsched.cli.queue import checks, settings
 from vcsched.cli.text.durations import duration_s
 from vcsched.cli.workloads.finding import COMMAND, send_command
 from vcsched.cli.workloads.targets import kind_of
@@ -112,6 +112,7 @@ _FIELDS = together(
         metavar="DURATION|none",
         help="Longest minimum run time; other protections from reclaim then hold only within the queue's own share.",
     ),
+    settings.OPTIONS,
     click.option("--dry-run", is_flag=True, help="Have the API server check it, and change nothing."),
     click.option(
         "--force", is_flag=True, help="Accept what has no effect yet, such as a resource that no node offers."
@@ -127,34 +128,42 @@ def create(name: str, metadata: Obj, dry_run: bool, output: str, **fields: Any) 
 
     A RESOURCE may have a GPU type that `vcsched nodes` shows, as in nvidia.com/gpu:Tesla-T4=8.
     """
-    spec = {"weight": 1, "reclaimable": True} | _covering_guarantee(_spec(**fields), {})
+    given = settings.take(fields)
+    spec = {"weight": 1, "reclaimable": True} | _covering_guarantee(_spec(given, **fields), {})
+    metadata = settings.with_settings(metadata, given)
     body = {"apiVersion": QUEUE.api_version, "kind": QUEUE.kind, "metadata": {"name": name} | metadata, "spec": spec}
     with connected() as cluster:
         made = cluster.request("POST", QUEUE.path(), body, {"dryRun": "All"} if dry_run else {})
         checks.warn(checks.above_capability(made, spec, fields["daemon"], fields["token"]))
         checks.warn([*checks.tree_flaws(cluster, made, spec), *checks.missing_namespaces(cluster, spec)])
+        checks.warn(settings.contradictions(cluster, made, given))
     show(made, output, lambda *_: [f"queue/{name} created{' (dry run)' if dry_run else ''}"])
 
 
 @queue.command("set", epilog="Example: vcsched queue set research --capability nvidia.com/gpu=96,cpu-")
 @_FIELDS
 def set_queue(name: str, metadata: Obj, dry_run: bool, output: str, **fields: Any) -> None:
-    """Change a queue. Fields and resources that are not named stay; RESOURCE- removes one."""
-    if not (spec := _spec(**fields)) and not metadata:
+    """Change a queue. Fields and resources that are not named stay; RESOURCE- removes one, and none a setting."""
+    given = settings.take(fields)
+    if not (spec := _spec(given, **fields)) and not metadata and not given:
         raise click.UsageError("give what is to change, such as --weight 2")
     with connected() as cluster:
-        deserved = at(_existing(cluster, name), "spec.deserved") or {}
-        patch = {"metadata": metadata, "spec": _covering_guarantee(spec, deserved)}
+        deserved = at(existing := _existing(cluster, name), "spec.deserved") or {}
+        patch = {
+            "metadata": settings.with_settings(metadata, given, existing),
+            "spec": _covering_guarantee(spec, deserved),
+        }
         made = cluster.request("PATCH", QUEUE.path(name=name), patch, {"dryRun": "All"} if dry_run else {})
         checks.warn(checks.above_capability(made, spec, fields["daemon"], fields["token"]))
         checks.warn([*checks.tree_flaws(cluster, made, spec), *checks.missing_namespaces(cluster, spec)])
+        checks.warn(settings.contradictions(cluster, made, given))
     show(made, output, lambda *_: [f"queue/{name} changed{' (dry run)' if dry_run else ''}"])
 
 
-def _spec(force: bool, daemon: str, token: str, allowed_namespaces: list[str] | None, **fields: Any) -> Obj:
-    """Return the given fields as a Queue's spec, after checking them."""
+def _spec(given: Obj, force: bool, daemon: str, token: str, allowed_namespaces: list[str] | None, **fields: Any) -> Obj:
+    """Return the given fields as a Queue's spec, after checking them and the `given` settings."""
     spec = {field: value for field, value in fields.items() if value or value is False}
-    if not force and (flaw := checks.without_effect(spec, daemon, token)):
+    if not force and (flaw := checks.without_effect(spec | settings.named_gpus(given), daemon, token)):
         raise WrongUseError(printable(f"{flaw} (--force sets it anyway)"))
     checks.warn(checks.fractions(spec))
     if allowed_namespaces is not None:

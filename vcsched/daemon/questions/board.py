@@ -18,6 +18,7 @@ from vcsched.daemon.questions.domains import domain_of
 from vcsched.daemon.questions.outside import outside
 from vcsched.daemon.questions.podless import needed_pods, podless
 from vcsched.daemon.questions.queue import bounds, deserved_of, offered_types
+from vcsched.daemon.questions.queue_settings import settings_of
 from vcsched.daemon.questions.states import SUSPENDED, jobs_by_queue, state_of, trouble_of
 from vcsched.daemon.questions.waiting import all_waiting, job_age, obstacle, reason, submitted_at, unreadable
 from vcsched.model import readiness
@@ -85,6 +86,7 @@ def overview(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any
             "parent": [at.get(queue.obj.spec.parent, -1) for queue in queues],
             "jobs": [live[queue.name] for queue in queues],
             "waits": [waits[queue.name] for queue in queues],
+            "settings": msgspec.to_builtins([settings_of(queue, cluster_state.queues) for queue in queues]),
             **columns,
         },
     }

@@ -10,6 +10,7 @@ import numpy as np
 
 from vcsched.daemon.questions.history import history
 from vcsched.daemon.questions.podless import podless
+from vcsched.daemon.questions.queue_settings import settings_of
 from vcsched.daemon.questions.schema import AboutQueue, QueueUsage, Usage
 from vcsched.daemon.questions.states import PENDING, count_live
 from vcsched.daemon.questions.waiting import listed, waiting_of
@@ -17,6 +18,8 @@ from vcsched.model.amounts import resources
 from vcsched.model.amounts.algebra import add_into
 from vcsched.model.amounts.gpu_types import is_set_of_types
 from vcsched.model.queue import ROOT, with_named_parents
+from vcsched.model.queue_times import unreadable_times
+from vcsched.model.user_caps import unreadable_caps
 from vcsched.model.work import ignored_durations, protection_limit_s
 from vcsched.reporting.queue_statuses import charged_devices
 
@@ -49,6 +52,7 @@ def queue(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) 
         waiting=listed(cache, scheduler, waiting_of(cache, jobs.values()), SHOWN, args.get("hidden", ())),
         queue_usage=usage(cache, scheduler, found, args.get("hidden", ())) if found is not None else None,
         protection_limit_seconds=protection_limit(cache, found),
+        settings=settings_of(found, cache.cluster_state.queues),
         warnings=pause_warnings(cache)
         + ignored_settings(cache.cluster_state, with_named_parents(found, cache.cluster_state.queues)),
     )
@@ -66,8 +70,9 @@ def pause_warnings(cache: SchedulerCache) -> list[str]:
 
 
 def ignored_settings(state: ClusterState, queues: Collection[Queue]) -> list[str]:
-    """Return a sentence for each unreadable duration of these queues, and each capability that misses its children."""
-    found = [f"queue {q.name}: {text}" for q in queues for text in ignored_durations(q.obj.metadata.annotations)]
+    """Return a sentence for each unreadable setting of these queues, and each capability that misses its children."""
+    readers = ignored_durations, unreadable_times, unreadable_caps
+    found = [f"queue {q.name}: {text}" for q in queues for read in readers for text in read(q.obj.metadata.annotations)]
     parents = {each.obj.spec.parent for each in state.queues.values() if not state.limits.is_hierarchical} - {ROOT}
     return found + [_NOT_INHERITED.format(q.name) for q in queues if q.name in parents and state.limits.over(q.name)]
 

@@ -13,6 +13,7 @@ from vcsched.daemon.questions.board import resources_shown, types_of, unavailabl
 from vcsched.daemon.questions.history import history
 from vcsched.daemon.questions.outside import outside
 from vcsched.daemon.questions.queue import bounds, deserved_of, ignored_settings, pause_warnings, protection_limit
+from vcsched.daemon.questions.queue_settings import settings_of
 from vcsched.daemon.questions.schema import Queues, Share, TypeShares
 from vcsched.daemon.questions.states import jobs_by_queue
 from vcsched.daemon.questions.waiting import all_waiting
@@ -66,6 +67,7 @@ def _shares(scheduler: Scheduler, name: str, waits: Mapping[str, int], live: Map
             live[queue.name],
             state="" if queue.obj.status.state == "Open" else queue.obj.status.state,
             protection_limit_seconds=protection_limit(scheduler.cache, queue),
+            settings=settings_of(queue, state.queues),
             **_amounts(scheduler, queue, name, guarantees[queue.row], limits[queue.row], written),
             **_pods(scheduler, queue),
         )

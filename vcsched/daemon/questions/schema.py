@@ -239,6 +239,14 @@ class AllWaiting(Versioned):
     outside: list[Outside] = []
 
 
+class Setting(Answer):
+    """A cap on users, a time limit or an idle time. `name` is that of its flag, and `queue` the one that states it."""
+
+    name: str
+    value: str
+    queue: str
+
+
 class AboutQueue(Versioned):
     """`explain` of a queue. `protectionLimitSeconds`: the limit in force, which may be an ancestor's. `warnings`: the
     ignored settings of the queue and its ancestors."""
@@ -252,6 +260,7 @@ class AboutQueue(Versioned):
     queue_usage: QueueUsage | None
     protection_limit_seconds: float | None = None
     warnings: list[str] = []
+    settings: list[Setting] = []
     outside: list[Outside] = []
 
 
@@ -326,6 +335,7 @@ class Share(Answer, omit_defaults=True):
     pods: str = ""
     pod_limit: str = ""
     protection_limit_seconds: float | None = None
+    settings: list[Setting] = []
 
 
 class TypeShares(Answer):

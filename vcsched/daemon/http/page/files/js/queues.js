@@ -119,7 +119,13 @@ function line(queues, row, again) {
     <span role="cell" class="number">${number(used)}</span>
     <span role="cell" class="number ${share >= 0 && used > share ? "over" : ""}">${share < 0 ? "–" : number(share)}</span>
     <span role="cell" class="number">${waits ? count(waits, "job") : "–"}</span>
+    ${settings(name, queues.settings[row])}
   </div>`;
+}
+
+function settings(name, all) {
+  const texts = all.map((each) => `${each.name} ${each.value}${each.queue === name ? "" : ` (from ${each.queue})`}`);
+  return all.length ? html`<small role="cell" class="settings">${texts.join(" · ")}</small>` : "";
 }
 
 // In a queue and all below it.

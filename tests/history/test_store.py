@@ -122,6 +122,7 @@ def test_an_export_has_the_cluster_and_the_run_time_after_the_last_eviction(stor
     found = ask(store, "export", search="train")
 
     assert (found.jobs[0].run_seconds, len(found.nodes), len(found.queues)) == (2 * HOUR, 2, 2)
+    assert found.jobs[0].user == "ada"
 
 
 @pytest.mark.slow

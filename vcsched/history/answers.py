@@ -213,6 +213,7 @@ class ExportedJob(Part, kw_only=True):
     roles: list[Role]
     run_seconds: float | None
     limit_seconds: float | None
+    user: str = ""
 
 
 class Export(Answer, kw_only=True):

@@ -9,7 +9,9 @@ from click.testing import CliRunner
 
 from vcsched.cli.migrate.model import configuration
 from vcsched.cli.replay import replay
+from vcsched.history.collect.cluster import exported
 from vcsched.kube.keys import NVIDIA_GPU, SCHEDULING_API
+from vcsched.kube.objects import ObjectMeta, Queue
 
 
 @pytest.fixture(autouse=True)
@@ -44,6 +46,36 @@ def test_a_queue_that_borrowed_loses_its_work_to_the_owner():
     }
     assert "min, interruptions 1, work lost 25.0%" in done.output
     assert "min</td><td>1</td><td>25.0%</td>" in Path("replay.html").read_text()
+
+
+def capped(**caps):
+    annotations = {f"vcsched.io/max-{what}-per-user": text for what, text in caps.items()}
+    return queue("a") | {"metadata": {"name": "a", "annotations": annotations}}
+
+
+@pytest.mark.parametrize("caps", [{"gpus": "4"}, {"jobs": "1"}])
+def test_a_cap_delays_only_the_second_job_of_a_user(caps):
+    Path("jobs.csv").write_text("submit,runs,gpu,queue,User\n0,3600,4,a,ann\n0,3600,4,a,ann\n0,3600,4,a,bob\n")
+
+    said = run(capped(**caps)).output
+
+    assert figures()["a"]["meanDelayMinutes"] == pytest.approx(60 / 3, abs=1)
+    assert "no job names a user" not in said
+
+
+def test_the_history_keeps_the_caps_and_time_limits_of_a_queue_for_a_replay():
+    limits = {"vcsched.io/max-jobs-per-user": "1", "vcsched.io/max-time-limit": "1d"}
+    obj = Queue(metadata=ObjectMeta(name="a", annotations=limits | {"example.com/secret": "x"}))
+
+    assert exported(obj)["metadata"]["annotations"] == limits
+
+
+def test_caps_without_users_and_unreadable_caps_are_named():
+    said = run(capped(gpus="nvidia.com/gpu:B200=16", jobs="many")).output
+
+    assert "no job names a user" in said
+    assert "nvidia.com/gpu:B200, which no node offers" in said
+    assert "Queue a: annotation vcsched.io/max-jobs-per-user is 'many'" in said
 
 
 def test_a_queue_whose_jobs_never_end_has_no_delay():

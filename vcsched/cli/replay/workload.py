@@ -6,7 +6,7 @@ from collections.abc import Hashable, Iterable, Mapping
 from datetime import UTC, datetime
 from typing import NamedTuple
 
-from vcsched.kube.keys import GPU_PRODUCT, GROUP_NAME, SCHEDULING_API
+from vcsched.kube.keys import GPU_PRODUCT, GROUP_NAME, SCHEDULING_API, USER
 from vcsched.kube.link import Inbound, Upsert
 from vcsched.kube.objects import Container, Node, Object, ObjectMeta, OwnerReference, Pod, PodGroup, PodSpec, Queue
 from vcsched.kube.objects.affinity import (
@@ -99,6 +99,7 @@ class Maker:
         pods: int,
         queue: str,
         gpu_types: tuple[str, ...] = (),
+        user: str = "",
     ) -> Arrival:
         """A gang of equal pods that asks this for each of them, on nodes of `gpu_types` if it names any."""
         asked = tuple(sorted(amounts.items()))
@@ -115,7 +116,7 @@ class Maker:
             spec=PodGroupSpec(min_member=pods, queue=queue, min_resources=None),
         )
         status = PodStatus(phase="Pending")
-        marks = {GROUP_NAME: name}
+        marks = marks_of(name, user)
         return Arrival(
             at_s,
             runs_s,
@@ -136,6 +137,11 @@ class Maker:
                 for number in range(pods)
             ),
         )
+
+
+def marks_of(group: str, user: str) -> dict[str, str]:
+    """Return the annotations of a job's pods."""
+    return {GROUP_NAME: group} | ({USER: user} if user else {})
 
 
 def _affinity(gpu_types: tuple[str, ...]) -> Affinity | None:

@@ -6,9 +6,11 @@ from typing import Any
 
 import msgspec
 
-from vcsched.kube.keys import TAINT_CONTROL_PLANE
+from vcsched.kube import keys
 from vcsched.kube.objects import Node, Object, Queue
 from vcsched.kube.workloads.kinds import is_inherited
+
+_LIMITS = (keys.MAX_GPUS_PER_USER, keys.MAX_JOBS_PER_USER, keys.DEFAULT_TIME_LIMIT, keys.MAX_TIME_LIMIT)
 
 
 def exported(obj: Object | None) -> dict[str, Any] | None:
@@ -17,8 +19,10 @@ def exported(obj: Object | None) -> dict[str, Any] | None:
         return None
     meta = {"name": obj.metadata.name, "uid": obj.metadata.uid, "labels": obj.metadata.labels}
     if isinstance(obj, Queue):
-        meta["annotations"] = {key: text for key, text in obj.metadata.annotations.items() if is_inherited(key)}
+        meta["annotations"] = {
+            key: text for key, text in obj.metadata.annotations.items() if is_inherited(key) or key in _LIMITS
+        }
         return {"metadata": meta, "spec": msgspec.to_builtins(obj.spec), "status": {"state": "Open"}}
-    if isinstance(obj, Node) and not any(taint.key == TAINT_CONTROL_PLANE for taint in obj.spec.taints):
+    if isinstance(obj, Node) and not any(taint.key == keys.TAINT_CONTROL_PLANE for taint in obj.spec.taints):
         return {"metadata": meta, "status": {"allocatable": obj.status.allocatable, "capacity": obj.status.capacity}}
     return None

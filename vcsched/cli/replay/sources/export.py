@@ -11,9 +11,9 @@ from msgspec.structs import replace
 from vcsched.cli.past.questions import gap_notes, paged
 from vcsched.cli.replay.sources.errors import SourceError
 from vcsched.cli.replay.sources.table import queue_name
-from vcsched.cli.replay.workload import MOST_PODS_IN_ALL, Arrival, Workload, in_order, queue
+from vcsched.cli.replay.workload import MOST_PODS_IN_ALL, Arrival, Workload, in_order, marks_of, queue
 from vcsched.history.answers import ENDED, Export, ExportedJob
-from vcsched.kube.keys import GROUP_NAME, SCHEDULING_API
+from vcsched.kube.keys import SCHEDULING_API
 from vcsched.kube.objects import (
     Container,
     Node,
@@ -70,7 +70,7 @@ def _arrival(job: ExportedJob, name: str, start: float) -> Arrival:
     meta = ObjectMeta(name=name, namespace=job.namespace, uid=name, creation_timestamp=made)
     owner = OwnerReference(api_version=SCHEDULING_API, kind="PodGroup", name=name, uid=name, controller=True)
     member, pending = (
-        replace(meta, annotations={GROUP_NAME: name}, owner_references=(owner,)),
+        replace(meta, annotations=marks_of(name, job.user), owner_references=(owner,)),
         PodStatus(phase="Pending"),
     )
     pods: list[Pod] = []

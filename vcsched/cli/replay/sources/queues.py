@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -17,13 +17,15 @@ from vcsched.cli.replay.sources.text import text_of
 from vcsched.cli.replay.workload import Workload, node_types, queue
 from vcsched.cli.text.gpu_types import type_advice
 from vcsched.kube import yaml_text
-from vcsched.kube.keys import SCHEDULING_API
+from vcsched.kube.keys import SCHEDULING_API, USER
 from vcsched.kube.objects import Queue, decode
 from vcsched.kube.objects.scheduling import QueueSpec, QueueStatus
 from vcsched.model.amounts import resources
 from vcsched.model.amounts.gpu_types import UNKNOWN, is_typed, split_name
 from vcsched.model.amounts.quantity import QuantityError
 from vcsched.model.queue import OPEN, ROOT
+from vcsched.model.queue_times import unreadable_times
+from vcsched.model.user_caps import stated_caps, unreadable_caps
 
 _FIELDS = {field.encode_name for field in fields(QueueSpec)}
 _MOST_WEIGHT = 2**31 - 1
@@ -57,14 +59,27 @@ def with_queues(workload: Workload, path: Path) -> Workload:
     if missing := sorted({job.group.spec.queue for job in workload.arrivals if job.group} - given.keys()):
         notes.append(f"{path.name}: it lacks these queues, which get weight 1 and no limits: {', '.join(missing)}")
     notes += [f"{path.name}: {text}" for text in _absent_types(workload, given.values())]
+    notes += [f"{path.name}: {text}" for text in _about_settings(workload, given)]
     cluster = [given.pop(obj.metadata.name, obj) if type(obj) is Queue else obj for obj in workload.cluster]
     return workload._replace(cluster=[*cluster, *given.values()], notes=(*workload.notes, *notes))
 
 
+def _about_settings(workload: Workload, queues: Mapping[str, Queue]) -> Iterator[str]:
+    """Yield a note for each unreadable setting, and one if there are caps on users but no users."""
+    stated = {name: obj.metadata.annotations for name, obj in queues.items()}
+    for name, marks in stated.items():
+        yield from (f"Queue {name}: {text}" for text in unreadable_caps(marks) + unreadable_times(marks))
+    pods = (pod for job in workload.arrivals for pod in job.pods[:1])
+    if any(map(stated_caps, stated.values())) and not any(USER in pod.metadata.annotations for pod in pods):
+        yield "it has caps on users, but no job names a user, so all jobs of a namespace count as one user's"
+
+
 def _absent_types(workload: Workload, queues: Iterable[Queue]) -> Iterator[str]:
     """Yield a note for each GPU type that queues name and no node has."""
-    specs = [obj.spec for obj in queues]
-    names = {name for spec in specs for name in (*spec.capability, *spec.deserved, *spec.guarantee.resource)}
+    names: set[str] = set()
+    for obj in queues:
+        spec = obj.spec
+        names.update(spec.capability, spec.deserved, spec.guarantee.resource, stated_caps(obj.metadata.annotations))
     for name in sorted(filter(is_typed, names)):
         resource, (wanted,) = split_name(name)
         types = set(node_types(workload, resource).values())

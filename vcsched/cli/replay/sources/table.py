@@ -41,6 +41,7 @@ _JOBS = {
     "end": Role("end endtime ended endedat finished finishedat finishtime deletiontime", units=_TIME_UNITS),
     "pods": Role("pods numpods podcount replicas workers", "pods replica worker nodes nodecount instances gang"),
     "queue": Role("queue queuename partition", "queue", is_text=True),
+    "user": Role("user username userid", is_text=True),
     **_AMOUNTS,
     "gpu type": Role("gputype gputypes gpumodel gpuspec", is_text=True),
     **slurm.ROLES,
@@ -93,8 +94,9 @@ def read(path: Path, nodes: Path | None) -> Workload:
         names.add(name)
         length_s = last_s - at_s if runs_s is None else runs_s
         accepted = types.of_job(sheet, row) if NVIDIA_GPU in amounts else ()
+        home, user = _queue(sheet, row), sheet.text(row, "user")
         arrivals.append(
-            maker.job(name, at_s - first_s, length_s, amounts, pods=pods, queue=_queue(sheet, row), gpu_types=accepted)
+            maker.job(name, at_s - first_s, length_s, amounts, pods=pods, queue=home, gpu_types=accepted, user=user)
         )
     queues = dict.fromkeys(["default", *(_queue(sheet, job.row) for job in jobs)])
     notes = [*sheet.notes(), *of_nodes.notes()]

@@ -33,9 +33,8 @@ _NOT_INHERITED = ("ENV", "BASH_ENV", "PROMPT_COMMAND", "VCSCHED_TOKEN", "VCSCHED
 def sandbox(nodes: int) -> None:
     """Open a shell on a simulated GPU cluster.
 
-    The scheduler and the controllers run as the chart installs them, with reclaim turned on and without the job
-    history. In the shell, vcsched and kubectl use this cluster. No container runs, and everything is discarded when
-    you exit.
+    The scheduler and the controllers run as the chart installs them, with reclaim and the job history turned on. In
+    the shell, vcsched and kubectl use this cluster. No container runs, and everything is discarded when you exit.
     """
     for number in (signal.SIGTERM, signal.SIGHUP):  # so that the processes and their files are cleaned up
         signal.signal(number, signal.default_int_handler)
@@ -45,14 +44,18 @@ def sandbox(nodes: int) -> None:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="vcsched-sandbox-")))
         kubeconfig = stack.enter_context(ApiServerProcess(world.objects())).write_kubeconfig(folder / "kubeconfig")
         (folder / "scheduler.conf").write_text(configuration())
-        address = _free_address()
+        address, of_history = _free_addresses()
+        history = stack.enter_context(Program("history", _history_arguments(kubeconfig, of_history), folder))
         controllers = stack.enter_context(Program("controllers", controllers_arguments(kubeconfig), folder))
-        scheduler = stack.enter_context(Program("scheduler", arguments(kubeconfig, address), folder))
-        _await_start(scheduler, controllers)
+        flags = [*arguments(kubeconfig, address), f"--history-url=http://{of_history}"]
+        scheduler = stack.enter_context(Program("scheduler", flags, folder))
+        _await_start(
+            scheduler, {scheduler: "all initial lists", controllers: "controllers started", history: "caught up"}
+        )
         click.echo(f"A simulated cluster with {nodes * _GPUS:,} GPUs is ready. Try `vcsched nodes`; `exit` removes it.")
         click.echo(f"Web page: {scheduler.page()}")
         status = _run_shell(kubeconfig, address)
-        check_running(scheduler, controllers)
+        check_running(scheduler, controllers, history)
     raise SystemExit(status)
 
 
@@ -71,19 +74,25 @@ def arguments(kubeconfig: Path, address: str) -> list[str]:
     return [*scheduler_arguments(kubeconfig, fast=False), f"--scheduler-conf={conf}", f"--healthz-address={address}"]
 
 
-def _free_address() -> str:
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return f"127.0.0.1:{probe.getsockname()[1]}"
+def _history_arguments(kubeconfig: Path, address: str) -> list[str]:
+    database = f"sqlite:///{kubeconfig.with_name('history.db')}"
+    as_scheduler = [flag for flag in shipped.scheduler_flags() if flag.startswith("--gangs-from=")]
+    return ["history", *as_scheduler, f"--kubeconfig={kubeconfig}", f"--database={database}", f"--address={address}"]
 
 
-def _await_start(scheduler: Program, controllers: Program) -> None:
-    """Return when both programs have read the cluster. Raises `ClickException` if one ends or takes too long."""
+def _free_addresses() -> list[str]:
+    """Return two different addresses on the loopback interface."""
+    with socket.create_server(("127.0.0.1", 0)) as first, socket.create_server(("127.0.0.1", 0)) as second:
+        return [f"127.0.0.1:{probe.getsockname()[1]}" for probe in (first, second)]
+
+
+def _await_start(scheduler: Program, awaited: dict[Program, str]) -> None:
+    """Return when each program has logged its text. Raises `ClickException` if one ends or takes too long."""
     give_up = time.monotonic() + _START_S
-    while not (scheduler.page() and "all initial lists" in scheduler.log and "controllers started" in controllers.log):
-        check_running(scheduler, controllers)
+    while not (scheduler.page() and all(text in program.log for program, text in awaited.items())):
+        check_running(*awaited)
         if time.monotonic() > give_up:
-            logs = f"{scheduler.log[-1000:]}\n{controllers.log[-1000:]}"
+            logs = "\n".join(program.log[-1000:] for program in awaited)
             raise click.ClickException(f"the sandbox did not start within {_START_S:.0f} s:\n{logs}")
         time.sleep(0.1)
 

@@ -173,7 +173,7 @@ class Limits:
 
     def holds_back(self, job: Job) -> bool:
         """Return whether a job exceeds a narrow limit, so that no free node could start it."""
-        needs = self.narrow_needs(job)
+        needs = self.narrow_needs(job) if self.narrow_columns() else {}
         return bool(needs) and any(n > each.unused(column) for each in self.narrow(job) for column, n in needs.items())
 
     def go_beyond_shares(self) -> bool:

@@ -129,6 +129,9 @@ class Cluster:
     def listed(self, job):
         return self._scheduler.listed(job)
 
+    def waiting_rows(self):
+        return self._scheduler.waiting_rows()
+
     def plan(self, name, team, **options):
         job = Job(name, team, **options)
         job.tasks = [job]

@@ -129,9 +129,12 @@ class Replica:
 
     def listed(self, job):
         """Return a job's row in the answer to `kubectl vcsched when -A`."""
+        return next(row for row in self.waiting_rows() if row.name == job.name)
+
+    def waiting_rows(self):
+        """Return all rows of that answer."""
         args = {"start": True, "waiting": True, "vcjob_manifests": pending_manifests(self._client.read)}
-        rows = in_a_fork(listing, self._cache, self._scheduler, args).jobs
-        return next(row for row in rows if row.name == job.name)
+        return in_a_fork(listing, self._cache, self._scheduler, args).jobs
 
     def plan(self, manifest):
         """Return the answer to `kubectl vcsched plan -f` for one job."""

@@ -81,6 +81,11 @@ class CompanyCluster(Cluster):
         job = Job(name, team, kind="ReplicaSet", work_s=_FOREVER_S, priority="serving", loads_s=2 * MINUTE, **options)
         return Server(self._api, self.clock, self._owned_pods, job, replicas, budget)
 
+    def watch_pods(self, watcher):
+        """Call `watcher(pod, previous version)` after each change of a pod."""
+        self._job_controller.watch_pods(watcher)
+        self._owned_pods.watch_pods(watcher)
+
     def _pods(self):
         return super()._pods() | self._owned_pods.pods
 

@@ -187,6 +187,22 @@ def test_the_limit_is_a_known_end_for_jobs_when_and_a_maintenance(teams):
     assert not unlimited.starts
 
 
+def test_an_estimate_follows_the_run_times_of_earlier_jobs_where_they_end_before_the_limit(teams):
+    cluster = teams.cluster
+    teams.limit(default="7d")
+    for number in range(8):
+        cluster.submit(f"earlier-{number}", "a", gpus=1, cpu=1 + number, work_s=(20 + number) * MINUTE)
+    cluster.run(HOUR)
+    teams.start("first", gpus=8)
+    waiting = cluster.submit("next", "a", gpus=8, size=2)
+    cluster.run(MINUTE)
+
+    row = cluster.listed(waiting)
+
+    assert row.start_is_guessed
+    assert 15 * MINUTE < row.starts_in_seconds < 30 * MINUTE
+
+
 @pytest.mark.parametrize(("limit_h", "fills"), [(6, True), (3, False)])
 def test_a_job_fills_the_gap_before_a_reservation_only_if_it_ends_before_the_limit_of_the_running_one(
     company_of, limit_h, fills

@@ -42,6 +42,7 @@ from vcsched.model.job_names import called
 from vcsched.model.lengths import never_ends
 from vcsched.model.status import ALLOCATED, BINDING, BOUND, PENDING, RELEASING, RUNNING, TERMINATED
 from vcsched.model.waiting import codes, dependencies, messages
+from vcsched.model.work_kinds import INTERACTIVE
 from vcsched.reporting.missing_pods import incomplete
 
 if TYPE_CHECKING:
@@ -391,6 +392,10 @@ class Future:
             self._stalled.setdefault(task.job_key, []).append(task)
             return
         ran_s, said_s = age_s(task, now), lengths.said_s(task)
+        if (guess_s := self._guess_before_limit(task, ran_s)) is not None:
+            heapq.heappush(self._ends, (self._passed + guess_s, task.uid, False))
+            self._assumes = self._states = True
+            return
         length_s = said_s or (lengths.regular_s(task.form) if self._uses_learned else None)
         stated = [length_s - ran_s] if length_s is not None and length_s > ran_s else []
         if (deadline := self._deadline(task)) is not None:
@@ -405,6 +410,17 @@ class Future:
             if self._pace != NEVER:
                 left_s = self._run_times.left_s(task.job_key or task.uid, ran_s)
                 heapq.heappush(self._ends, (self._passed + self._pace * left_s, task.uid, False))
+
+    def _guess_before_limit(self, task: Task, ran_s: float) -> float | None:
+        """Return in how many seconds a job is likely to end, if it states no run time and that is before the limit of
+        its queue. Most jobs end long before a limit that their users have not chosen."""
+        lengths = self._cluster.cache.cluster_state.lengths
+        if not task.limit_s or self._pace == NEVER or lengths.seen < ENOUGH_JOBS or task.work_kind == INTERACTIVE:
+            return None
+        if task.pod.spec.active_deadline_seconds or lengths.estimate_s(task) or self._deadline(task) is not None:
+            return None
+        left_s = self._pace * self._run_times.left_s(task.job_key, ran_s)
+        return left_s if ran_s + left_s < task.limit_s else None
 
     def _deadline(self, task: Task) -> float | None:
         """Return the unix time at which the Job of a pod is stopped, if it has a deadline."""

@@ -114,7 +114,7 @@ class ClusterState:
         self.waiting_admission: dict[str, Job] = {}
         self.placeable: dict[str, Job] = {}
         self.best_effort: dict[str, Job] = {}
-        self.passed_over = PassedOver(self.job_table)  # admitted, but cannot start: their minimum is kept from nobody
+        self.passed_over: PassedOver = PassedOver(self.job_table)  # admitted, but cannot start: they keep no minimum
         self.untried: dict[Job, None] = {}  # that came, changed or are gone, so that nothing is known against them
         self.touched: dict[str, Job] = {}
         self._waiting: dict[str, Job] = {}  # as of when somebody last asked, or a session ended

@@ -197,13 +197,13 @@ class Limits:
         return least_unused(self.over(subject), column)
 
     def exceeded(self, subject: Job | str, amounts: Mapping[int, float]) -> list[tuple[Capability, int]]:
-        """Return each capability and column that further amounts would exceed, beside what is in use."""
+        """Return each capability and column that further amounts would exceed, beside what is in use. A job also
+        needs its `Capability.per_job`."""
+        job = None if isinstance(subject, str) else subject
         return [
             (each, column)
             for each in self.over(subject)
-            for column, amount in (
-                amounts if isinstance(subject, str) else {**amounts, **each.per_job(subject)}
-            ).items()
+            for column, amount in [*amounts.items(), *({} if job is None else each.per_job(job)).items()]
             if amount > 0 and each.most[column] < inf and amount > each.unused(column)
         ]
 

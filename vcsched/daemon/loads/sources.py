@@ -10,13 +10,14 @@ import math
 from collections.abc import Callable, Mapping
 from datetime import datetime
 from typing import TypeVar
-from urllib.parse import quote, urlencode
+from urllib.parse import quote
 
 import msgspec
 
 from vcsched.conf.load_source import ADAPTOR, PROMETHEUS
+from vcsched.kube.http import prometheus
 from vcsched.kube.http.errors import ApiError
-from vcsched.kube.http.plain import AnswerError, PlainClient, StatusError, TransportError, unreadable
+from vcsched.kube.http.plain import AnswerError, PlainClient, TransportError, unreadable
 from vcsched.model.amounts.quantity import QuantityError, exact
 from vcsched.model.load import NodeLoad
 
@@ -27,7 +28,6 @@ Read = Callable[[str, float], bytes]
 TIMEOUT_S = 60.0
 _MOST_BYTES = 64 << 20
 _MOST_HOSTS = 60_000  # below Elasticsearch's default limit of buckets
-_POST_REFUSED = (403, 405, 501)  # statuses after which Prometheus' own client tries GET
 
 _CPU = 'clamp_min(100 - (avg by (instance) (rate(node_cpu_seconds_total{mode="idle"}[5m])) * 100), 0)'
 _MEMORY = "100 * (1 - node_memory_MemAvailable_bytes / node_memory_MemTotal_bytes)"
@@ -81,14 +81,8 @@ def _host(instance: str) -> str:
 
 def _from_prometheus(section: Mapping[str, str], verifies: bool, now: float) -> dict[str, NodeLoad]:
     """The label `instance` is the node's name or address, with or without a port."""
-    url, form = f"{section['address'].rstrip('/')}/api/v1/query", urlencode({"query": _QUERY})
     client = PlainClient(TIMEOUT_S, _MOST_BYTES, verifies=verifies)
-    try:
-        answer = client.post(url, form.encode(), "application/x-www-form-urlencoded")
-    except StatusError as error:
-        if error.status not in _POST_REFUSED:
-            raise
-        answer = client.get(f"{url}?{form}")
+    answer = prometheus.query(client, section["address"], {"query": _QUERY})
     try:
         found = {
             (_host(sample.metric.get("instance", "")), sample.metric.get("resource")): float(sample.value[1])

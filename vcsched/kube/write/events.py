@@ -20,7 +20,7 @@ import msgspec
 
 from vcsched.kube.http.client import STRATEGIC_PATCH, Client
 from vcsched.kube.http.errors import ApiError, FencedError
-from vcsched.kube.link import Event
+from vcsched.kube.link import Event, Reference
 from vcsched.kube.printable import printable
 from vcsched.kube.write.bodies import now_text
 from vcsched.kube.write.correlator import Correlator, Series
@@ -130,36 +130,50 @@ class Recorder:
         if not series.name:
             series.name = f"{series.about.name}.{time.time_ns():x}"
         try:
-            await self._client.create(path, self._body(series, namespace, count), via=via)
+            await self._client.create(path, self._body(series, count), via=via)
         except ApiError as error:
             if error.status != 409:  # an earlier try had arrived
                 raise
 
-    def _body(self, series: Series, namespace: str, count: int) -> bytes:
-        about = series.about
-        return _encode(
-            {
-                "apiVersion": "v1",
-                "kind": "Event",
-                "metadata": {"name": series.name, "namespace": namespace},
-                "involvedObject": {
-                    "apiVersion": about.api_version,
-                    "kind": about.kind,
-                    "namespace": about.namespace,
-                    "name": about.name,
-                    "uid": about.uid,
-                },
-                "type": series.type,
-                "reason": series.reason,
-                "message": printable(series.message),
-                "source": {"component": self._component},
-                "reportingComponent": self._component,
-                "reportingInstance": "",
-                "count": count,
-                "firstTimestamp": _time(series.first),
-                "lastTimestamp": _time(series.last),
-            }
-        )
+    def _body(self, series: Series, count: int) -> bytes:
+        said = series.about, series.type, series.reason, series.message
+        return event_body(series.name, *said, self._component, count, (series.first, series.last))
+
+
+def event_body(
+    name: str,
+    about: Reference,
+    kind: str,
+    reason: str,
+    message: str,
+    source: str,
+    count: int,
+    times: tuple[float, float],
+) -> bytes:
+    """Return a new Event. `kind` is its type, and `times` are its first and last."""
+    return _encode(
+        {
+            "apiVersion": "v1",
+            "kind": "Event",
+            "metadata": {"name": name, "namespace": about.namespace or "default"},
+            "involvedObject": {
+                "apiVersion": about.api_version,
+                "kind": about.kind,
+                "namespace": about.namespace,
+                "name": about.name,
+                "uid": about.uid,
+            },
+            "type": kind,
+            "reason": reason,
+            "message": printable(message),
+            "source": {"component": source},
+            "reportingComponent": source,
+            "reportingInstance": "",
+            "count": count,
+            "firstTimestamp": _time(times[0]),
+            "lastTimestamp": _time(times[1]),
+        }
+    )
 
 
 @lru_cache(maxsize=8)

@@ -80,6 +80,7 @@ nav:
       - Controllers and vcjobs: docs/reference/controllers.md
       - Time limits: docs/reference/time-limits.md
       - Job history: docs/reference/history.md
+      - Idle GPUs: docs/reference/idle-gpus.md
       - Search limits and timers: docs/reference/timers.md
   - Reference:
       - Command line: docs/reference/cli.md

@@ -11,7 +11,7 @@ class _Server(ThreadingHTTPServer):
 
 
 @contextmanager
-def serving(answer, tls=None):
+def serving(answer, tls=None, content_type=None):
     """Yield the URL. `answer(path, body, headers)` returns JSON values, bytes, or a status and one of these."""
 
     class Handler(BaseHTTPRequestHandler):
@@ -22,6 +22,8 @@ def serving(answer, tls=None):
             with suppress(OSError):  # the client has given up
                 self.send_response(status)
                 self.send_header("Content-Length", str(len(body)))
+                if content_type:
+                    self.send_header("Content-Type", content_type)
                 self.end_headers()
                 self.wfile.write(body)
 

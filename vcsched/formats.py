@@ -7,8 +7,8 @@ from __future__ import annotations
 
 ANSWER = 1
 DUMP = 1
-HISTORY = 1
-"""The schema of the history's database."""
+HISTORY = 2
+"""The schema of the history's database. Format 2 adds the readings of GPUs."""
 REPORT = 1
 RECORDING = 3
 """Format 2 begins with a header, and adds HyperNodes, devices and derived gangs. Format 3 adds NUMA reports, and the

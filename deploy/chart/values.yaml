@@ -84,6 +84,9 @@ custom:
   history_delete_finished_after_days: ~
   # Take a pod's user from JupyterHub's annotation. Default: yes, unless the policy for user names is installed.
   history_launcher_users: ~
+  # A Prometheus with NVIDIA's DCGM exporter, such as http://prometheus-operated.monitoring:9090. The history then records
+  # the load of GPUs, and may end idle jobs (docs/reference/idle-gpus.md).
+  history_prometheus_url: ""
   history_database_secret: "" # a Secret whose key `uri` has a PostgreSQL URL; default: SQLite
   # A claim for SQLite. Default: on if a StorageClass is named or is the cluster's default, or if the claim exists.
   # `helm template` and Argo CD cannot see the cluster: there, set this to true or name a class.
@@ -155,7 +158,7 @@ network_policy:
   metrics_from:
     - namespaceSelector: {}
   questions_from: [] # who may reach /explain, /when and /plan over the network
-  egress: [] # if given, all other egress is denied: include the API server, and DNS and PostgreSQL for the history
+  egress: [] # if given, all other egress is denied: include the API server, and DNS, PostgreSQL and Prometheus for the history
 
 monitoring:
   # Default of all three: on if the cluster has the Prometheus operator's CRDs.

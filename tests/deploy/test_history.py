@@ -36,6 +36,19 @@ def test_the_history_may_delete_jobs_only_when_it_is_told_to():
     assert flags["delete_finished_after_days"] == 30
 
 
+def test_the_history_may_mark_pods_only_with_a_prometheus():
+    objects = chart(custom={"history_prometheus_url": "http://prometheus.monitoring:9090"})
+
+    more = rights(objects["ClusterRole/vcsched-history"]) - rights(chart()["ClusterRole/vcsched-history"])
+    flags = history.make_context("history", [*container(objects[HISTORY])["args"], "--database=x"]).params
+
+    watched = {("namespacequeues", "list"), ("namespacequeues", "watch")}
+    assert {each[1:3] for each in more} == {("pods/status", "patch"), ("events", "create"), *watched}
+    assert flags["prometheus_url"] == "http://prometheus.monitoring:9090"
+    with pytest.raises(RenderError, match="history_prometheus_url"):
+        chart(custom={"history_prometheus_url": "prometheus:9090"})
+
+
 @pytest.mark.parametrize("more", [{}, {"history_volume_enable": True, "history_retention_days": 30}])
 def test_jobs_are_not_deleted_if_their_records_would_be_lost_first(more):
     flags = ["--retention-days=30"] if more else ["--temporary-storage"]

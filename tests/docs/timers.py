@@ -104,6 +104,14 @@ ROWS = {
         "kube.watch.ended_jobs.SHELVE_AFTER_S": "Time after which a finished job is compressed, and its series end",
         "history.deletion.PASS_EVERY_S": "Time between two searches for finished jobs to delete",
     },
+    "[Idle GPUs](idle-gpus.md)": {
+        "history.idle.monitor.STEP_S": "Period of one reading",
+        "history.idle.monitor.CATCH_UP_STEPS": "Periods that are read after an outage",
+        "history.idle.meter.START_S": "Time after its start in which a job is not idle",
+        "history.idle.enforcer.MOST_ENDS": "Idle jobs or tasks that are ended in one period",
+        "history.idle.enforcer.ENDS_PERIOD_S": "That period",
+        "history.collect.jobs.AFTER_STOP_S": "Time after a queue has ended a job in which its other pods may end",
+    },
     "[Starts in `jobs`](job-commands.md)": {
         "daemon.http.starts.RARELY": "A simulation is repeated after this many times its CPU time at the earliest",
         "daemon.http.starts.OLDEST_S": "Age of a simulation after which its starts are not shown",

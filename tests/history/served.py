@@ -12,13 +12,14 @@ from aiohttp import web
 
 from vcsched.history.access import is_local
 from vcsched.history.answers import Entry, Gap, Role
-from vcsched.history.records import OPEN, Batch, JobRecord, RunRecord
+from vcsched.history.records import OPEN, Batch, JobRecord, Reading, RunRecord
 from vcsched.history.server import answer_routes
 from vcsched.history.store.database import engine_of, migrate
 from vcsched.history.store.writes import write
 from vcsched.simulator.world import World
 
 HOUR = 3600.0
+IDLE_WARNING = "its GPUs have been idle <b>for long</b>"
 
 
 def add_job(batch, key, started, ended=OPEN, *, pods=1, gpus=1, **fields):
@@ -62,6 +63,19 @@ def sample(now):
     world = World()
     cluster = [*world.nodes(2, cpu=8, resources={"nvidia.com/gpu": 4}), world.queue("vision"), world.queue("speech")]
     batch.objects = {f"{obj['kind']}/{obj['metadata']['name']}": obj for obj in cluster}
+    return batch
+
+
+def add_readings(batch, now):
+    """Complete the sample: vision/train is idle for a quarter of its last runs, and speech/serve is idle and warned."""
+    for run in batch.runs.values():
+        until, share = min(run.ended, now), {"train": 0.25, "serve": 1.0}.get(run.pod.partition("-")[0])
+        if share and run.evicted is None:
+            length = until - run.started
+            batch.readings[run.uid, run.started] = Reading(
+                run=run.uid, since=run.started, until=until, busy_s=(1 - share) * length, idle_s=share * length
+            )
+    next(job for job in batch.jobs.values() if job.name == "serve").progress.idle_warning = IDLE_WARNING
     return batch
 
 

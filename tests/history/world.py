@@ -28,6 +28,8 @@ def as_watched(obj):
 
 
 class HistoryWorld(WorkloadWorld):
+    prometheus_url = ""
+
     def __init__(self, engine, configuration=CONFIGURATION):
         super().__init__(configuration)
         self.engine, self._existing = engine, {}
@@ -35,7 +37,7 @@ class HistoryWorld(WorkloadWorld):
 
     def restart_history(self):
         stored = tracked(self.engine)
-        self.tracker = Tracker(Settings(gangs_from=self.gangs_from), stored)
+        self.tracker = Tracker(Settings(gangs_from=self.gangs_from, prometheus_url=self.prometheus_url), stored)
         listed = [Upsert(each) for each in self._existing.values()]
         write(self.engine, self.tracker.catch_up(listed, self.now, stored.seen or self.now))
 

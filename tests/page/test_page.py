@@ -23,7 +23,7 @@ from tests.e2e.controllers.process import wait
 from tests.e2e.daemon import CONFIGURATION
 from tests.e2e.installation import as_installed
 from tests.health.worlds import REJECTED, Cluster
-from tests.history.served import served
+from tests.history.served import IDLE_WARNING, served
 from tests.programs import program
 from tests.workloads import operators
 from vcsched.daemon.questions import node_map
@@ -349,6 +349,26 @@ def test_the_history_has_timelines_and_usage_and_names_stay_text(page: Page, add
     bars = page.get_by_role("img", name="GPU-hours of ada").locator("title").all_text_contents()
     assert sum(float(bar.split()[0]) for bar in bars) == pytest.approx(25, abs=1)
     assert ODD in look(page, address, "usage?by=user&days=30")
+
+
+def test_the_load_of_gpus_is_shown_only_where_it_has_readings(page: Page, address: str) -> None:
+    views = "jobs?state=runs", "history", "usage"
+    assert not any("utilisation" in look(page, address, view).lower() for view in views)
+    load = {"gpuUtilization": 37.2, "idleGpuHours": 4, "idleWarning": IDLE_WARNING}
+    running = told(address, "jobs?state=runs")["jobs"][0]
+    past, sums = told(address, "history/jobs"), told(address, "history/usage")
+    past["jobs"][0] |= load
+    sums["rows"][0] |= load
+    named = {"namespace": running["key"].partition("/")[0], "kind": running["kind"], "name": running["name"]}
+    for path, answer in (("gpus", {"jobs": [named | load]}), ("jobs", past), ("usage", sums)):
+        page.route(f"**/api/history/{path}*", lambda route, _, answer=answer: route.fulfill(json=answer))
+    page.reload()
+
+    for view in reversed(views):
+        look(page, address, view)
+        expect(page.get_by_text("37%")).to_have_count(1)
+    page.get_by_text("37%").click()
+    expect(page.get_by_label("One job")).to_contain_text(IDLE_WARNING)
 
 
 def downloaded_bill(page: Page) -> list[dict[str, str]]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import sys
 from typing import Any
 
@@ -16,6 +17,12 @@ from vcsched.kube.workloads.kinds import GROUPS, OWNERS
 
 def _names(_: click.Context, __: click.Parameter, texts: tuple[str, ...]) -> tuple[str, ...]:
     return tuple(name for text in texts for name in text.split(",") if name)
+
+
+def _url(_: click.Context, __: click.Parameter, text: str) -> str:
+    if text and not re.fullmatch(r"https?://[^\s/?#]+(/[^\s?#]*)?", text):
+        raise click.BadParameter("write http://HOST:PORT or https://USER:PASSWORD@HOST/PATH, percent-encoded")
+    return text
 
 
 @click.command(context_settings={"show_default": True})
@@ -45,6 +52,13 @@ def _names(_: click.Context, __: click.Parameter, texts: tuple[str, ...]) -> tup
     type=click.IntRange(0, 36500),
     default=0,
     help="Delete recorded jobs from the cluster, with their pods and logs, so long after their end; 0 for never.",
+)
+@click.option(
+    "--prometheus-url",
+    default="",
+    metavar="URL",
+    callback=_url,
+    help="A Prometheus with NVIDIA's DCGM exporter, to record the load of GPUs and apply the idle times of Queues.",
 )
 @click.option("--kubeconfig", default="", help="Default: $KUBECONFIG, the pod's account, or ~/.kube/config.")
 @click.option("--address", default="127.0.0.1:11252", callback=parse_address, help="Answers, /healthz and /readyz.")

@@ -11,6 +11,7 @@ from vcsched.cli.client import suggestions
 from vcsched.cli.client.asking import ask, asks, namespace_or_default, show
 from vcsched.cli.client.options import ALL_NAMESPACES, NAMESPACE, SELECTOR
 from vcsched.cli.explain.words import age
+from vcsched.cli.past.gpu_load import load_cells, load_titles, running_loads
 from vcsched.cli.past.times import period_options
 from vcsched.cli.text.tables import table
 from vcsched.history.durations import length
@@ -52,6 +53,7 @@ def jobs(
 
     POS is a pending job's place in its queue. START is when it is expected to start: "in 2h" follows from stated run
     times and deadlines, "in ~2h" is a guess from how long other jobs ran, and ? means that too little is known.
+    GPU-UTIL and IDLE-GPU-H cover a job's whole life, and appear if the job history reads a Prometheus.
     """
     query["namespace"] = "" if all_namespaces else namespace_or_default(query["namespace"], daemon)
     query["state"] = (state or "").title()
@@ -65,7 +67,12 @@ def jobs(
 
 def show_jobs(daemon: str, token: str, output: str, query: dict[str, str]) -> None:
     """Ask for the jobs that match a query, and print them."""
-    show(ask(daemon, token, "/jobs", query), output, partial(_lines, query.get("namespace", "")))
+    answer, namespace = ask(daemon, token, "/jobs", query), query.get("namespace", "")
+    if placed := [job for job in answer["jobs"] if job.get("placed")]:
+        loads = running_loads(daemon, token, namespace=namespace)
+        for job in placed:
+            job |= loads.get((job["namespace"], job["kind"], job["name"]), {})
+    show(answer, output, partial(_lines, namespace))
 
 
 def _lines(namespace: str, answer: dict[str, Any], wide: bool) -> list[str]:
@@ -73,8 +80,9 @@ def _lines(namespace: str, answer: dict[str, Any], wide: bool) -> list[str]:
         return [f"No jobs found in namespace {namespace}." if namespace else "No jobs found."]
     resource = answer["resource"].rpartition("/")[2].upper()
     titles = (
-        "" if namespace else "NAMESPACE", "NAME", "QUEUE", "STATE", "PODS", resource, "PRIORITY" if wide else "", "AGE",
-        "POS", "START", *(title if wide else "" for title in ("USER", "TIME-LEFT", "NODES")), "REASON",
+        "" if namespace else "NAMESPACE", "NAME", "QUEUE", "STATE", "PODS", resource, *load_titles(answer["jobs"]),
+        "PRIORITY" if wide else "", "AGE", "POS", "START",
+        *(title if wide else "" for title in ("USER", "TIME-LEFT", "NODES")), "REASON",
     )  # fmt: skip
     more = answer["count"] - len(answer["jobs"])
     lines = table(titles, (_cells(job, wide) for job in answer["jobs"]))
@@ -97,6 +105,7 @@ def _cells(job: dict[str, Any], wide: bool) -> tuple[object, ...]:
     more = job.get("nodeCount", 0) - len(nodes)
     mark = "~" if job.get("startIsGuessed") or job.get("needsAutoscaler") else ""
     start = "?" if seconds is None else f"in {mark}{age(seconds)}" if seconds or mark else "now"
+    idle = job.get("idleWarning") and (job["idleWarning"] if wide else "idle GPUs")
     return (
         job["namespace"],
         f"{job['kind'].lower()}/{job['name']}",
@@ -104,6 +113,7 @@ def _cells(job: dict[str, Any], wide: bool) -> tuple[object, ...]:
         job["state"],
         f"{job['placed']}/{job['pods']}",
         job["requests"] if job.get("requestsKnown", True) else "?",
+        *load_cells(job),
         job["priority"],
         age(job["ageSeconds"]),
         job["position"] or "-",
@@ -111,5 +121,5 @@ def _cells(job: dict[str, Any], wide: bool) -> tuple[object, ...]:
         job.get("user") or "-",
         "-" if job.get("secondsLeft") is None else length(job["secondsLeft"]),
         ",".join(nodes) + (f",+{more}" if more else "") or "-",
-        "; ".join(filter(None, (why and _reason(why, wide), job.get("progress")))) or "-",
+        "; ".join(filter(None, (why and _reason(why, wide), job.get("progress"), idle))) or "-",
     )

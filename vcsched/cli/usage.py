@@ -12,6 +12,7 @@ from click.core import ParameterSource
 from vcsched.cli.client import suggestions
 from vcsched.cli.client.asking import SCHEDULER, ask, show
 from vcsched.cli.client.options import ALL_NAMESPACES, SELECTOR
+from vcsched.cli.past.gpu_load import load_cells, load_titles, total_load
 from vcsched.cli.past.questions import warn_of_gaps
 from vcsched.cli.past.times import moment, month_bounds, period_options
 from vcsched.cli.text.gpu_types import type_advice
@@ -69,6 +70,7 @@ def usage(
 
     Hours count what pods requested while they were on a node, running ones included. Lost hours are the part that
     evictions and hardware failures discarded; HW-LOST appears if there were any of the latter.
+    GPU-UTIL and IDLE-GPU-H appear if the history has readings of GPUs from a Prometheus.
     A wait lasts from a job's submission to its first start.
     Every output format says whether records of the period are missing.
     """
@@ -122,11 +124,12 @@ def _lines(answer: dict[str, Any], _: bool, remarks: Sequence[str] = ()) -> list
         "MEAN-WAIT",
         "MAX-WAIT",
         *(_HARDWARE[name] for name in hardware),
+        *load_titles(rows),
     )
     if len(groupings) > 1:
         rows = sorted(rows, key=lambda row: row["keys"][:-1])  # within these, the most hours stay first
     rows = [*rows, _total(rows) | {"keys": ["<total>", *["-"] * len(groupings[1:])]}] if rows[1:] else rows
-    cells = ((*_cells(row), *(f"{row[name]:,.2f}" for name in hardware)) for row in rows)
+    cells = ((*_cells(row), *(f"{row[name]:,.2f}" for name in hardware), *load_cells(row)) for row in rows)
     return [f"Usage {span}", *table(titles, cells)]
 
 
@@ -134,7 +137,7 @@ def _total(rows: list[dict[str, Any]]) -> dict[str, Any]:
     sums = {name: sum(row.get(name, 0) for row in rows) for name in (*_SUMS, *_HARDWARE)}
     mean_s = sum(row["meanWaitSeconds"] * row["started"] for row in rows) / max(1, sums["started"])
     longest_s = max(row["maxWaitSeconds"] for row in rows)
-    return {**sums, "meanWaitSeconds": mean_s, "maxWaitSeconds": longest_s}
+    return {**sums, **total_load(rows), "meanWaitSeconds": mean_s, "maxWaitSeconds": longest_s}
 
 
 def _cells(row: dict[str, Any]) -> tuple[object, ...]:

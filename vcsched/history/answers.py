@@ -46,7 +46,34 @@ class Answer(Part, tag_field="formatVersion", tag=ANSWER, kw_only=True):
     temporary_storage: bool = False
 
 
-class Job(Part, kw_only=True):
+class Measured(Part, kw_only=True):
+    """The load of GPUs, whose fields are absent without readings. `measured_gpu_hours` are the GPU-hours that have
+    readings. `gpu_utilization` is their mean in percent, and `idle_gpu_hours` those in which a whole job was idle."""
+
+    measured_gpu_hours: float | msgspec.UnsetType = msgspec.UNSET
+    gpu_utilization: float | msgspec.UnsetType = msgspec.UNSET
+    idle_gpu_hours: float | msgspec.UnsetType = msgspec.UNSET
+
+
+class GpuLoad(Measured, kw_only=True):
+    """The load of a job since its start. `idle_warning` is the warning that is in force, or ""."""
+
+    namespace: str
+    kind: str
+    name: str
+    idle_warning: str = ""
+
+
+class GpuLoads(Answer, kw_only=True):
+    """`/history/gpus`: the jobs that have readings and have not ended. Parameters: the filters and `name`.
+
+    A scheduler without `--history-url` answers with an empty list, and waits only two seconds for the history.
+    """
+
+    jobs: list[GpuLoad]
+
+
+class Job(Measured, kw_only=True):
     """One job, with `kind` and `name` as `vcsched jobs` prints them.
 
     `reason` is why it waits or how it ended, in a word or two (OOMKilled, DeadlineExceeded, Error), and `message` the
@@ -104,7 +131,8 @@ class Run(Part, kw_only=True):
 
 
 class Entry(Part, kw_only=True):
-    """One step of a timeline: `what` is submitted, waiting, started, failure, evicted, disrupted, suspended or ended.
+    """One step of a timeline: `what` is submitted, waiting, started, failure, evicted, disrupted, idle, suspended or
+    ended.
 
     `message` says all of it and can be printed after `what`. An eviction has its cause in `reason`, and in
     `beneficiary` "namespace/name", "another job" if the caller may not see it, or "" if it was for no job. A failure,
@@ -145,7 +173,7 @@ class Bucket(Part, kw_only=True):
     cpu_hours: float
 
 
-class UsageRow(Part, kw_only=True):
+class UsageRow(Measured, kw_only=True):
     """The sums of one group. `keys` has its value for each grouping, and `key` has them joined by ", ". A value is ""
     for jobs without a user or the label, and for pods without GPUs.
 

@@ -19,6 +19,7 @@ _NUMBERS = (
     *("jobs", "gpuHours", "cpuHours", "lostGpuHours", "lostCpuHours", "evictions", "started"),
     *("meanWaitSeconds", "maxWaitSeconds", "hardwareLostGpuHours", "hardwareLostCpuHours"),
 )
+_LOAD = ("measuredGpuHours", "gpuUtilization", "idleGpuHours")
 _COVERAGE = ("coveredSince", "coveredUntil", "coverage", "gaps", "storage")
 _MOST_NAMED = 20  # spreadsheets and CSV readers limit the length of a cell
 
@@ -45,14 +46,20 @@ class Coverage:
 
 
 def as_csv(answer: dict[str, Any], coverage: Coverage) -> str:
-    """Return the sums, with the coverage at the end of each row. A comment or a footer would break CSV readers."""
+    """Return the sums, with the coverage in each row. A comment or a footer would break CSV readers.
+
+    The load of GPUs comes last, so that no column moves when readings begin.
+    """
     text, groupings, covered = io.StringIO(), answer["by"].split(","), [_inert(each) for each in coverage.cells()]
     is_doubtful = coverage.missing or coverage.storage == "temporary"
     rows = answer["rows"] or ([{"keys": [""] * len(groupings)}] if is_doubtful else [])  # no row would claim no usage
     writer = csv.writer(text, quoting=csv.QUOTE_NONNUMERIC, lineterminator="\n")
-    writer.writerow([*groupings, *_NUMBERS, *_COVERAGE])
+    load = [name for name in _LOAD if any(name in row for row in rows)]
+    writer.writerow([*groupings, *_NUMBERS, *_COVERAGE, *load])
     for row in rows:
-        writer.writerow([*map(_inert, keys_of(row)), *(round(row.get(name, 0), 4) for name in _NUMBERS), *covered])
+        numbers = [round(row.get(name, 0), 4) for name in _NUMBERS]
+        measured = [round(row[name], 4) if name in row else "" for name in load]
+        writer.writerow([*map(_inert, keys_of(row)), *numbers, *covered, *measured])
     return text.getvalue()
 
 

@@ -16,6 +16,10 @@ UNWRITTEN = Gauge("vcsched_history_unwritten_rows", "Changes that wait for the d
 DELETED = Counter(
     "vcsched_history_deleted_jobs", "Finished jobs that were deleted from the cluster.", registry=REGISTRY
 )
+MEASURED = Gauge(
+    "vcsched_history_measured_gpu_pods", "Pods whose GPUs had a reading in the last minute.", registry=REGISTRY
+)
+ENDED_IDLE = Counter("vcsched_history_ended_idle_jobs", "Jobs and tasks ended for idle GPUs.", registry=REGISTRY)
 ERRORS = Counter("vcsched_history_database_errors", "Failed attempts to use the database.", registry=REGISTRY)
 VOLUME_USED = Gauge(
     "vcsched_history_volume_used_ratio", "The used part of SQLite's volume; 0 with PostgreSQL.", registry=REGISTRY

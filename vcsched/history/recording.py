@@ -24,9 +24,11 @@ from vcsched.history.collect.observed import Observed
 from vcsched.history.collect.tracker import Tracker
 from vcsched.history.collect.watches import Watches
 from vcsched.history.deletion import PASS_EVERY_S, Deleter
+from vcsched.history.idle.enforcer import ENDS_PERIOD_S
+from vcsched.history.idle.monitor import Monitor
 from vcsched.history.records import Batch
 from vcsched.history.settings import Settings
-from vcsched.history.store import writes
+from vcsched.history.store import readings, writes
 from vcsched.history.store.database import described, migrate
 from vcsched.kube.http.client import Client
 from vcsched.kube.watch.ended_jobs import EndedJobs
@@ -74,7 +76,7 @@ class Recording:
 
     async def run(self) -> None:
         """Raises `UnusableDatabaseError`."""
-        await self._retried(migrate)
+        await self._retried(partial(migrate, has_readings=bool(self._settings.prometheus_url)))
         stored = await self._retried(writes.tracked)
         tracker, seen = Tracker(self._settings, stored), stored.seen
         del stored
@@ -83,6 +85,8 @@ class Recording:
             group.create_task(self._write())
             if self._settings.delete_finished_after_days:
                 group.create_task(self._delete())
+            if self._settings.prometheus_url:
+                group.create_task(self._monitor_gpus(tracker))
 
     async def _collect(self, tracker: Tracker, seen: float | None) -> None:
         cause = NOT_RUNNING
@@ -125,6 +129,16 @@ class Recording:
             await asyncio.sleep(4 * PERIOD_S)  # for the last records to be written
             await deleter.delete_due(time.time())
             await asyncio.sleep(PASS_EVERY_S)
+
+    async def _monitor_gpus(self, tracker: Tracker) -> None:
+        def is_recording() -> bool:
+            return not (self.lacking() or self.unwritten_gap())
+
+        def write(batch: Batch) -> None:
+            self._unwritten.add(batch)
+
+        stored = await self._read(partial(readings.latest, since=time.time() - 2 * ENDS_PERIOD_S))
+        await Monitor(self._settings.prometheus_url, self._client, tracker, stored, is_recording, write).run()
 
     def _ended_jobs(self) -> EndedJobs | None:
         return self._intake.ended_jobs if self._intake is not None and not self._intake.unchecked else None

@@ -46,6 +46,25 @@ class RunRecord(msgspec.Struct, kw_only=True):
     is_tracked: bool = False
 
 
+class Reading(msgspec.Struct, kw_only=True):
+    """The load of a run's GPUs in a period without holes. `busy_s` is its length times their mean utilisation, and
+    `idle_s` the part in which its whole job or task was idle.
+
+    The other fields hold at `until`: since when the job has been idle, when it was `warned` of an end `notice_s`
+    later, and when its pods were marked to be `stopped`.
+    """
+
+    run: str
+    since: float
+    until: float
+    busy_s: float
+    idle_s: float = 0.0
+    idle_since: float | None = None
+    warned: float | None = None
+    notice_s: float | None = None
+    stopped: float | None = None
+
+
 class Failure(msgspec.Struct, frozen=True):
     """A pod that failed by itself."""
 
@@ -81,6 +100,9 @@ class Progress(msgspec.Struct, kw_only=True, omit_defaults=True):
     checkpoint: float = 0.0
     exit_code: int | None = None  # see `Summary`
     driver_reason: str = ""  # why its Spark driver has ended
+    stop_reason: str = ""  # `DEADLINE` or Idle, if a rule of its queue has ended it
+    stopped: float = 0.0  # when the last pod was marked for that, or has ended so
+    idle_warning: str = ""  # the one that is in force
 
     def first_failures(self) -> list[Exit]:
         """Return `failed_first` of the latest attempt."""
@@ -137,18 +159,20 @@ class Batch(msgspec.Struct, kw_only=True):
 
     jobs: dict[str, JobRecord | None] = {}
     runs: dict[str, RunRecord] = {}
+    readings: dict[tuple[str, float], Reading] = {}
     objects: dict[str, dict[str, Any] | None] = {}
     gaps: dict[float, Gap] = {}
     seen: float | None = None
 
     def size(self) -> int:
         """Return the number of rows."""
-        return len(self.jobs) + len(self.runs) + len(self.objects) + len(self.gaps)
+        return len(self.jobs) + len(self.runs) + len(self.readings) + len(self.objects) + len(self.gaps)
 
     def add(self, later: Batch) -> None:
         """Take in later changes."""
         self.jobs |= later.jobs
         self.runs |= later.runs
+        self.readings |= later.readings
         self.objects |= later.objects
         self.gaps |= later.gaps
         self.seen = later.seen or self.seen

@@ -16,6 +16,7 @@ from sqlalchemy.exc import SQLAlchemyError
 from vcsched.history.store.database import described
 from vcsched.history.store.listing import export, job_page
 from vcsched.history.store.query import Query, QueryError
+from vcsched.history.store.readings import gpu_loads
 from vcsched.history.store.timeline import timeline
 from vcsched.history.store.usage import usage
 
@@ -26,6 +27,7 @@ ANSWERS: dict[str, Callable[[Query], object]] = {
     "job": timeline,
     "usage": usage,
     "export": export,
+    "gpus": gpu_loads,
     "namespaces": lambda query: query.namespaces,
 }
 _READERS = 4

@@ -27,3 +27,4 @@ class Settings:
     delete_finished_after_days: int = 0
     database_file: str = ""
     launcher_users: bool = True
+    prometheus_url: str = field(default="", repr=False)

@@ -1,5 +1,5 @@
 {{- /* The history lists and watches these of the scheduler's kinds, and reviews the tokens of the scheduler and of scrapers.
-It may delete jobs only if it is told to. */}}
+It may delete jobs only if it is told to, and mark idle pods only if it has a Prometheus. */}}
 {{- if include "vcsched.hasHistory" . }}
 {{- $watched := "^/(pods|nodes|namespaces)$|^(apps|batch|batch.volcano.sh)/|volcano.sh/(podgroups|queues)$|/(priorityclasses|resourceclaims|resourceslices)$" }}
 {{- $watched = print $watched "|^(jobset|leaderworkerset).x-k8s.io/|(kubeflow.org|ray.io|sparkoperator.k8s.io|grove.io|knative.dev|devfile.io|argoproj.io|tekton.dev)/" }}
@@ -33,6 +33,12 @@ It may delete jobs only if it is told to. */}}
 {{- range .Values.custom.scheduler_workload_kinds }}
 {{- $rules = append $rules (dict "apiGroups" (list (dir .apiVersion)) "resources" (list .plural) "verbs" (list "get" "delete")) }}
 {{- end }}
+{{- end }}
+{{- if .Values.custom.history_prometheus_url }}
+{{- $rules = append $rules (dict "apiGroups" (list "") "resources" (list "pods/status") "verbs" (list "patch")) }}
+{{- $rules = append $rules (dict "apiGroups" (list "scheduling.volcano.sh") "resources" (list "namespacequeues") "verbs" $verbs) }}
+{{- end }}
+{{- if or .Values.custom.history_delete_finished_after_days .Values.custom.history_prometheus_url }}
 {{- $rules = append $rules (dict "apiGroups" (list "") "resources" (list "events") "verbs" (list "create")) }}
 {{- end }}
 {{ include "vcsched.rbac" (dict "root" . "component" "history" "rules" $rules) }}

@@ -62,6 +62,9 @@ spec:
             {{- if not (include "vcsched.isOn" (dict "value" $custom.history_launcher_users "otherwise" (not $checksUsers))) }}
             - --no-launcher-users
             {{- end }}
+            {{- with $custom.history_prometheus_url }}
+            - {{ print "--prometheus-url=" . | quote }}
+            {{- end }}
             {{- with $custom.history_retention_days }}
             - --retention-days={{ int . }}
             {{- end }}

@@ -13,6 +13,7 @@ from vcsched.cli.client.asking import NotAllowedError, NotFoundError, Unavailabl
 from vcsched.cli.explain import node, pod, podgroup, queue, waiting
 from vcsched.cli.explain.advice import follow_advice
 from vcsched.cli.explain.timeline import find_timeline, show_timeline
+from vcsched.cli.past.gpu_load import running_loads
 from vcsched.cli.workloads.targets import TARGET, Target, answer_about, target
 
 if TYPE_CHECKING:
@@ -99,6 +100,7 @@ def _explain_one(about: Target, word: str, namespace: str, daemon: str, token: s
         _show_timeline(answer, daemon, output)
         return
     job, is_whole = _job_in(answer, about)
+    _add_idle_warning(job, daemon, token)
     is_failing = is_whole and job.get("state") in ("Failed", "Failing")
     failed = _failed_job(job["kind"], job["name"], "", daemon, output) if is_failing else None
     if failed and job.get("trouble"):
@@ -109,6 +111,14 @@ def _explain_one(about: Target, word: str, namespace: str, daemon: str, token: s
     if job.get("helps") and (about.kind != "pod" or answer["status"] == "Pending"):
         poll = partial(ask, daemon, token, "/helps", {"key": job["podGroup"], "trial": trial})
         follow_advice(job["helps"], poll, wide=output == "wide")
+
+
+def _add_idle_warning(job: Any, daemon: str, token: str) -> None:
+    """Add the history's warning to the scheduler's answer about a running job."""
+    if job.get("gang", {}).get("placed") and "warnings" in job:
+        namespace, _, name = job["name"].partition("/")
+        load = running_loads(daemon, token, namespace=namespace, name=name).get((namespace, job.get("kind"), name), {})
+        job["warnings"] += filter(None, [load.get("idleWarning")])
 
 
 def _show_timeline(timeline: Any, daemon: str, output: str) -> None:

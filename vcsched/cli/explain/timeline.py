@@ -10,6 +10,7 @@ import click
 
 from vcsched.cli.client.asking import NotAllowedError, NotFoundError, ask, namespace_or_default, show
 from vcsched.cli.explain.words import number
+from vcsched.cli.past.gpu_load import load_text
 from vcsched.cli.past.questions import first_submission, warn_of_gaps
 from vcsched.cli.past.times import moment
 from vcsched.cli.text.tables import table
@@ -54,6 +55,7 @@ def lines(answer: dict[str, Any], wide: bool) -> Iterator[str]:
     for entry in answer["entries"]:
         yield f"{moment(entry['at'])}  {entry['what']:<9}  {entry['message']}".rstrip()
     hours = f"{job['gpuHours']:,.2f} GPU-hours and {job['cpuHours']:,.2f} CPU-hours"
+    hours += f"; {load}" if (load := load_text(job)) else ""
     yield f"{number(answer['runCount'], 'pod')} used {hours}" if runs else "no pod has started"
     if wide and runs:
         yield from table(("POD", "NODE", "STARTED", "RAN", "EXIT", "REASON"), map(_cells, runs))

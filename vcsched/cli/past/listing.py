@@ -11,6 +11,7 @@ from typing import Any
 import click
 
 from vcsched.cli.client.asking import UnavailableError, ask, show
+from vcsched.cli.past.gpu_load import load_cells, load_titles
 from vcsched.cli.past.questions import first_submission, paged, warn_of_gaps
 from vcsched.cli.past.times import moment
 from vcsched.cli.text.tables import table
@@ -77,7 +78,7 @@ def _lines(namespace: str, answer: dict[str, Any], wide: bool) -> list[str]:
     titles = (
         "" if namespace else "NAMESPACE", "NAME", "QUEUE", "USER" if wide else "", "STATE", "PODS", "SUBMITTED",
         "WAITED", "ELAPSED", "GPU-HOURS" if wide or has_gpus else "", "CPU-HOURS" if wide or not has_gpus else "",
-        "EVICTIONS", "UID" if wide else "", "REASON",
+        *load_titles(answer["jobs"]), "EVICTIONS", "UID" if wide else "", "REASON",
     )  # fmt: skip
     return table(titles, (_cells(job, wide) for job in answer["jobs"]))
 
@@ -99,6 +100,7 @@ def _cells(job: dict[str, Any], wide: bool) -> tuple[object, ...]:
         length(until - job["started"]) if job["started"] else "-",
         f"{job['gpuHours']:,.2f}",
         f"{job['cpuHours']:,.2f}",
+        *load_cells(job),
         job["evictions"],
         job["uid"] or "-",
         (wide and job["message"]) or reason or "-",

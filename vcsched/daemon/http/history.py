@@ -17,6 +17,7 @@ from vcsched.daemon.http.server import Asked, Route
 from vcsched.daemon.http.sight import Listable, Sights
 
 TIMEOUT = aiohttp.ClientTimeout(total=45.0, connect=3.0)
+_ADDITION_TIMEOUT = aiohttp.ClientTimeout(total=2.0)  # `jobs` and `explain` go on without the load of GPUs
 MOST_WAITING = 16
 """More requests are refused, so that a stalled history cannot use up the scheduler's connections."""
 _OFF = "job history is off: the scheduler has no --history-url, which the chart sets with custom.history_enable"
@@ -34,10 +35,12 @@ class HistoryProxy:
 
     def routes(self, prefix: str = "") -> dict[str, Route]:
         """Return the routes that `history.answers` describes."""
-        names = "jobs", "job", "usage", "export"
+        names = "jobs", "job", "usage", "export", "gpus"
         return {f"{prefix}/history/{name}": in_json(partial(self._answer, name)) for name in names}
 
     async def _answer(self, name: str, asked: Asked) -> msgspec.Raw:
+        if name == "gpus" and not self._url:  # clients ask along with every list of jobs, and a browser logs errors
+            return msgspec.Raw(b'{"jobs":[]}')
         hidden = (await sight_of(asked, asked.query.get("namespace", ""), self._see)).hidden
         return msgspec.Raw(await self._post(name, asked.query, sorted(hidden.allowed) if hidden else None))
 
@@ -58,7 +61,7 @@ class HistoryProxy:
                 json={"query": dict(query), "visible": visible},
                 headers={"Authorization": f"Bearer {token}"} if token else {},
                 allow_redirects=False,
-                timeout=TIMEOUT,
+                timeout=_ADDITION_TIMEOUT if name == "gpus" else TIMEOUT,
                 ssl=self._verifies,
             ) as reply:
                 body = await reply.read()

@@ -155,6 +155,7 @@ def _line(cache: SchedulerCache, scheduler: Scheduler, main: str, job: Job, stag
     why = reason(obstacle(scheduler, job)) if stage else trouble_of(cache, job)
     return {
         "key": job.key,
+        "kind": kind_and_name(job)[0],
         "name": called(job).partition("/")[2],
         "queue": job.queue_name,
         "needs": needed_pods(cache, job),

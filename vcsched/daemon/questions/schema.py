@@ -437,7 +437,8 @@ class ListedJob(Answer):
     `startIsGuessed`: it may depend on assumed or learned run times. `progress`: as in `explain`.
     `requestsKnown` is false where `requests` is 0 only because there are no pods to read it from.
     `nodes`: the first 20 of `nodeCount`. `secondsLeft`: until the last running pod reaches its time limit, or the
-    limit of a waiting job; null without one. `needsAutoscaler`: the start assumes new nodes."""
+    limit of a waiting job; null without one. `needsAutoscaler`: the start assumes new nodes.
+    The command adds the last four fields from the history, to a job whose GPUs have readings."""
 
     pod_group: str
     namespace: str
@@ -462,6 +463,10 @@ class ListedJob(Answer):
     node_count: int = 0
     seconds_left: int | None = None
     needs_autoscaler: bool = False
+    measured_gpu_hours: float | msgspec.UnsetType = msgspec.UNSET
+    gpu_utilization: float | msgspec.UnsetType = msgspec.UNSET
+    idle_gpu_hours: float | msgspec.UnsetType = msgspec.UNSET
+    idle_warning: str | msgspec.UnsetType = msgspec.UNSET
 
 
 class JobList(Versioned):

@@ -30,6 +30,9 @@ from vcsched.model.work import unix_time
 
 FIRST_NOTES, LAST_NOTES = 10, 20
 _ENDINGS = {CANCELLED: "it was deleted or stopped", UNKNOWN: "it disappeared during a gap in the history"}
+_STOPS = {DEADLINE: "it reached its time limit", keys.REASON_IDLE: "it was ended because its GPUs were idle"}
+AFTER_STOP_S = 120.0
+"""A pod that ends so soon after its queue has ended the job was a peer or a replacement, and not a new attempt."""
 _STATE_AFTER = {EVICTED: FAILED, DELETED: CANCELLED, UNKNOWN: UNKNOWN, COMPLETED: COMPLETED}
 
 
@@ -45,7 +48,10 @@ def refresh(job: JobRecord, pods: Collection[TrackedPod], known: Catalogue, now:
     _measure(job, pods, known)
     group = next((obj for uid in progress.anchors if isinstance(obj := known.by_uid[uid], PodGroup)), None)
     state = _state(job, pods, summary, group)
-    if state in ENDED:
+    if _was_stopped(job, state, summary):
+        _end(job, FAILED, summary or Summary(), now)
+        job.reason, job.message, job.exit_code = progress.stop_reason, _STOPS[progress.stop_reason], None
+    elif state in ENDED:
         _end(job, state, summary or Summary(), now)
     elif not state:
         if job.state not in ENDED:
@@ -103,6 +109,14 @@ def _state(job: JobRecord, pods: Collection[TrackedPod], summary: Summary | None
     return _STATE_AFTER.get(progress.last_reason, FAILED)
 
 
+def _was_stopped(job: JobRecord, state: str, summary: Summary | None) -> bool:
+    """Return whether a rule of its queue has ended a job, whose owner may then be suspended, stopped or deleted."""
+    progress = job.progress
+    if not progress.stop_reason or state in (PENDING, RUNNING) or (summary is not None and state == COMPLETED):
+        return False
+    return progress.last_end <= progress.stopped + AFTER_STOP_S
+
+
 def _end(job: JobRecord, state: str, summary: Summary, now: float) -> None:
     progress = job.progress
     stated = max(min(now, unix_time(summary.ended)), progress.last_end)
@@ -118,7 +132,7 @@ def _end(job: JobRecord, state: str, summary: Summary, now: float) -> None:
 def _blame(job: JobRecord, summary: Summary) -> None:
     progress = job.progress
     if summary.reason == DEADLINE:
-        job.reason, job.message = DEADLINE, "it reached its time limit"
+        job.reason, job.message = DEADLINE, _STOPS[DEADLINE]
     elif first := progress.first_failures():
         job.reason, job.exit_code, job.message = first[0].reason, first[0].code, failures_text(first)
     elif EVICTED in (progress.last_reason, progress.driver_reason):

@@ -24,7 +24,12 @@ class Waiting(Wire, frozen=True, kw_only=True):
     reason: str = ""
 
 
+class Running(Wire, frozen=True, kw_only=True):
+    started_at: datetime | None = None
+
+
 class ContainerState(Wire, frozen=True, kw_only=True):
+    running: Running | None = None
     waiting: Waiting = part(Waiting)
     terminated: Terminated | None = None
 

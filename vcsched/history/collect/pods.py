@@ -10,7 +10,7 @@ from vcsched.history.collect import sessions
 from vcsched.history.collect.catalogue import Catalogue
 from vcsched.history.collect.gpus import gpu_type_of, gpus_of
 from vcsched.history.collect.objects import DetailedPod, Terminated, seconds
-from vcsched.history.records import DELETED, EVICTED, LOST_NODE, OPEN, Failure, JobRecord, RunRecord
+from vcsched.history.records import DEADLINE, DELETED, EVICTED, LOST_NODE, OPEN, Failure, JobRecord, RunRecord
 from vcsched.kube import keys
 from vcsched.kube.objects import PodCondition
 from vcsched.kube.printable import printable
@@ -25,6 +25,7 @@ from vcsched.model.work import unix_time
 
 _LONGEST_TEXT = 500
 _PULL_ERRORS = ("ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName")
+_STOP_REASONS = {keys.REASON_TIME_LIMIT: DEADLINE, keys.REASON_IDLE: keys.REASON_IDLE}
 _ONE_EVICTION_S = 60.0  # pods that ran together and go within this time are one eviction, unless for different jobs
 
 
@@ -50,6 +51,7 @@ class TrackedPod:
 
     def __init__(self, job: JobRecord, role: str, run: RunRecord | None = None) -> None:
         self.job, self.role, self.run = job, role, run
+        self.latest: DetailedPod | None = None  # while it runs, and only if the load of GPUs is read
         self.request: dict[str, float] = {}
         self.node_selector: dict[str, str] = {}
         self.gpus = run.gpus if run is not None else 0.0
@@ -61,6 +63,7 @@ class TrackedPod:
         self.tolerated_s = 0.0  # how long it tolerates an unreachable node
         self._is_measured = run is not None
         self._is_stopped = False  # it was deleted before it had ended
+        self._stop_reason = ""  # if a rule of its queue ends it
         self._is_driver = False
         self._session_end: Terminated | None = None  # how it ends if it is deleted
         self._checkpoint = self._disrupted = 0.0
@@ -87,6 +90,9 @@ class TrackedPod:
             return
         if run.task is None and (summary := known.summary(self.job.progress.owner)) is not None and summary.tasks:
             run.task = task_of(pod.metadata.annotations, summary.tasks)
+        if (stop := pod.condition(keys.STOPPED)) is not None and stop.reason in _STOP_REASONS:
+            self._stop_reason = _STOP_REASONS[stop.reason]
+            self._note_stop(run, min(now, seconds(stop.last_transition_time, now)))
         annotations = pod.metadata.annotations
         said = annotations.get(keys.SAFE_TO_FORCE_DELETE, annotations.get(keys.KUEUE_SAFE_TO_FORCE_DELETE))
         self.is_safe_to_delete, self.tolerated_s = said == "true", tolerated_outage_s(pod, is_unreachable=True)
@@ -116,6 +122,10 @@ class TrackedPod:
             if not self.is_running:
                 return
             at = run.ended = max(at, run.started)
+            if self._stop_reason and reason != COMPLETED:
+                reason, run.cause, run.beneficiary = self._stop_reason, "", ""
+                self._note_stop(run, at)
+                self._note_failure(run, at, reason, run.exit_code)
             if reason == DELETED and not run.cause and (end := self._session_end) is not None:
                 reason, run.exit_code = as_text(end.reason or "Error") if end.exit_code else COMPLETED, end.exit_code
                 if end.exit_code:
@@ -157,6 +167,12 @@ class TrackedPod:
                 self.run.gpus, self.run.cpus = self.gpus, self.request.get(keys.CPU, 0.0) / 1000
                 self.run.gpu_type = gpu_type_of(known, pod) if self.gpus else None
                 self._is_measured = pod.status.phase != "Pending"
+
+    def _note_stop(self, run: RunRecord, at: float) -> None:
+        """Note that a rule of the queue ends the job. An array that is no gang goes on without the task."""
+        if run.task is None or self.job.min_member > 1:
+            progress = self.job.progress
+            progress.stop_reason, progress.stopped = self._stop_reason, max(at, progress.stopped)
 
     def _note_eviction(
         self, run: RunRecord, pod: DetailedPod, job_of: Callable[[str], str], now: float, was_stopped: bool

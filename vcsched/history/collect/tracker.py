@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import logging
-from collections.abc import Callable, Container, Sequence
+from collections.abc import Callable, Collection, Container, Iterator, Sequence
 from copy import copy
 from itertools import islice
 from typing import Any
@@ -59,6 +59,20 @@ class Tracker:
             if (owner := stored.jobs.get(run.job)) is not None:
                 key = _key(owner)
                 self._pods[uid] = self._members[key][uid] = TrackedPod(self._jobs[key], run.role, run)
+
+    @property
+    def known(self) -> Catalogue:
+        """The objects other than pods."""
+        return self._known
+
+    def jobs_and_pods(self) -> Iterator[tuple[JobRecord, Collection[TrackedPod]]]:
+        """Yield each job with its pods."""
+        return ((job, self._members[key].values()) for key, job in self._jobs.items())
+
+    def touch(self, job: JobRecord) -> None:
+        """Have the next `take` return a record that the caller has changed, unless the job is forgotten."""
+        if _key(job) in self._jobs:
+            self._changed.add(_key(job))
 
     def uids(self) -> set[str]:
         """Return the uids of the objects that records are kept for."""
@@ -165,6 +179,7 @@ class Tracker:
         if (tracked := self._pods.get(pod.metadata.uid)) is not None:
             before = copy(tracked.run)
             tracked.update(pod, self._known, self._name_of, now)
+            tracked.latest = pod if self._settings.prometheus_url and tracked.is_running else None
             self._changed.add(key := _key(tracked.job))
             if not tracked.is_leaving:
                 self._moves.note_pod(key, pod, self._members[key])

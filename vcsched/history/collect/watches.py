@@ -63,6 +63,8 @@ class Watches:
         for each in self._reflectors:
             each.known.decode = msgspec.json.Decoder(each.kind).decode
         self._reflectors += [Reflector(client, kind, self._put, vital=kind is objects.PodGroup) for kind in _PLAIN]
+        if settings.prometheus_url:  # their jobs have the idle times of the Queue above
+            self._reflectors.append(Reflector(client, objects.NamespaceQueue, self._put))
         runs = self._workloads.run(), *(each.run() for each in self._reflectors)
         self._tasks = [asyncio.create_task(self._follow(run)) for run in runs]
 

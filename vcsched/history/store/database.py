@@ -97,8 +97,12 @@ def _set_up_sqlite(connection: sqlite3.Connection, _: object) -> None:
     connection.execute("PRAGMA journal_mode=WAL")  # readers do not block the writer
 
 
-def migrate(engine: Engine) -> None:
-    """Create or upgrade the schema in one transaction. Raises `UnusableDatabaseError` for a newer one."""
+def migrate(engine: Engine, *, has_readings: bool = False) -> None:
+    """Create or upgrade the schema in one transaction. Raises `UnusableDatabaseError` for a newer one.
+
+    A database that gets no readings of GPUs is marked as format 1, so that a rollback keeps it. Releases that know
+    only that format ignore the table of readings.
+    """
     with engine.begin() as connection:
         context = MigrationContext.configure(connection)
         found = context.get_current_revision()
@@ -107,6 +111,8 @@ def migrate(engine: Engine) -> None:
         config = Config(attributes={"connection": connection})
         config.set_main_option("script_location", f"{__package__}:migrations")
         command.upgrade(config, str(HISTORY))
+        if not has_readings:
+            command.stamp(config, "1")
         for column in OPTIONAL:
             if all(each["name"] != column.name for each in inspect(connection).get_columns(column.table.name)):
                 Operations(context).add_column(column.table.name, Column(column.name, column.type))

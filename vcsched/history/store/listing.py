@@ -10,6 +10,7 @@ from sqlalchemy import case, func, select, tuple_
 
 from vcsched.history.answers import STATES, Export, ExportedJob, Job, JobPage
 from vcsched.history.records import OPEN, JobRecord
+from vcsched.history.store import readings
 from vcsched.history.store.arrays import blame_lowest_tasks
 from vcsched.history.store.query import Query, QueryError
 from vcsched.history.store.tables import jobs, objects, runs
@@ -47,10 +48,10 @@ def with_sums(query: Query, records: Sequence[JobRecord]) -> list[Job]:
     sums = func.sum(runs.c.gpus * hours), func.sum(runs.c.cpus * hours), func.count(runs.c.evicted.distinct())
     statement = select(runs.c.job, *sums).where(runs.c.job.in_([job.uid for job in records])).group_by(runs.c.job)
     by_job = {uid: rest for uid, *rest in query.db.execute(statement)}
-    found = []
+    loads, found = readings.of_jobs(query, list(by_job)), []
     for job in records:
         gpu_hours, cpu_hours, evictions = by_job.get(job.uid, (0.0, 0.0, 0))
-        fields = fields_for(Job, job)
+        fields = fields_for(Job, job) | loads.get(job.uid, {})
         fields["message"] = query.redacted(job.message)
         found.append(Job(**fields, gpu_hours=gpu_hours, cpu_hours=cpu_hours, evictions=evictions))
     return found

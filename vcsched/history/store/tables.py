@@ -36,6 +36,14 @@ runs = Table(
     Index("runs_by_end", "ended"),
     Index("runs_by_namespace", "namespace", "ended"),
 )
+readings = Table(
+    "readings",
+    SCHEMA,
+    Column("run", Text, primary_key=True),
+    Column("since", Double, primary_key=True),
+    *(Column(name, Double) for name in ("until", "busy_s", "idle_s", "idle_since", "warned", "notice_s", "stopped")),
+    Index("readings_by_end", "until"),
+)
 gaps = Table(
     "gaps",
     SCHEMA,

@@ -13,7 +13,8 @@ from vcsched.history.bill import Coverage, as_csv
 from vcsched.history.coverage import missing_parts
 from vcsched.history.store.peers import HARDWARE, PEERS_AFTER_S, PEERS_BEFORE_S
 from vcsched.history.store.query import Query, QueryError, label
-from vcsched.history.store.tables import jobs, objects, runs
+from vcsched.history.store.readings import load_fields, load_sums
+from vcsched.history.store.tables import jobs, objects, readings, runs
 from vcsched.kube.keys import GPU_PRODUCT
 from vcsched.kube.printable import printable
 from vcsched.model.amounts.gpu_types import UNKNOWN
@@ -69,6 +70,8 @@ def usage(query: Query) -> Usage:
         rows[name].hardware_lost_gpu_hours, rows[name].hardware_lost_cpu_hours = gpu_hours, cpu_hours
         rows[name].lost_gpu_hours += more_gpu_hours
         rows[name].lost_cpu_hours += more_cpu_hours
+    for name, *hours in query.db.execute(_loads(spans, since, until)) if since < until else ():
+        rows[name] = msgspec.structs.replace(rows[name], **load_fields(*hours))
     for name, evictions in query.db.execute(_evictions(spans, since, until)):
         rows[name].evictions = evictions
     for name, first, last, *parts in query.db.execute(_by_buckets(spans, step)) if count else ():
@@ -188,6 +191,12 @@ def _hardware(spans: Subquery, since: float) -> Executable:
     more = case((span.evicted.is_(None), hours), else_=0.0)
     sums = [func.sum(amount * time) for time in (hours, more) for amount in (span.gpus, span.cpus)]
     return select(span.key, *sums).join_from(found, spans, found.c.uid == span.uid).group_by(span.key)
+
+
+def _loads(spans: Subquery, since: float, until: float) -> Executable:
+    statement = select(spans.c.key, *load_sums(spans.c.gpus, since, until))
+    statement = statement.join_from(readings, spans, readings.c.run == spans.c.uid)
+    return statement.where(readings.c.until > since, readings.c.since < until).group_by(spans.c.key)
 
 
 def _evictions(spans: Subquery, since: float, until: float) -> Executable:

@@ -11,7 +11,7 @@ from sqlalchemy import Connection, Engine, Insert, Table, bindparam, exists, fun
 from sqlalchemy.dialects import postgresql, sqlite
 
 from vcsched.history.records import OPEN, Batch, JobRecord, RunRecord
-from vcsched.history.store.tables import coverage, gaps, jobs, namespaces, objects, runs
+from vcsched.history.store.tables import coverage, gaps, jobs, namespaces, objects, readings, runs
 
 EXPIRED_AT_ONCE = 2_000
 _UIDS_AT_ONCE = 500
@@ -22,6 +22,7 @@ def write(engine: Engine, batch: Batch) -> None:
     with engine.begin() as db:
         _put(db, jobs, batch.jobs)
         _put(db, runs, batch.runs)
+        _put(db, readings, batch.readings)
         _put(db, gaps, batch.gaps)
         _put(db, objects, {key: body and {"key": key, "body": body} for key, body in batch.objects.items()})
         _put(db, namespaces, {job.namespace: {"name": job.namespace} for job in batch.jobs.values() if job})
@@ -30,7 +31,7 @@ def write(engine: Engine, batch: Batch) -> None:
 
 
 def _put(db: Connection, table: Table, by_key: Mapping[Any, object]) -> None:
-    (key,) = table.primary_key
+    key, *_ = table.primary_key  # no batch deletes from a table with a longer one
     if gone := [{"gone": each} for each, row in by_key.items() if row is None]:
         db.execute(table.delete().where(key == bindparam("gone")), gone)
     if rows := [row for row in by_key.values() if row is not None]:
@@ -89,6 +90,7 @@ def expire(engine: Engine, before: float) -> bool:
         is_running = jobs.c.uid.in_(select(runs.c.job).where(runs.c.ended == OPEN))
         uids = db.scalars(select(jobs.c.uid).where(jobs.c.ended < before, ~is_running).limit(EXPIRED_AT_ONCE)).all()
         if uids:
+            db.execute(readings.delete().where(readings.c.run.in_(select(runs.c.uid).where(runs.c.job.in_(uids)))))
             db.execute(runs.delete().where(runs.c.job.in_(uids)))
             db.execute(jobs.delete().where(jobs.c.uid.in_(uids)))
             db.execute(namespaces.delete().where(~exists().where(jobs.c.namespace == namespaces.c.name)))

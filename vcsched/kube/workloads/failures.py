@@ -16,10 +16,16 @@ _NAMED_KINDS = 4
 _VERBS = {
     "OOMKilled": "ran out of memory",
     "DeadlineExceeded": "reached its time limit",
+    "Idle": "was ended for idle GPUs",
     "Error": "failed",
     "Evicted": "was evicted",
 }
-_PLURALS = {"reached its": "reached their", "was evicted": "were evicted", "its node": "their nodes"}
+_PLURALS = {
+    "reached its": "reached their",
+    "was evicted": "were evicted",
+    "was ended": "were ended",
+    "its node": "their nodes",
+}
 
 
 class Exit(NamedTuple):

@@ -2,7 +2,7 @@
 
 import { html, nothing } from "../lib/lit-html.js";
 import { get } from "./api.js";
-import { chips, gaps, moment, period, periods, storage } from "./past.js";
+import { chips, gaps, load, moment, period, periods, storage } from "./past.js";
 import { count, tail } from "./words.js";
 
 const STATES = { "": "All", Completed: "Completed", Failed: "Failed", Cancelled: "Cancelled" };
@@ -54,7 +54,7 @@ const line = (job, isChosen, query) => html`<a
 >
   <b>${job.name}</b> <span class="soft">${job.namespace} · ${job.queue}</span>
   <span class="number ${job.state === "Failed" ? "bad" : ""}">${job.state}</span>
-  <small>${[hours(job), job.evictions && count(job.evictions, "eviction"), job.message].filter(Boolean).join(" · ")}</small>
+  <small>${[hours(job), load(job), job.evictions && count(job.evictions, "eviction"), job.message].filter(Boolean).join(" · ")}</small>
   <small class="number">${moment(job.ended ?? job.submitted)}</small>
 </a>`;
 
@@ -64,7 +64,7 @@ function timeline(answer) {
   const { job, entries } = answer;
   return html`
     <h2>${job.namespace}/${job.name}</h2>
-    <p class="note soft">${job.kind} · priority ${job.priority} · ${count(answer.runCount, "pod")} started · ${hours(job)}</p>
+    <p class="note soft">${job.kind} · priority ${job.priority} · ${count(answer.runCount, "pod")} started · ${[hours(job), load(job)].filter(Boolean).join(" · ")}</p>
     ${gaps(answer)}
     <ul class="timeline" aria-label="Timeline">
       ${entries.map(({ at, what, message }) => html`<li><small>${moment(at, "medium")}</small><b>${what}</b> ${message}</li>`)}

@@ -3,6 +3,7 @@
 import { html, nothing } from "../lib/lit-html.js";
 import { repeat } from "../lib/directives/repeat.js";
 import { get } from "./api.js";
+import { load } from "./past.js";
 import { age, amount, count, number, stage, tail } from "./words.js";
 
 const RUNNING = 20; // so many running jobs are listed below the waiting ones
@@ -13,6 +14,19 @@ const STATES = {
 };
 const stories = new Map(); // what was asked about a job: its reason, what would help, when it starts
 
+const LOADS_MS = 30_000; // the history has a new reading each minute
+let loads = { asked: -Infinity, byName: new Map() };
+
+// Asks the history for the load of running jobs. The view neither waits for it nor needs it.
+async function refreshLoads(again) {
+  if (performance.now() - loads.asked < LOADS_MS) return;
+  loads.asked = performance.now();
+  const { jobs } = await get("history/gpus").catch(() => ({ jobs: [] }));
+  const hadAny = loads.byName.size;
+  loads.byName = new Map(jobs.map((job) => [`${job.kind}/${job.namespace}/${job.name}`, job]));
+  if (hadAny || jobs.length) again();
+}
+
 export async function jobs({ path, query, again }) {
   const key = path.length === 2 ? path.join("/") : "";
   const state = Object.hasOwn(STATES, query.state) ? query.state : "";
@@ -21,6 +35,7 @@ export async function jobs({ path, query, again }) {
     state || query.why ? null : get("jobs", { ...query, state: "runs", after: "" }),
     key ? story(key) : null,
   ]);
+  if (state === "runs" || running?.count) refreshLoads(again);
   const link = (change) => `#/jobs${tail({ ...query, ...change })}`;
   const total = list.count + list.others;
   const tools = told ? "tools of-list" : "tools";
@@ -31,7 +46,7 @@ export async function jobs({ path, query, again }) {
       (job) => html`<a class="job" aria-current=${job.key === key ? "true" : nothing} href="#/jobs/${job.key}${tail(query)}">
         <b>${job.name}</b> <span class="soft">${job.key.split("/")[0]} · ${job.queue}</span>
         <span class="number">${asks(job, list.resource)}</span>
-        <small>${job.says}</small><small class="number">${age(job.age)}${start(job)}</small>
+        <small>${says(job)}</small><small class="number">${age(job.age)}${start(job)}</small>
       </a>`,
     );
   return html`
@@ -87,6 +102,11 @@ export async function jobs({ path, query, again }) {
   `;
 }
 
+function says(job) {
+  const measured = job.placed ? loads.byName.get(`${job.kind}/${job.key.split("/")[0]}/${job.name}`) : undefined;
+  return [job.says, load(measured), measured?.idleWarning].filter(Boolean).join(" · ");
+}
+
 function asks(job, resource) {
   const pods = job.stage || !job.placed ? job.needs : job.placed;
   return job.each ? `${pods} × ${amount(job.each, resource)}` : count(pods, "pod");
@@ -127,6 +147,7 @@ function tell(told, again) {
       await note(await get(what, { key: answer.podGroup, trial }).catch((error) => error.message));
   };
   const { gang, why, nodes, trouble } = answer;
+  const measured = gang.placed ? loads.byName.get(`${answer.kind}/${answer.name}`) : undefined;
   const succeeded = gang.statuses.succeeded ?? 0;
   return html`
     <h2>${answer.name}</h2>
@@ -141,6 +162,7 @@ function tell(told, again) {
     ${answer.devices.length
       ? html`<p>It holds ${answer.devices.map(([driver, held]) => `${count(held, "device")} of ${driver}`).join(", ")}.</p>`
       : ""}
+    ${measured ? html`<p>${load(measured)}</p>` : ""} ${measured?.idleWarning ? html`<p class="over">${measured.idleWarning}</p>` : ""}
     ${answer.ahead ? ahead(answer.ahead) : ""} ${answer.warnings.map((text) => html`<p class="over">${text}</p>`)}
     ${why && (!trouble || gang.statuses.pending)
       ? html`

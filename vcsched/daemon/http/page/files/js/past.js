@@ -24,6 +24,10 @@ export const moment = (at, timeStyle = "short") => new Date(at * 1000).toLocaleS
 
 const during = ({ since, until }) => (until ? `for ${age(Math.ceil(until - since))} from ${moment(since)}` : `since ${moment(since)}`);
 
+// The load of a job's GPUs, or "" without readings.
+export const load = (job) =>
+  job?.gpuUtilization === undefined ? "" : `${Math.round(job.gpuUtilization)}% GPU utilisation · ${count(job.idleGpuHours, "GPU-hour")} idle`;
+
 export const storage = (answer) =>
   answer.temporaryStorage
     ? html`<p class="note">

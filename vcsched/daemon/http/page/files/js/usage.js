@@ -9,6 +9,7 @@ const GROUPS = { queue: "Queue", namespace: "Namespace", user: "User" };
 const TYPES = { "": "All GPU types", split: "By GPU type" };
 const UNITS = { gpuHours: "GPU-hours", cpuHours: "CPU-hours" };
 const LOST = { gpuHours: "lostGpuHours", cpuHours: "lostCpuHours" };
+const LOAD = ["GPU utilisation", "Idle GPU-hours"];
 const BAR_HOURS = { 1: 1, 7: 6, 30: 24, 365: 120 }; // by the days of the period
 const CHARTS = 10;
 
@@ -99,16 +100,20 @@ function charts(rows, unit, { since, until }, barHours) {
   </section>`;
 }
 
+const hasLoad = (rows) => rows.some((row) => "gpuUtilization" in row);
+const loadCells = (row) => (hasLoad([row]) ? [`${Math.round(row.gpuUtilization)}%`, number(row.idleGpuHours)] : ["–", "–"]);
+
 const sums = (rows, unit, grouping) => html`<section class="sheet sums" aria-label="Sums" tabindex="0">
   <table>
     <tr>
-      ${[grouping, "Jobs", UNITS[unit], "Lost", "Evictions", "Mean wait", "Longest wait"].map((title) => html`<th>${title}</th>`)}
+      ${[grouping, "Jobs", UNITS[unit], "Lost", "Evictions", "Mean wait", "Longest wait", ...(hasLoad(rows) ? LOAD : [])].map((title) => html`<th>${title}</th>`)}
     </tr>
     ${rows.map(
       (row) => html`<tr>
         <td>${row.key}</td>
         ${[row.jobs, row[unit], row[LOST[unit]], row.evictions].map((value) => html`<td>${number(value)}</td>`)}
         ${[row.meanWaitSeconds, row.maxWaitSeconds].map((seconds) => html`<td>${row.started ? age(Math.round(seconds)) : "–"}</td>`)}
+        ${hasLoad(rows) ? loadCells(row).map((text) => html`<td>${text}</td>`) : ""}
       </tr>`,
     )}
   </table>

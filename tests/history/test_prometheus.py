@@ -1,0 +1,167 @@
+"""A real Prometheus scrapes played readings with the names and labels of NVIDIA's DCGM exporter."""
+
+import asyncio
+import json
+import subprocess
+import time
+from collections import Counter
+from contextlib import closing
+from urllib.parse import urlsplit
+
+import pytest
+from click.testing import CliRunner
+
+from tests.controlplane.launch import ports_of, reserve_ports
+from tests.e2e.controllers.process import wait
+from tests.history.conftest import SQLITE_ONLY, ask
+from tests.history.gpus import GPU, with_gpus
+from tests.programs import program
+from tests.stub_server import serving
+from tests.workloads.operators import pod
+from vcsched.cli.history import history
+from vcsched.history.idle import meter, monitor
+from vcsched.history.idle.dcgm import read_loads
+from vcsched.history.recording import Recording
+from vcsched.history.settings import Settings
+from vcsched.kube import keys
+from vcsched.kube.http.client import Client
+from vcsched.kube.http.login import Login
+from vcsched.kube.http.plain import AnswerError, TransportError
+from vcsched.simulator.cluster import ApiServer
+from vcsched.simulator.world import World
+
+pytestmark = pytest.mark.slow
+
+UTIL, ENGINE = "DCGM_FI_DEV_GPU_UTIL", "DCGM_FI_PROF_GR_ENGINE_ACTIVE"
+TARGETS = {"plain": {}, "default": {"namespace": "gpu-operator", "pod": "dcgm-exporter-x", "container": "exporter"}}
+"""By the namespace of its pods, the labels that Prometheus gives an exporter: none, or those of a ServiceMonitor."""
+
+
+def line(metric, card, name, value, *, is_old=False, **more):
+    uuid, namespace, own = ("uuid", "pod_namespace", "pod_name") if is_old else ("UUID", "namespace", "pod")
+    labels = {
+        "gpu": card,
+        uuid: f"GPU-SPACE-{card}",
+        "device": f"nvidia{card}",
+        "modelName": "NVIDIA H100",
+        "Hostname": "n",
+    }
+    labels |= ({namespace: "SPACE", own: name} if name else {}) | more
+    return f"{metric}{{{','.join(f'{key}={json.dumps(str(text))}' for key, text in labels.items())}}} {value}\n"
+
+
+def played(scrape):
+    return [
+        *(line(UTIL, 0, "idle", 0), line(ENGINE, 0, "idle", 0.0002)),
+        *(line(UTIL, 1, "half", 100), line(ENGINE, 1, "half", 0.9), line(UTIL, 2, "half", 0)),
+        line(UTIL, 3, "bursts", scrape % 2),
+        line(ENGINE, 4, "mig-busy", 0.25, GPU_I_PROFILE="3g.40gb", GPU_I_ID=1),
+        line(ENGINE, 4, "mig-idle", 0, GPU_I_PROFILE="3g.40gb", GPU_I_ID=2),
+        *(line(UTIL, 5, "", 60), line(UTIL, 5, "sliced", 0, vgpu=0, pod_uid="u")),  # the card works
+        *(line(UTIL, 6, name, 0, vgpu=number) for number, name in enumerate(("sharer-0", "sharer-1"))),
+        line(UTIL, 7, "old", 0, is_old=True),
+        *(line(UTIL, 8, "blank", 2147483632), line(ENGINE, 8, "blank", "NaN")),
+        *([line(UTIL, 9, "stale", 0)] if scrape < 2 else []),
+    ]
+
+
+@pytest.fixture(scope="module")
+def prometheus(tmp_path_factory):
+    """The address of a Prometheus that has scraped both exporters for two seconds."""
+    folder, scrapes, reserved = tmp_path_factory.mktemp("prometheus"), Counter(), reserve_ports(1)
+    address = f"127.0.0.1:{ports_of(reserved)[0]}"
+
+    def exporter(path, *_):
+        scrapes[namespace := path[1:]] += 1
+        return "".join(played(scrapes[namespace])).replace("SPACE", namespace).encode()
+
+    with serving(exporter, content_type="text/plain; version=0.0.4") as url, closing(reserved[0]):
+        targets = [
+            {"targets": [urlsplit(url).netloc], "labels": labels | {"__metrics_path__": f"/{namespace}"}}
+            for namespace, labels in TARGETS.items()
+        ]
+        job = {"job_name": "dcgm", "scrape_interval": "200ms", "static_configs": targets}
+        (folder / "prometheus.yml").write_text(json.dumps({"scrape_configs": [job]}))
+        flags = ["--config.file=prometheus.yml", "--storage.tsdb.path=data", f"--web.listen-address={address}"]
+        with subprocess.Popen([program("prometheus"), *flags], cwd=folder) as server:
+            try:
+                wait(lambda: server.poll() is not None or min(scrapes[each] for each in TARGETS) > 10)
+                assert server.poll() is None
+                yield f"http://{address}"
+            finally:
+                server.kill()
+
+
+@pytest.mark.parametrize("namespace", TARGETS)
+def test_whole_mig_and_shared_gpus_are_read_and_blank_or_stale_ones_are_not(prometheus, namespace):
+    now = time.time()
+
+    loads = {name: load for (own, name), load in read_loads(prometheus, now - 1.5, now).items() if own == namespace}
+
+    assert loads == {
+        **dict.fromkeys(("idle", "mig-idle", "sharer-0", "sharer-1", "old"), (1, 0, True)),
+        "half": (2, 0.5, False),
+        "bursts": (1, pytest.approx(0.005, abs=0.004), False),
+        "mig-busy": (1, 0.25, False),
+        "sliced": (1, 0, False),
+    }
+
+
+@SQLITE_ONLY
+def test_the_history_warns_and_marks_only_the_idle_pod(prometheus, engine, tmp_path, monkeypatch):
+    monkeypatch.setattr(monitor, "STEP_S", 1.0)
+    monkeypatch.setattr(meter, "START_S", 0.0)
+    world = World()
+    queue = world.queue("team", annotations={keys.IDLE_WARN_AFTER: "1s", keys.IDLE_END_AFTER: "1s"})
+    with ApiServer([world.node("n", cpu=8, resources={GPU: 8}), queue]) as server:
+        for name in ("idle", "mig-busy", "stale"):
+            server.create(pod(name, with_gpus() | {"spec": with_gpus()["spec"] | {"nodeName": "n"}}))
+        login = Login.load(str(server.write_kubeconfig(tmp_path / "kubeconfig")), "")
+
+        def told():
+            return sorted((each["involvedObject"]["name"], each["reason"]) for each in server.objects("Event"))
+
+        async def record():
+            await (client := Client(login, qps=50, burst=100)).open()
+            running = asyncio.create_task(Recording(engine, client, Settings(prometheus_url=prometheus)).run())
+            try:
+                await asyncio.to_thread(wait, told, [("idle", keys.REASON_IDLE), ("idle", keys.REASON_IDLE_GPUS)])
+            finally:
+                running.cancel()
+                await asyncio.gather(running, return_exceptions=True)
+                await client.close()
+
+        asyncio.run(record())
+
+        assert [each["metadata"]["name"] for each in server.objects("Pod") if keys.STOPPED in str(each)] == ["idle"]
+    found = ask(engine, "gpus", now=time.time()).jobs
+    assert {job.name: job.gpu_utilization for job in found} == {"idle": 0, "mig-busy": pytest.approx(25)}
+
+
+@pytest.mark.parametrize(
+    "answer",
+    [b"<html>", (503, b""), {"data": {"result": [{"metric": {}}]}}, {"data": {"result": []}, "warnings": ["partial"]}],
+)
+def test_a_bad_or_partial_answer_is_no_reading(answer):
+    with serving(lambda *_: answer) as url, pytest.raises((AnswerError, TransportError)):
+        read_loads(url, 0, 60)
+
+
+def test_the_login_in_the_address_is_sent():
+    logins = []
+
+    def answer(path, body, headers):
+        logins.append((path, headers["Authorization"]))
+        return {"data": {"result": []}}
+
+    with serving(answer) as url:
+        read_loads(url.replace("//", "//u:p%40@") + "/prefix/", 0, 60)
+
+    assert logins == [("/prefix/api/v1/query", "Basic dTpwQA==")]
+
+
+@pytest.mark.parametrize("address", ["u:secret@prometheus:9090", "ftp://u:secret@p", "http://u:secret@p/?query=up"])
+def test_a_wrong_address_is_refused_without_its_password(address):
+    done = CliRunner().invoke(history, ["--database=x", f"--prometheus-url={address}"])
+
+    assert (done.exit_code, "--prometheus-url" in done.output, "secret" in done.output) == (2, True, False)

@@ -1,0 +1,121 @@
+"""The readings of GPUs in the database: their sums, their rows, and the migration that adds them."""
+
+import csv
+import shutil
+from pathlib import Path
+
+import pytest
+from sqlalchemy import MetaData, func, select
+
+from tests.history.conftest import NOW, SQLITE_ONLY, ask
+from tests.history.gpus import BUSY, IDLE, GpuWorld
+from tests.history.served import HOUR, add_readings, sample
+from vcsched.history.records import Batch, Reading
+from vcsched.history.store import database, tables
+from vcsched.history.store.database import UnusableDatabaseError, engine_of, migrate
+from vcsched.history.store.writes import expire, write
+
+RELEASED = Path(__file__).parents[1] / "released" / "462dec10" / "history.db"
+
+
+def loads(engine, **given):
+    rows = ask(engine, "usage", **given).rows
+    return {row.key: (row.measured_gpu_hours, row.gpu_utilization, row.idle_gpu_hours) for row in rows}
+
+
+def rows_of(engine):
+    with engine.connect() as db:
+        return db.scalar(select(func.count()).select_from(tables.readings))
+
+
+def test_readings_are_weighted_by_gpus_clipped_to_the_period_and_count_once(engine):
+    for _ in range(2):
+        write(engine, add_readings(sample(NOW), NOW))
+
+    assert loads(engine) == {"vision": (16, 75, 4), "speech": (1, 0, 1)}
+    assert loads(engine, since=NOW - 6.5 * HOUR, until=NOW - 6 * HOUR, step=HOUR) == {"vision": (4, 75, 1)}
+    assert {job.name: job.idle_gpu_hours for job in ask(engine, "jobs").jobs if job.idle_gpu_hours} == {
+        "serve": 1,
+        "train": 4,
+    }
+    assert [(job.name, bool(job.idle_warning)) for job in ask(engine, "gpus").jobs] == [("serve", True)]
+    assert ask(engine, "gpus", ["vision"]).jobs == ask(engine, "gpus", name="' OR 1").jobs == []
+
+
+@SQLITE_ONLY
+def test_the_bill_gets_its_further_columns_at_the_end_and_only_with_readings(engine):
+    write(engine, sample(NOW))
+    before = list(csv.reader(ask(engine, "usage", by="user", csv="true").csv.splitlines()))
+    write(engine, add_readings(sample(NOW), NOW))
+
+    after = list(csv.reader(ask(engine, "usage", by="user", csv="true").csv.splitlines()))
+
+    assert [row[:-3] for row in after] == before
+    assert [row[-3:] for row in after[:3]] == [
+        ["measuredGpuHours", "gpuUtilization", "idleGpuHours"],
+        ["16.0", "75.0", "4.0"],
+        ["", "", ""],
+    ]
+
+
+def test_readings_expire_with_their_job(engine):
+    write(engine, add_readings(sample(NOW), NOW))
+
+    expire(engine, NOW - HOUR)
+
+    assert rows_of(engine) == 1
+
+
+@SQLITE_ONLY
+@pytest.mark.slow
+def test_a_steady_job_needs_few_rows_and_its_idle_hours_stay_in_their_period(engine, monkeypatch):
+    world = GpuWorld(engine, monkeypatch)
+    world.start()
+    for world.usual in (BUSY, IDLE):
+        world.minutes(150)
+
+    assert rows_of(engine) == 2
+    assert world.ask("usage", since=world.now - 3 * HOUR).rows[0].idle_gpu_hours == pytest.approx(2.5)
+
+
+@pytest.fixture
+def released(url, tmp_path, monkeypatch):
+    """The database of a release. On PostgreSQL, it has the schema of format 1 and the same rows."""
+    sqlite = engine_of(f"sqlite:///{shutil.copyfile(RELEASED, tmp_path / 'history.db')}")
+    engine = engine_of(url)
+    if engine.name == "postgresql":
+        start_as_released(engine, monkeypatch)
+        (old := MetaData()).reflect(sqlite)
+        with sqlite.connect() as source, engine.begin() as target:
+            for table in old.tables.values():
+                target.execute(table.delete())
+                for row in source.execute(select(table)).mappings():
+                    target.execute(table.insert(), dict(row))
+    sqlite.dispose()
+    yield engine
+    engine.dispose()
+
+
+def start_as_released(engine, monkeypatch):
+    with monkeypatch.context() as patched:
+        patched.setattr(database, "HISTORY", 1)
+        migrate(engine)
+
+
+@pytest.mark.slow
+def test_a_released_database_takes_readings_and_can_be_rolled_back_without_them(released, monkeypatch):
+    with released.connect() as db:
+        jobs = db.scalar(select(func.count()).select_from(tables.jobs))
+        run = db.execute(select(tables.runs).where(tables.runs.c.gpus > 0, tables.runs.c.ended < NOW)).first()
+    reading = Reading(run=run.uid, since=run.started, until=run.started + 1, busy_s=0.5)
+
+    migrate(released, has_readings=True)
+    write(released, Batch(readings={(run.uid, run.started): reading}))
+    with pytest.raises(UnusableDatabaseError, match="format 2"):
+        start_as_released(released, monkeypatch)
+    migrate(released)
+    start_as_released(released, monkeypatch)
+    migrate(released, has_readings=True)
+
+    found = ask(released, "jobs").jobs
+    assert (len(found), [job.gpu_utilization for job in found if job.measured_gpu_hours]) == (jobs, [50])

@@ -1,0 +1,44 @@
+"""The load of GPUs in the output of commands. Only the history has it, and only if it reads a Prometheus."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from typing import Any
+
+import click
+
+from vcsched.cli.client.asking import ask
+
+_FIELDS = ("measuredGpuHours", "gpuUtilization", "idleGpuHours", "idleWarning")
+
+
+def running_loads(daemon: str, token: str, **query: str) -> dict[tuple[str, str, str], dict[str, Any]]:
+    """Return the load of the unfinished jobs that have one, by namespace, kind and name. Errors are ignored."""
+    with suppress(click.ClickException, KeyError):  # the scheduler may be of another version
+        found = ask(daemon, token, "/history/gpus", query)["jobs"]
+        return {(job["namespace"], job["kind"], job["name"]): {name: job[name] for name in _FIELDS} for job in found}
+    return {}
+
+
+def load_titles(rows: list[dict[str, Any]]) -> tuple[str, str]:
+    """Return the titles of `load_cells`. They are empty, which hides the columns, unless a row has readings."""
+    return ("GPU-UTIL", "IDLE-GPU-H") if any("gpuUtilization" in row for row in rows) else ("", "")
+
+
+def load_cells(row: dict[str, Any]) -> tuple[str, str]:
+    """Return the utilisation and the idle GPU-hours of a job or a group."""
+    return (f"{row['gpuUtilization']:.0f}%", f"{row['idleGpuHours']:,.2f}") if "gpuUtilization" in row else ("-", "-")
+
+
+def load_text(job: dict[str, Any]) -> str:
+    """Return the same as a clause, or "" without readings."""
+    return "{} GPU utilisation, {} GPU-hours idle".format(*load_cells(job)) if "gpuUtilization" in job else ""
+
+
+def total_load(rows: list[dict[str, Any]]) -> dict[str, float]:
+    """Return the load of several groups together."""
+    measured = [row for row in rows if "gpuUtilization" in row]
+    if not (hours := sum(row["measuredGpuHours"] for row in measured)):
+        return {}
+    mean = sum(row["gpuUtilization"] * row["measuredGpuHours"] for row in measured) / hours
+    return {"gpuUtilization": mean, "idleGpuHours": sum(row["idleGpuHours"] for row in measured)}

@@ -1,0 +1,89 @@
+"""Adds the loads of a period to the readings of the running pods, and follows how long each has been idle. No I/O.
+
+A pod's readings never overlap: each begins where the last one ends, or later. So a period that is read again after a
+restart does not count twice.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from math import inf, isclose
+
+from msgspec.structs import replace
+
+from vcsched.history.collect.objects import DetailedPod, seconds
+from vcsched.history.idle.dcgm import Load, Loads
+from vcsched.history.idle.units import Unit
+from vcsched.history.records import Batch, Reading, RunRecord
+
+START_S = 600.0
+"""A job is not idle for so long after the containers of its last pod have started."""
+_MIXED_ROW_S, _LONGEST_ROW_S = 3600.0, 86400.0  # a sum over a period takes its share of a row
+
+
+class Meter:
+    """Goes on from the last reading of each pod, as `store.readings.latest` returns them."""
+
+    def __init__(self, stored: Iterable[Reading]) -> None:
+        self._last = {each.run: each for each in stored}
+        self._batch = Batch()
+        self.until = max((each.until for each in self._last.values()), default=0.0)
+
+    def take(self, units: Iterable[Unit], loads: Loads, since: float, until: float) -> None:
+        """Take in a period that begins at `self.until` or later."""
+        earlier, self._last, self.until = self._last, {}, until
+        for unit in units:
+            measured = [(run, load) for run in unit.gpu_runs if (load := _load_of(run, loads, since)) is not None]
+            is_idle = len(measured) == len(unit.gpu_runs) and all(load.is_idle for _, load in measured)
+            is_idle = is_idle and max(map(_started, unit.pods)) + START_S <= since
+            for run, load in measured:
+                step = Reading(run=run.uid, since=since, until=until, busy_s=load.utilization * (until - since))
+                if is_idle:
+                    step.idle_s, step.idle_since = until - since, since
+                self.put(_continued(earlier.get(run.uid), step))
+
+    def idle_readings(self, unit: Unit) -> list[Reading]:
+        """Return the last reading of each pod with GPUs if the unit was idle in the last period, and otherwise none."""
+        found = [self._last.get(run.uid) for run in unit.gpu_runs]
+        idle = [each for each in found if each is not None and each.idle_since is not None]
+        return idle if len(idle) == len(found) else []
+
+    def measured_pods(self) -> int:
+        """Return how many pods have a reading of the last period."""
+        return len(self._last)
+
+    def put(self, reading: Reading) -> None:
+        """Make a reading the last one of its pod."""
+        self._last[reading.run] = self._batch.readings[reading.run, reading.since] = reading
+
+    def changes(self) -> Batch:
+        """Return the readings that have changed since the last call."""
+        batch, self._batch = self._batch, Batch()
+        return batch
+
+
+def _load_of(run: RunRecord, loads: Loads, since: float) -> Load | None:
+    """Return a pod's load if it covers all its GPUs, and cannot be that of an earlier pod of the same name."""
+    load = loads.get((run.namespace, run.pod))
+    return load if load is not None and load.gpus >= int(run.gpus) and run.started <= since else None
+
+
+def _started(pod: DetailedPod) -> float:
+    """Return since when a pod has had a running container, after its image pulls and init containers."""
+    running = (each.state.running for each in pod.status.container_statuses if each.state.running is not None)
+    began = min((seconds(each.started_at, inf) for each in running), default=seconds(pod.status.start_time, inf))
+    return began if pod.status.phase == "Running" else inf
+
+
+def _continued(last: Reading | None, step: Reading) -> Reading:
+    """Return the last reading with a step added, or the step as a new row. Idleness goes on only without a hole."""
+    if last is None or last.until != step.since:
+        return step
+    step.stopped = last.stopped
+    if step.idle_since is not None and last.idle_since is not None:
+        step.idle_since, step.warned, step.notice_s = last.idle_since, last.warned, last.notice_s
+    length_s, idle_s = step.until - last.since, last.idle_s + step.idle_s
+    is_uniform = not idle_s or isclose(idle_s, length_s)
+    if length_s > (_LONGEST_ROW_S if is_uniform else _MIXED_ROW_S):
+        return step
+    return replace(step, since=last.since, busy_s=last.busy_s + step.busy_s, idle_s=idle_s)

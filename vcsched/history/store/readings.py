@@ -1,0 +1,64 @@
+"""Sums of the readings of GPUs, and what the monitor needs of them after a restart."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import msgspec
+from sqlalchemy import ColumnElement, Engine, case, func, select
+
+from vcsched.history.answers import GpuLoad, GpuLoads
+from vcsched.history.records import OPEN, Reading
+from vcsched.history.store.query import Query
+from vcsched.history.store.tables import jobs, readings, runs
+
+_WARNING_S = 600.0  # the warning of a job without a reading for so long is not shown
+
+
+def latest(engine: Engine, since: float) -> tuple[list[Reading], list[float]]:
+    """Return the readings that end after a time, oldest first, and the times at which their units were ended."""
+    statement = select(readings, runs.c.job, runs.c.task).join_from(readings, runs, readings.c.run == runs.c.uid)
+    with engine.connect() as db:
+        rows = db.execute(statement.where(readings.c.until > since).order_by(readings.c.until)).all()
+    ends = {(row.job, row.task, row.stopped) for row in rows if row.stopped is not None}
+    return msgspec.convert(rows, list[Reading], from_attributes=True), [at for _, _, at in ends]
+
+
+def load_sums(gpus: ColumnElement[float], since: float = 0.0, until: float = OPEN) -> list[ColumnElement[Any]]:
+    """Return the measured, busy and idle GPU-hours of readings that overlap a period, each with its share in it."""
+    row = readings.c
+    seconds = case((row.until > until, until), else_=row.until) - case((row.since < since, since), else_=row.since)
+    share = seconds / (row.until - row.since)
+    return [func.sum(gpus * each) / 3600 for each in (seconds, share * row.busy_s, share * row.idle_s)]
+
+
+def load_fields(measured: float, busy: float, idle: float) -> dict[str, Any]:
+    """Return `load_sums` as the fields of `Measured`."""
+    return {"measured_gpu_hours": measured, "gpu_utilization": 100 * busy / measured, "idle_gpu_hours": idle}
+
+
+def of_jobs(query: Query, uids: list[str]) -> dict[str, dict[str, Any]]:
+    """Return the `load_fields` of those jobs that have readings."""
+    statement = select(runs.c.job, *load_sums(runs.c.gpus)).join_from(runs, readings, readings.c.run == runs.c.uid)
+    found = query.db.execute(statement.where(runs.c.job.in_(uids)).group_by(runs.c.job))
+    return {uid: load_fields(*hours) for uid, *hours in found}
+
+
+def gpu_loads(query: Query) -> GpuLoads:
+    """Answer `/history/gpus`."""
+    named = [jobs.c.name == name] if (name := query.text("name")) else []
+    warning = jobs.c.progress["idle_warning"].as_string()
+    job = jobs.c.namespace, jobs.c.kind, jobs.c.name
+    statement = (
+        select(*job, func.max(warning), func.max(readings.c.until), *load_sums(runs.c.gpus))
+        .join_from(jobs, runs, runs.c.job == jobs.c.uid)
+        .join(readings, readings.c.run == runs.c.uid)
+        .where(jobs.c.ended == OPEN, *named, *query.filters())
+        .group_by(jobs.c.uid)
+    )
+    found = []
+    for namespace, kind, name, said, until, *hours in query.db.execute(statement):
+        load = GpuLoad(namespace=namespace, kind=kind, name=name, **load_fields(*hours))
+        load.idle_warning = said if said and query.now - until < _WARNING_S else ""
+        found.append(load)
+    return GpuLoads(jobs=found, **query.coverage(query.now, query.now))

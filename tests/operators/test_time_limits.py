@@ -19,6 +19,8 @@ def limited_queue(user):
 
 
 def state_of(user, workload):
+    if workload["kind"] == "RayJob":  # its cluster is deleted when it ends, and then only the history knows it
+        return user.request("GET", workload)["status"]["jobDeploymentStatus"]
     done = user.vcsched("explain", f"{workload['kind'].lower()}/a", "-o", "json")
     return done.stdout and json.loads(done.stdout)["state"]
 

@@ -242,6 +242,7 @@ class ExportedJob(Part, kw_only=True):
     run_seconds: float | None
     limit_seconds: float | None
     user: str = ""
+    kind: str = ""
 
 
 class Export(Answer, kw_only=True):

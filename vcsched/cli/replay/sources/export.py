@@ -30,6 +30,7 @@ from vcsched.kube.objects.scheduling import PodGroupSpec, QueueStatus
 from vcsched.model.queue import OPEN
 
 NAME = "job history"
+_SERVICES = ("Deployment", "ReplicaSet", "StatefulSet", "DaemonSet", "LeaderWorkerSet", "RayService", "Revision")
 
 
 def read(daemon: str, token: str, since: str, until: str) -> Workload:
@@ -68,7 +69,8 @@ def read(daemon: str, token: str, since: str, until: str) -> Workload:
 def _arrival(job: ExportedJob, name: str, start: float) -> Arrival:
     made = datetime.fromtimestamp(int(job.submitted), UTC)
     meta = ObjectMeta(name=name, namespace=job.namespace, uid=name, creation_timestamp=made)
-    owner = OwnerReference(api_version=SCHEDULING_API, kind="PodGroup", name=name, uid=name, controller=True)
+    kind = "Server" if job.kind in _SERVICES else "PodGroup"  # no time limit ends the pods of an unknown controller
+    owner = OwnerReference(api_version=SCHEDULING_API, kind=kind, name=name, uid=name, controller=True)
     member, pending = (
         replace(meta, annotations=marks_of(name, job.user), owner_references=(owner,)),
         PodStatus(phase="Pending"),

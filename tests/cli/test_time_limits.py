@@ -1,0 +1,62 @@
+"""What a user sees of a queue's time limit, against the embedded API server with the chart's processes."""
+
+# ruff: noqa: F811
+
+import json
+
+import pytest
+
+from tests.cli.test_kubectl import _nothing_else, stage  # noqa: F401
+from tests.e2e.controllers.process import wait
+from tests.workloads.operators import QUEUE, made, pod, template
+from vcsched.kube import keys
+
+pytestmark = pytest.mark.slow
+
+
+@pytest.fixture(scope="module")
+def has_controllers():
+    return True
+
+
+def test_submit_and_update_refuse_more_than_the_maximum_and_the_default_is_shown(stage):
+    stage.run("queue create limited --default-time-limit 2h --max-time-limit 1d")
+    stage.until("submit --image a -q limited --dry-run", "lets it run for 2h")
+
+    for line in "submit --image a -q limited --time 25h", "submit --image a -q limited --time 25h --dry-run":
+        done = stage.run(line)
+        assert (done.exit_code, "at most 1d" in done.stderr) == (1, True), done.output
+    assert stage.names("Job", "batch/v1") == []
+
+    assert "for 2h" in stage.run("submit --image a -q limited --name full --pods 3 --gpus 4").stderr
+    stage.until("explain job/full", "it has run for")
+    assert "time limit" not in stage.run("submit --image a -q limited --name next --gpus 4 --time 1d").stderr
+    stage.until("jobs", "job/next limited Pending")
+    left = {row["name"]: row["secondsLeft"] for row in json.loads(stage.run("jobs -o json").stdout)["jobs"]}
+    assert left == {"full": pytest.approx(7200, abs=120), "next": 86400}
+    done = stage.run("update job/next --time +1h")
+    assert (done.exit_code, "at most 1d" in done.stderr) == (1, True), done.output
+    stage.run("cancel full next")
+    stage.until("jobs", "No jobs")
+
+
+def test_a_notebook_and_a_workspace_are_stopped_and_their_pods_fail(stage):
+    def found(kind, api_version="v1"):
+        return [each for each in stage.server.objects(kind, api_version) if each["metadata"]["name"] in names]
+
+    stage.run("queue create brief --max-time-limit 2s")
+    stage.until("queues", "brief")
+    names = {"book": keys.NOTEBOOK_NAME, "space": keys.DEV_WORKSPACE_NAME}
+    workspaces = "workspace.devfile.io/v1alpha2"
+    stage.add(
+        made("kubeflow.org/v1", "Notebook", "book", {}), made(workspaces, "DevWorkspace", "space", {"started": True})
+    )
+
+    for name, label in names.items():
+        given = pod(name, template(1), labels={label: name})
+        given["metadata"].setdefault("annotations", {})[QUEUE] = "brief"
+        stage.server.load([given])
+
+    wait(lambda: [each["status"].get("reason") for each in found("Pod")], ["DeadlineExceeded"] * 2)
+    wait(lambda: found("DevWorkspace", workspaces)[0]["spec"], {"started": False})
+    wait(lambda: keys.NOTEBOOK_STOPPED in found("Notebook", "kubeflow.org/v1")[0]["metadata"].get("annotations", {}))

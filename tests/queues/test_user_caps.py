@@ -131,6 +131,20 @@ def test_a_cap_on_the_only_type_of_a_cluster_holds():
     assert world.pods_by_type("a-ann") == {"h100": 1}
 
 
+def test_gpus_that_are_claimed_through_dra_count():
+    world = Lab().teams("a", annotations={GPUS: "2"})
+    world.node("dra-0", cpu=8)
+    world.device_class(extended_resource=GPU)
+    world.devices("dra-0", 8)
+    world.claim_template("one", count=1)
+    for user in ("ann", "bob"):
+        world.add_job(f"a-{user}-array", pods=3, min_member=1, gpus=0, devices={"gpu": "one"})
+
+    world.session()
+
+    assert (world.pods_by_type("a-ann"), world.pods_by_type("a-bob")) == ({"dra": 2}, {"dra": 2})
+
+
 def test_an_array_is_one_job_and_a_service_is_none_but_its_gpus_count():
     world = lab({JOBS: "1", GPUS: "8"})
     serving = {"annotations": {keys.WORK_KIND: "service"}}

@@ -50,7 +50,7 @@ def gpu_loads(query: Query) -> GpuLoads:
     warning = jobs.c.progress["idle_warning"].as_string()
     job = jobs.c.namespace, jobs.c.kind, jobs.c.name
     statement = (
-        select(*job, func.max(warning), func.max(readings.c.until), *load_sums(runs.c.gpus))
+        select(*job, warning, func.max(readings.c.until), *load_sums(runs.c.gpus))
         .join_from(jobs, runs, runs.c.job == jobs.c.uid)
         .join(readings, readings.c.run == runs.c.uid)
         .where(jobs.c.ended == OPEN, *named, *query.filters())

@@ -84,9 +84,10 @@ ROWS = {
         "controllers.podgroup.BIND_S": "Wait of that controller for a bind, before it annotates a pod itself",
         "kube.workloads.after.REPLACEMENT_S": "Time in which a deleted dependency can be replaced under its name",
         "controllers.deferred.FIRST_POD_S": "Time for which quota is kept for a resumed Job that has no pod",
-        "model.rules.quota.KEEPS_PLACE_S": "Wait after which a job keeps its place under a ResourceQuota",
+        "model.rules.quota.KEEPS_PLACE_S": "Wait after which a job keeps its place under a ResourceQuota or a cap",
+        "plugins._automatic.cap_line.REORDER_S": "Time for which the order of a capped user's waiting jobs is used",
         "plugins.resourcequota.STATUS_LAG_S": "Time for which that place outlasts quota usage that no job explains",
-        "plugins.resourcequota.LASTING_S": "Least age of a pod for whose end such a job does not keep its place",
+        "model.lengths.LASTING_S": "Least age of a pod for whose end such a job does not keep its place",
     },
     "Placement and binds": {
         "cache.gpu_types.charges.MOST_SETS": "Combinations of GPU types for which shares are computed",

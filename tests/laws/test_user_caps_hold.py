@@ -8,6 +8,7 @@ import pytest
 from tests.laws.configurations import cluster, configuration, seeds_of
 from tests.scheduling.mixed import GPU
 from vcsched.kube import keys
+from vcsched.simulator.storage.registry import stamp_of
 
 NODES, USERS = 6, ("ann", "bob", "eve")
 
@@ -56,3 +57,35 @@ def check(seed):
 @seeds_of(15, 300)
 def test_no_user_exceeds_a_cap_and_jobs_that_wait_for_one_keep_no_gpu_idle(seeds):
     assert sum(map(check, seeds)) > len(seeds) / 2
+
+
+def drain(seed):
+    """Jobs under two caps wait long enough to keep places and to reserve. Whenever any is left, some must run."""
+    rng = random.Random(seed)
+    world = cluster(configuration(rng, plugins=["sla"]), 4)
+    caps = {keys.MAX_GPUS_PER_USER: "24", keys.MAX_JOBS_PER_USER: str(rng.randint(1, 3))}
+    world.queue("dept", deserved={GPU: 32}, annotations=caps)
+    world.teams(parent="dept", deserved={GPU: 16}, annotations={keys.MAX_GPUS_PER_USER: "16"})
+    live = {}
+    for number in range(24):
+        if number < 12:
+            name, marks = f"{rng.choice('ab')}{number}", {keys.USER: rng.choice(USERS[:2])}
+            live[name] = rng.randint(1, 2)
+            options = {"priority_class": rng.choice(["high", "", ""]), "min_resources": rng.choice(["auto", None])}
+            gang = world.add_job(name, pods=live[name], gpus=rng.choice([2, 8]), group_annotations=marks, **options)
+            for obj in (gang.group, *gang.pods):
+                obj["metadata"]["creationTimestamp"] = stamp_of(world.now)
+        for _ in range(3):
+            world.wait()
+        started = [name for name in live if world.placed(name) == live[name]]
+        assert started or not live, f"seed {seed}: {caps}, {live}{world.history()}\n{world.conf}"
+        if started and (number >= 12 or rng.random() < 0.3):
+            for pod in range(live.pop(ended := rng.choice(started))):
+                world.finish(f"{ended}-{pod}")
+
+
+@pytest.mark.slow
+@seeds_of(15, 300)
+def test_jobs_that_keep_places_under_caps_never_wait_for_each_other(seeds):
+    for seed in seeds:
+        drain(seed)

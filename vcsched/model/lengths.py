@@ -36,6 +36,7 @@ AT_LEAST_S = 60.0
 GUESSED_JOBS = 8  # with more, a guess would rest on the few longest records
 NO_CREDIT_S = 3600.0  # counted from the last time that an overrun was seen
 TOLERATED, TOLERATED_S = 0.1, 60.0  # a pod may exceed its estimate by this fraction plus these seconds
+LASTING_S = 86400.0  # the age from which a pod may never end; half the wait of the job that needs its place, if longer
 
 _read = lru_cache(maxsize=1024)(parse_duration)
 
@@ -228,6 +229,11 @@ def never_ends(task: Task) -> bool:
         has_limit = bool(task.pod.spec.active_deadline_seconds or task.limit_s)
         return not has_limit and RUNNING_ESTIMATE not in task.pod.metadata.annotations
     return task.work_kind == SERVICE
+
+
+def likely_ends(task: Task, waiting: Job, now: float) -> bool:
+    """Return whether a pod's end is likely enough to keep a quota or a cap for a job that waits for it."""
+    return task.created > now - max(LASTING_S, (now - waiting.created) / 2) and not never_ends(task)
 
 
 def _started(task: Task) -> float | None:

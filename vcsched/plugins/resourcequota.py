@@ -20,7 +20,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from vcsched.framework.orders import job_less, job_queue
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin
 from vcsched.kube.keys import CPU, MEMORY
-from vcsched.model.lengths import never_ends
+from vcsched.model.lengths import likely_ends
 from vcsched.model.rules import quota as rules
 from vcsched.model.rules.quota import NONE, Amounts, Traits, read
 from vcsched.model.status import RELEASING, TERMINATED
@@ -37,9 +37,6 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
     from vcsched.model.task import Task
 
-LASTING_S: Final = 86400.0
-"""The age from which a pod may never end, so that no quota is kept for a job that waits for it. Half of the job's wait
-counts instead if that is longer."""
 STATUS_LAG_S: Final = 30.0
 """How long a quota's status may still count a pod that has ended."""
 
@@ -178,9 +175,8 @@ class QuotaAdmission(Plugin):
         """Return whether a job fits all its quotas once the pods of other jobs that are likely to end have. Usage that
         no pod of a job explains may be of one that has just ended, so it counts only after `STATUS_LAG_S`."""
         now, is_unfit = self._ssn.now, False
-        since = now - max(LASTING_S, (now - job.created) / 2)
         tasks = [task for other in others for task in other.tasks.values() if task.status not in TERMINATED]
-        ending = [task for task in tasks if task.created > since and not never_ends(task)]
+        ending = [task for task in tasks if likely_ends(task, job, now)]
         for _, quota in self._quotas(job):
             hard, used = read(quota.status.hard), read(quota.status.used)
             known, freed = _usage(tasks, quota), _usage(ending, quota)

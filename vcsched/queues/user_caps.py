@@ -67,13 +67,15 @@ class _Rule(NamedTuple):
 
 class UserCap(Capability):
     """The cap of one queue on one user. `holders` has what each of the user's jobs holds, if anything, and `expected`
-    the sum of what admitted jobs lack of their minimum. `jobs` counts all jobs that it covers."""
+    the sum of what admitted jobs lack of their minimum. `jobs` counts all jobs that it covers, and `waiting` has those
+    that wait and have no pod on a node."""
 
     def __init__(self, caps: UserCaps, state: JobState, rule: _Rule, user: User) -> None:
         super().__init__(state.queue_table, rule.queue, rule.most)
         self._caps, self._state, self.user = caps, state, user
         self.members, self.is_narrow = rule.members, True
         self.jobs = 0
+        self.waiting: dict[Job, None] = {}
         self.holders: dict[Job, dict[int, float]] = {}
         self.held: dict[int, float] = {}
         self.expected: dict[int, float] = {}
@@ -95,7 +97,7 @@ class UserCap(Capability):
 
     def per_job(self, job: Job) -> dict[int, float]:
         column = self._state.space.index.get(JOBS)
-        if column is None or self.most[column] == inf or job.is_service() or _runs(self._state, job):
+        if column is None or self.most[column] == inf or job.is_service() or runs(self._state, job):
             return {}
         return {column: ONE}
 
@@ -122,6 +124,7 @@ class _Counted(NamedTuple):
     caps: list[UserCap]
     held: dict[int, float]
     expected: dict[int, float]
+    waits: bool
 
 
 class UserCaps:
@@ -199,12 +202,12 @@ class UserCaps:
                 amount, least = state.charged_to_jobs()[column][job.row], minimum.get(name, 0.0)
             else:
                 slot = 0.0 if job.is_service() else ONE
-                amount, least = slot if _runs(state, job) else 0.0, slot if minimum else 0.0
+                amount, least = slot if runs(state, job) else 0.0, slot if minimum else 0.0
             if amount:
                 held[column] = amount
             if least > amount:
                 expected[column] = least - amount
-        return _Counted(caps, held, expected)
+        return _Counted(caps, held, expected, job.is_waiting() and not runs(state, job))
 
 
 def _count(job: Job, counted: _Counted, sign: int) -> None:
@@ -217,6 +220,10 @@ def _count(job: Job, counted: _Counted, sign: int) -> None:
             cap.holders[job] = counted.held
         else:
             cap.holders.pop(job, None)
+        if sign > 0 and counted.waits:
+            cap.waiting[job] = None
+        else:
+            cap.waiting.pop(job, None)
 
 
 def capped_user(job: Job) -> User:
@@ -228,5 +235,6 @@ def capped_user(job: Job) -> User:
     return User(name, "" if name else job.namespace)
 
 
-def _runs(state: JobState, job: Job) -> bool:
+def runs(state: JobState, job: Job) -> bool:
+    """Return whether a job has a pod on a node, even tentatively."""
     return state.charged_to_jobs()[PODS][job.row] > 0

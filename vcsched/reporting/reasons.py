@@ -160,7 +160,7 @@ class Diagnoser:
         refusal, limits = demand.job.refusal, self.over_capabilities(demand.job, demand.needs)
         if refusal is None or refusal.message in messages.OVER_ANY_CAPABILITY:
             return limits
-        if refusal.message in (messages.HELD_FOR_PURCHASES, messages.HELD_FOR_ADMITTED):
+        if refusal.message in (messages.HELD_FOR_PURCHASES, messages.HELD_FOR_ADMITTED, messages.CAP_KEPT):
             return limits or [refusal]
         return [*limits, refusal] if refusal.stage in (codes.LIMIT, codes.QUOTA) else limits
 

@@ -162,7 +162,7 @@ class Usable:
         state = self._cluster_state
         expected, left = np.zeros((state.space.width, state.queue_table.n)), dict(self._pods_left)
         for job in state.pending_jobs().values():
-            if not job.tasks and job.min_resources and job.queue is not None and not self._is_held_back(job):
+            if not job.tasks and job.min_resources and job.queue is not None and not self.is_held_back(job):
                 if self._limits.holds_back(job):
                     continue
                 if job.queue.row in left:
@@ -209,7 +209,7 @@ class Usable:
             min(pods, int(pools.slots(form, None, capacity, ends.get(form, -math.inf)).sum()))
             for (form, _), pods in free.items()
         )
-        return readiness.ready(job.counts) + fitting >= job.min_available and not self._is_held_back(job)
+        return readiness.ready(job.counts) + fitting >= job.min_available and not self.is_held_back(job)
 
     # ------------------------------------------------------------------ demand
 
@@ -242,7 +242,7 @@ class Usable:
         to_come = job.min_available - readiness.valid(job.counts)
         if to_come < 0 or job.key in self._cluster_state.passed_over:
             to_come = 0
-        can_start = readiness.ready(job.counts) + fitting + to_come >= job.min_available and not self._is_held_back(job)
+        can_start = readiness.ready(job.counts) + fitting + to_come >= job.min_available and not self.is_held_back(job)
         found = {Demand(queue.row, form, request, False): pods for (form, request), pods in held.items()}
         for (form, request), pods in free.items():
             runs_into = ends.get(form, -math.inf)
@@ -258,7 +258,7 @@ class Usable:
         health = self._cluster_state.health
         return {task.form: health.runs_into(task) for task in job.pending.values()} if health.starts else {}
 
-    def _is_held_back(self, job: Job) -> bool:
+    def is_held_back(self, job: Job) -> bool:
         """Return whether a job cannot start in its queue: it is denied, or the queue is closed or too small for it."""
         queue, state = job.queue, self._cluster_state
         if queue is None or job.denial or job.is_over_protected_share or not queue.is_open(self._stateless_is_closed):

@@ -18,7 +18,7 @@ Amounts = dict[str, Fraction]
 NONE = Fraction(0)
 POD_OBJECTS = "count/pods"
 KEEPS_PLACE_S = 600.0
-"""The wait after which a job that a quota has no room for keeps its place."""
+"""The wait after which a job keeps its place under a quota, or under the cap on its user."""
 _REQUESTS, _LIMITS = "requests.", "limits."
 _NATIVE = (CPU, MEMORY, EPHEMERAL_STORAGE)
 

@@ -168,6 +168,9 @@ OVER_USER_GPUS: Final = Message(
 _USER_JOBS: Final = "{user} may run {limit} at once in queue {queue}"
 OVER_USER_JOBS: Final = Message(codes.LIMIT, _USER_JOBS + ", and runs {running}", _USER_JOBS)
 OVER_ANY_CAPABILITY: Final = (OVER_CAPABILITY, OVER_USER_GPUS, OVER_USER_JOBS)
+CAP_KEPT: Final = Message(
+    codes.LIMIT, "the rest of the cap of {user} in queue {queue} is kept for {first}, which goes first"
+)
 HELD_FOR_ADMITTED: Final = Message(
     codes.LIMIT, "the rest of what queue {queue} may use is held for jobs that were admitted before"
 )

@@ -13,11 +13,13 @@ from vcsched.framework.rule_points import Limit
 from vcsched.model.amounts.limits import Excess
 from vcsched.model.waiting import messages
 from vcsched.model.waiting.blocked import RetryHint
+from vcsched.plugins._automatic.cap_line import Behind, CapLines
 from vcsched.queues.demand import needs_of
 from vcsched.queues.limits import least_unused
 from vcsched.shares.type_filter import OVER_NARROW_LIMIT, choices, has_types, refuse_types
 
 if TYPE_CHECKING:
+    from vcsched.conf.arguments import Arguments
     from vcsched.framework.plugin import Ask
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
@@ -33,29 +35,41 @@ class PodLimit(Plugin):
     name = "pod-limit"
     _ssn: Session
 
+    def __init__(self, args: Arguments) -> None:
+        super().__init__(args)
+        self._lines = CapLines()
+
     def open(self, ssn: Session) -> None:
         self._ssn, ssn.within_pod_limit = ssn, self.fits
         ssn.allocatable.add(self, self.fits, why=self.why_not, hint=self.hint, alike=self.alike, under=self.under)
         if columns := ssn.limits.narrow_columns():
             ssn.cluster_state.user_caps.follow()  # the log of changes lasts only two sessions
+            ssn.is_capped = self.is_capped
             ssn.job_enqueueable.add(self, self.vote, is_limit=True, unblocks=True)
+        self._lines.begin(ssn)
         if any(column in ssn.type_columns.typed for column in columns):
             refuse_types(self, ssn, OVER_NARROW_LIMIT, self.refused_types, has_types)
 
     def fits(self, queue: Queue, task: Task) -> bool:
         """Return whether the queue may have this pod, and the others that its gang lacks."""
-        return not self._exceeded(queue, task)
+        return not self._exceeded(queue, task) and self._behind(task) is None
+
+    def is_capped(self, job: Job) -> bool:
+        """Return whether a job exceeds a cap, alone or beside the job that goes first."""
+        return self._ssn.limits.holds_back(job) or self._lines.behind(job) is not None
 
     def why_not(self, queue: Queue, task: Task) -> Why | str:
-        if task.job is None or not (exceeded := self._exceeded(queue, task)):
+        if task.job is None:
             return ""
+        if not (exceeded := self._exceeded(queue, task)):
+            return "" if (found := self._behind(task)) is None else self._lines.reason(task.job, found)
         capability, column, wanted = exceeded[0]
         excess = Excess(self._ssn.space.names[column], capability.used(column), capability.most[column], wanted)
         return capability.reason(capability.queue, [excess], needs_of(task.job))
 
     def hint(self, queue: Queue, task: Task) -> RetryHint | None:
         if not (exceeded := self._exceeded(queue, task)):
-            return None
+            return None if (found := self._behind(task)) is None else self._lines.hint(found)
         over, (capability, column, amount) = self._ssn.limits.over(task.job or queue.name), exceeded[0]
         if task.job is not None and column in capability.per_job(task.job):  # hints are multiplied by a gang's pods
             return RetryHint(lambda: inf if least_unused(over, column) >= amount else 0.0, 1.0, (*over, column))
@@ -66,8 +80,10 @@ class PodLimit(Plugin):
 
     def under(self, queue: Queue, task: Task) -> list[Limit]:
         """Return the limits that refuse a pod, each with the queues whose pods count against it."""
-        found = []
-        for each, column, _ in self._exceeded(queue, task):
+        found, exceeded = [], self._exceeded(queue, task)
+        if (behind := self._behind(task)) is not None:
+            exceeded.append((behind.cap, behind.column, behind.amount))
+        for each, column, _ in exceeded:
             counted = PODS if task.job is not None and column in each.per_job(task.job) else column
             queues = [self._ssn.queues[name] for name in each.members]
             found.append(Limit(queues, {counted}, each.covers if each.is_narrow else None))
@@ -93,7 +109,14 @@ class PodLimit(Plugin):
                     ssn.refusals.record(job, exceeded[0] if exceeded else held)
                     ssn.retry_on_hint(job, RetryHint(left, amount, ("admit", limit, job.queue_name, below, column)))
                     return REJECT
-        return ABSTAIN
+        if (found := self._lines.behind(job)) is None:
+            return ABSTAIN
+        ssn.refusals.record(job, self._lines.reason(job, found))
+        ssn.retry_on_hint(job, self._lines.hint(found))
+        return REJECT
+
+    def _behind(self, task: Task) -> Behind | None:
+        return None if task.job is None else self._lines.behind(task.job)
 
     def _exceeded(self, queue: Queue, task: Task) -> list[tuple[Capability, int, float]]:
         held = 0.0 if task.job is None else self._ssn.job_table.cells.charged[PODS][task.job.row]

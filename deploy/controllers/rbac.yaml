@@ -78,7 +78,7 @@ rules:
     resources: [queues]
     resourceNames: [root]
     verbs: [get]
-  # retry: in a namespace that is being deleted, a failed pod loses the finalizer that would keep it for ever.
+  # retry, stop: a failed pod of a deleted namespace loses its finalizer, and a stopped pod gets a deadline.
   - apiGroups: [""]
     resources: [pods]
     verbs: [patch]

@@ -227,6 +227,12 @@ def test_the_controllers_role_follows_what_is_enabled():
     assert controllers_rights(controller_disabled_job_plugins=["svc"]) == controllers_rights()  # ray needs the same
 
 
+def test_the_stop_controller_alone_may_follow_and_end_pods():
+    granted = {(resource, verb) for _, resource, verb, _ in controllers_rights(controller_enabled_controllers="stop")}
+
+    assert granted >= {("pods", "list"), ("pods", "watch"), ("pods", "patch"), ("pods/status", "patch")}
+
+
 @pytest.mark.parametrize("text", ["-job, -Gc-controller", "+pg-controller,queue", "*,-sharding-controller,-hypernode"])
 def test_the_chart_reads_the_list_of_controllers_as_the_program_does(text):
     spelled_out = ",".join(sorted(enabled_controllers(text)))

@@ -30,6 +30,7 @@ DAEMON_SETS = "system:serviceaccount:kube-system:daemon-set-controller"
 DAEMON_SET = {"apiVersion": "apps/v1", "kind": "DaemonSet", "name": "d", "uid": "1", "controller": True}
 MIRROR = {"kubernetes.io/config.mirror": "1"}
 EXAMPLE = str(Path(__file__).with_name("pod-without-scheduler-name.yaml"))
+VOLCANO = {"apiVersion": "scheduling.volcano.sh/v1beta1", "spec": {"weight": 1}}
 LABELS = {"devices": "devices", "all": "all", "kube-system": "all", SYSTEM: "all"}
 
 
@@ -241,6 +242,20 @@ def test_devices_that_a_later_webhook_adds_do_not_get_past_the_queue(site):
 
         site.plane.request("DELETE", f"{path}/zz-last")
         wait(lambda: site.outcome("devices", pod()), DEFAULT)
+
+
+def test_the_roles_of_the_chart_suffice_to_end_a_routed_pod_at_its_time_limit(site):
+    room, path = {"cpu": "1", "pods": "1"}, "/api/v1/namespaces/all/pods"
+    site.create("/api/v1/nodes", {"metadata": {"name": "small"}, "status": {"allocatable": room, "capacity": room}})
+    meta = {"name": "brief", "annotations": {keys.MAX_TIME_LIMIT: "2s"}}
+    site.create("/apis/scheduling.volcano.sh/v1beta1/queues", {"kind": "Queue", "metadata": meta} | VOLCANO)
+    scheduler = site.scheduler()
+
+    site.create(path, pod(meta={"annotations": {keys.QUEUE_NAME: "brief"}}))
+
+    wait(lambda: site.plane.request("GET", f"{path}/p")["spec"].get("activeDeadlineSeconds"), 1)
+    scheduler.kill()
+    site.kubectl("-n", "all", "delete", "pod/p", "node/small", "--force")
 
 
 def test_a_routed_pod_counts_for_its_queue_waits_while_vcsched_is_down_and_is_free_after_an_uninstall(site, tmp_path):

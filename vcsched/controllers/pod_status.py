@@ -73,6 +73,7 @@ class _Spec(Wire, frozen=True, kw_only=True):
     scheduler_name: str = ""
     node_name: str = ""
     restart_policy: str = ""
+    active_deadline_seconds: int | None = None
     containers: tuple[_ContainerSpec, ...] = ()
     init_containers: tuple[_ContainerSpec, ...] = ()
 

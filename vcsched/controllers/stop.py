@@ -1,6 +1,6 @@
-"""The stop controller: ends the workload of a pod that has the condition `keys.STOPPED`, or its owner would replace it.
+"""The stop controller: ends a pod that has the condition `keys.STOPPED`, and its workload, which would replace it.
 
-The scheduler has freed the pod's resources by then, so without this controller a job only lingers. A job is ended once
+The pod gets a deadline that has passed, so its kubelet ends it as for any time limit. A job is ended once
 its pod has failed, so that the log stays. A notebook is stopped while its pod still runs, because a failed pod can
 outlast the user's next start.
 """
@@ -51,8 +51,7 @@ class StopController:
         await self._work.run(self._settings.workers)
 
     def _pod_seen(self, pod: WatchedPod) -> None:
-        has_ended = pod.status.phase in (FAILED, SUCCEEDED)
-        if not has_ended if _session_of(pod) else pod.status.phase == FAILED or not pod.spec.node_name:
+        if _lacks_deadline(pod) or _is_time_for_owner(pod):
             key = f"{pod.metadata.namespace}/{pod.metadata.uid}"
             self._pods[key] = pod
             self._work.add(key)
@@ -61,14 +60,16 @@ class StopController:
         if (pod := self._pods.get(key)) is None:
             return
         try:
-            await self._stop(pod)
+            if _lacks_deadline(pod):
+                await self._cluster.patch(kinds.POD, _reference(pod), {"spec": _EXPIRED})
+            if _is_time_for_owner(pod):
+                await self._stop(pod)
         except ApiError as error:
             if error.status not in (400, 403, 404, 422):
                 raise
             if not is_not_found(error):
-                log.warning(
-                    "the owner of pod %s/%s is not stopped: %s", pod.metadata.namespace, pod.metadata.name, error
-                )
+                meta = pod.metadata
+                log.warning("pod %s/%s or its owner is not stopped: %s", meta.namespace, meta.name, error)
         if self._pods.get(key) is pod:
             del self._pods[key]
 
@@ -89,8 +90,7 @@ class StopController:
                 return
         if not (pod.spec.node_name or pod.status.phase == FAILED):  # its owner gives up after its retries
             status = {"phase": FAILED, "reason": TIME_LIMIT, "message": pod.condition(keys.STOPPED).message}
-            about = {"metadata": {"namespace": meta.namespace, "name": meta.name, "uid": meta.uid}}
-            await self._cluster.patch(kinds.POD, about, {"status": status}, "status")
+            await self._cluster.patch(kinds.POD, _reference(pod), {"status": status}, "status")
 
     async def _end(self, namespace: str, source: workloads.Source, owner: OwnerReference) -> bool:
         """End a workload, and the RayJob of a RayCluster. Returns False for a kind that has no field for it, and for a
@@ -119,6 +119,21 @@ class StopController:
             if not has_ended and pod.condition(keys.STOPPED).status != "True":
                 return True
         return False
+
+
+def _lacks_deadline(pod: WatchedPod) -> bool:
+    runs = bool(pod.spec.node_name) and pod.status.phase not in (FAILED, SUCCEEDED)
+    return runs and pod.spec.active_deadline_seconds != 1
+
+
+def _is_time_for_owner(pod: WatchedPod) -> bool:
+    if _session_of(pod):
+        return pod.status.phase not in (FAILED, SUCCEEDED)
+    return pod.status.phase == FAILED or not pod.spec.node_name
+
+
+def _reference(pod: WatchedPod) -> Obj:
+    return {"metadata": {"namespace": pod.metadata.namespace, "name": pod.metadata.name, "uid": pod.metadata.uid}}
 
 
 def _session_of(pod: WatchedPod) -> tuple[Resource, str, Obj] | None:

@@ -281,15 +281,6 @@ class RemoveGate(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
     uid: str
 
 
-class ExpirePod(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
-    """Set a pod's `activeDeadlineSeconds` to 1, so that its kubelet ends it."""
-
-    no: int
-    namespace: str
-    name: str
-    uid: str
-
-
 class SwapIntents(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
     """Set the bind intents of a node to `value`. Ends with status 409 unless they are still `expected`."""
 
@@ -351,9 +342,7 @@ class SetRequestPod(msgspec.Struct, gc=False, tag=True, tag_field="message_type"
     manifest: dict[str, Any] | None
 
 
-FeatureWrite = (
-    RemoveGate | ExpirePod | SwapIntents | LockNode | SetStatus | ReadConfigMap | WriteConfigMap | SetRequestPod
-)
+FeatureWrite = RemoveGate | SwapIntents | LockNode | SetStatus | ReadConfigMap | WriteConfigMap | SetRequestPod
 
 
 class Event(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):

@@ -4,6 +4,7 @@ import pytest
 
 from tests.week.clock import DAY, HOUR, MINUTE
 from tests.week.company.scenario import gpus
+from vcsched.controllers.stop import StopController
 from vcsched.kube import keys
 
 SLACK_S = 3 * MINUTE  # sessions are a minute apart, and a pod takes 20 seconds to end
@@ -159,6 +160,23 @@ def test_nothing_ends_while_evictions_are_paused(teams):
     teams.cluster.annotate_queue("root", {keys.EVICTIONS_PAUSED: None})
 
     assert teams.cluster.run(SLACK_S, lambda: job.state == "Failed")
+
+
+def test_without_the_stop_controller_the_scheduler_deletes_the_pods_unless_evictions_are_paused(
+    company_of, monkeypatch
+):
+    monkeypatch.setattr(StopController, "_pod_seen", lambda *_: None)
+    teams = Teams(cluster := company_of(2, lab=16))
+    teams.limit(default="30m")
+    job = teams.start("train")
+    assert cluster.run(HOUR, lambda: ("train", "TimeLimitReached") in teams.events)
+    cluster.annotate_queue("root", {keys.EVICTIONS_PAUSED: "storage is down"})
+    assert not cluster.run(HOUR, lambda: not job.is_running)
+
+    cluster.annotate_queue("root", {keys.EVICTIONS_PAUSED: None})
+
+    assert cluster.run(SLACK_S, lambda: not job.placed)
+    assert not cluster.run(HOUR, lambda: job.placed)
 
 
 def test_each_task_of_an_array_has_its_own_clock(teams):

@@ -1,4 +1,4 @@
-"""Warns idle jobs, and has those ended that stay idle. It only marks their pods; the scheduler ends them.
+"""Warns idle jobs, and has those ended that stay idle. It only marks their pods; the controller `stop` ends them.
 
 A warning counts once the API server has taken its event, and only for the notice that it has announced. If a crash
 loses its record, the job is warned again, and ends later.

@@ -17,7 +17,6 @@ from vcsched.kube.http.client import MERGE_PATCH, STRATEGIC_PATCH, Client
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.link import (
     Condition,
-    ExpirePod,
     FeatureWrite,
     LockNode,
     ReadConfigMap,
@@ -63,10 +62,7 @@ class FeatureWriter:
         if isinstance(message, WriteConfigMap):
             await self._write_config_map(message)
         elif isinstance(message, RemoveGate):
-            gates = [{"name": keys.QUEUE_ALLOCATION_GATE, "$patch": "delete"}]
-            await self._patch_spec(message, {"schedulingGates": gates})
-        elif isinstance(message, ExpirePod):
-            await self._patch_spec(message, {"activeDeadlineSeconds": 1})
+            await self._remove_gate(message)
         elif isinstance(message, SwapIntents):
             await self._swap_intents(message)
         elif isinstance(message, LockNode):
@@ -93,8 +89,9 @@ class FeatureWriter:
                 pods.path(write.namespace, write.name, "status"), body, STRATEGIC_PATCH, self._try_s
             )
 
-    async def _patch_spec(self, write: RemoveGate | ExpirePod, spec: dict[str, Any]) -> None:
-        body = _encode({"metadata": {"uid": write.uid}, "spec": spec})
+    async def _remove_gate(self, write: RemoveGate) -> None:
+        gates = [{"name": keys.QUEUE_ALLOCATION_GATE, "$patch": "delete"}]
+        body = _encode({"metadata": {"uid": write.uid}, "spec": {"schedulingGates": gates}})
         await self._client.patch(KINDS[Pod].path(write.namespace, write.name), body, STRATEGIC_PATCH, self._try_s)
 
     async def _swap_intents(self, write: SwapIntents) -> None:

@@ -105,6 +105,10 @@ ROWS = {
         "kube.watch.ended_jobs.SHELVE_AFTER_S": "Time after which a finished job is compressed, and its series end",
         "history.deletion.PASS_EVERY_S": "Time between two searches for finished jobs to delete",
     },
+    "[Time limits](time-limits.md)": {
+        "cache.time_limits.runs.NOTICE_S": "Least time that a new limit leaves a running job",
+        "cache.time_limits.stops.AGAIN_S": "Wait for the controller `stop`, after which the scheduler deletes a pod",
+    },
     "[Idle GPUs](idle-gpus.md)": {
         "history.idle.monitor.STEP_S": "Period of one reading",
         "history.idle.monitor.CATCH_UP_STEPS": "Periods that are read after an outage",

@@ -3,12 +3,15 @@
 import json
 from pathlib import Path
 
+import msgspec
 import pytest
 import yaml
 from click.testing import CliRunner
 
 from vcsched.cli.migrate.model import configuration
 from vcsched.cli.replay import replay
+from vcsched.cli.replay.sources import export
+from vcsched.history.answers import ExportedJob, Role
 from vcsched.history.collect.cluster import exported
 from vcsched.kube.keys import NVIDIA_GPU, SCHEDULING_API
 from vcsched.kube.objects import ObjectMeta, Queue
@@ -175,3 +178,23 @@ def test_a_time_limit_cuts_a_job_short_and_counts_its_time_before_an_eviction():
     assert (found["endedByTimeLimit"], done.exit_code) == (1, 0)
     assert found["byQueue"]["a"]["resourceHours"] == pytest.approx(16 * 0.5, abs=0.5)  # of its last attempt
     assert found["series"]["hours"][-1] == pytest.approx(2.5, abs=0.05)
+
+
+@pytest.mark.parametrize(("kind", "ended"), [("Job", 1), ("Notebook", 1), ("Deployment", 0), ("StatefulSet", 0)])
+def test_a_time_limit_spares_the_services_of_a_history(kind, ended, monkeypatch):
+    job = ExportedJob(
+        uid="1", namespace="n", name="j", queue="a", state="Completed", priority=0, submitted=1.8e9, min_member=1,
+        roles=[Role(name="", pods=1, requests={NVIDIA_GPU: "1"})], run_seconds=7200, limit_seconds=None, kind=kind,
+    )  # fmt: skip
+    node = {"metadata": {"name": "n"}, "status": {"allocatable": {NVIDIA_GPU: "8", "cpu": "8", "pods": "8"}}}
+    limited = queue("a") | {"metadata": {"name": "a", "annotations": {"vcsched.io/max-time-limit": "1h"}}}
+    answer = {"jobs": [msgspec.to_builtins(job)], "next": "", "nodes": [node], "queues": [limited], "gaps": []}
+    answer |= {"formatVersion": 1, "recordedSince": 0}
+    monkeypatch.setattr(export, "paged", lambda *_: answer)
+    monkeypatch.setattr(export, "gap_notes", lambda *_: ())
+
+    done = CliRunner().invoke(replay, "--history --daemon http://127.0.0.1:1 -o replay.html", catch_exceptions=False)
+
+    assert done.exit_code == 0, done.output
+    found = json.loads(Path("replay.json").read_text())["runs"][0]["figures"]
+    assert (found["started"], found.get("endedByTimeLimit", 0)) == (1, ended)

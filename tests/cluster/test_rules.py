@@ -120,6 +120,7 @@ def test_routed_jobs_are_capped_and_end_by_time_or_idleness_while_a_server_goes_
     wait(lambda: "ada" in user.run("explain job/second").stdout.partition("why")[2])
     assert user.run(f"submit {POD} --time 2h true").returncode == 1
     assert user.run(f"submit {POD} --name mine --gpus 1 sh -c", "echo saved; sleep 600").returncode == 0
+    wait(lambda: any(has(pod, keys.RUN_TIME) for pod in running("mine")))  # or else the next leader gives it an hour
     kubectl("delete", "pod", *map(name_of, schedulers()), namespace=SYSTEM)
     leader()
 

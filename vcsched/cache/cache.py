@@ -140,7 +140,7 @@ class SchedulerCache:
         self.gate_removals = GateRemovals(self.outbox, self.accounting, self.options.gate_removals, steady)
         self.namespace_queues = NamespaceQueues(self)
         self.queue_access = QueueAccess(self)
-        self.time_limits = TimeLimits(self)
+        self._time_limits = TimeLimits(self)
         self.dependencies = Dependencies(self)
         self.replacements = Replacements(self)
         self.class_quotas = ClassQuotas(self)
@@ -227,8 +227,8 @@ class SchedulerCache:
             self.dependencies.arrived(obj)
         if isinstance(annotations, dict) and REPLACED_JOB in annotations:
             self.replacements.arrived(obj)
-        if self.time_limits.times and type(obj) is Pod:
-            self.time_limits.arrived(obj)
+        if self._time_limits.times and type(obj) is Pod:
+            self._time_limits.arrived(obj)
         has_terms = isinstance(annotations, dict) and not TERMS.isdisjoint(annotations)
         if has_terms and (news := self._terms.news(obj.metadata.uid, annotations, self.clock())):
             self._tell(_reference_to(obj), news)
@@ -329,7 +329,7 @@ class SchedulerCache:
         if self.replacements.unsettled:
             self.replacements.refresh()
         self.queue_access.refresh()
-        self.time_limits.refresh()
+        self._time_limits.refresh()
         self.class_quotas.refresh()
         self.lingering.expire(self.steady())
         self.stranded.advance()

@@ -138,7 +138,7 @@ class Session(SessionAliases):
         self.keeps_minimum: Callable[[Job], bool] | None = None  # a plugin's exception to `pass_over`
         self.open_trials = 0  # while there is one, the queues' limits are judged apart from the nodes
         self.within_pod_limit: Callable[[Queue, Task], bool] | None = None  # set while some queue limits its pods
-        self.is_capped: Callable[[Job], bool] = self.limits.holds_back  # a plugin adds what it keeps for other jobs
+        self._is_capped: Callable[[Job], bool] = self.limits.holds_back  # a plugin adds what it keeps for other jobs
         self.limited_by_node: list[Callable[[Task], bool]] = []  # whether its queue is at a limit on some nodes
         self.is_one_per_node: Callable[[Task], bool] | None = None  # whether a node takes only one such pod
         self.drop_demand: Callable[[Job], None] | None = None  # for a job that counted as demand and cannot start

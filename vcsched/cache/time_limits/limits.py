@@ -122,7 +122,8 @@ class TimeLimits:
     def _divide(self, job: Job) -> dict[str, list[Task]]:
         """Return the pods of a job by the key of their run. Services, and pods that may be such, have none."""
         owner = controller_ref(job.obj.metadata) if job.obj is not None else None
-        whole = f"{job.key} {job.uid if owner is None else owner.uid}"  # a controller may make its PodGroup again
+        uid = job.uid if owner is None else owner.uid  # a controller may make its PodGroup again
+        whole = job.key if uid in job.key else f"{job.key} {uid}"  # a generated PodGroup may come after the binds
         found: dict[str, list[Task]] = {}
         for task in job.tasks.values():
             if task.work_kind == INTERACTIVE:

@@ -15,7 +15,7 @@ from vcsched.cli.logs.progress import Progress, say
 from vcsched.cli.logs.streams import Logs
 from vcsched.cli.plan import job_lines
 from vcsched.cli.submit import checks, fence, files, manifest, options, policies, time_signal
-from vcsched.cli.submit.creation import create, say_start
+from vcsched.cli.submit.creation import create, name_user, say_start, user_of
 from vcsched.cli.submit.directives import CommandForSlurmUsers
 from vcsched.cli.submit.environment import variable_warnings
 from vcsched.cli.submit.paths import path_warnings
@@ -174,8 +174,10 @@ def _follow(found: Found) -> None:
 
 def _try(objects: list[Obj], wanted: Obj, output: str) -> None:
     daemon, token, refusals = wanted["daemon"], wanted["token"], []
+    user = ""
     with suppress(click.ClickException), connected() as cluster:  # --daemon needs no kubeconfig
         refusals = policies.fit(cluster, objects[0])
+        user = user_of(cluster)
         deferral.defer(cluster, objects[0])
     text = yaml.safe_dump_all(objects, sort_keys=False)
     if output == "json":
@@ -184,7 +186,9 @@ def _try(objects: list[Obj], wanted: Obj, output: str) -> None:
         click.echo(f"job.batch/{objects[0]['metadata']['name']}")
     else:
         click.echo(text, nl=False)
-    planned = ask(daemon, token, "/plan", {"namespace": objects[0]["metadata"]["namespace"], "for": "submit"}, text)
+    name_user(objects[0], user)  # only now, because another user may apply the printed manifest
+    tried = yaml.safe_dump_all(objects, sort_keys=False)
+    planned = ask(daemon, token, "/plan", {"namespace": objects[0]["metadata"]["namespace"], "for": "submit"}, tried)
     for line in () if refusals else job_lines(planned, output == "wide"):
         click.echo(printable(line), err=True)
     if never := "; ".join(refusals) or planned[0].get("never"):

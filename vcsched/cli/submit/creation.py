@@ -25,8 +25,8 @@ COLLECTION_S = 15.0
 def create(objects: list[Obj], wanted: Obj) -> tuple[Found, Obj]:
     """Check and create a job. Returns it with the scheduler's plan. Raises `click.ClickException`."""
     with connected() as cluster:
+        name_user(objects[0], user_of(cluster))
         planned = _check(cluster, objects[0], wanted)
-        _name_user(cluster, objects[0])
         deferral.defer(cluster, objects[0])
         found, refusal = post(cluster, objects, force=wanted["force"], checks_queue="unchecked" in planned)
     return found, {"never": refusal} if refusal else planned
@@ -95,15 +95,21 @@ def _post_service(cluster: Cluster, service: Obj, job: Obj) -> None:
         time.sleep(0.2)
 
 
-def _name_user(cluster: Cluster, job: Obj) -> None:
-    """Annotate the pods with the user's name for the history, because Kubernetes does not record who made a Job."""
+def user_of(cluster: Cluster) -> str:
+    """Return the caller's name, or "" if the API server does not tell it."""
     api = "authentication.k8s.io/v1"
     with suppress(ApiError):
         review = cluster.request(
             "POST", f"/apis/{api}/selfsubjectreviews", {"apiVersion": api, "kind": "SelfSubjectReview"}
         )
-        if user := at(review, "status.userInfo.username"):
-            job["spec"]["template"]["metadata"]["annotations"][keys.USER] = user
+        return str(at(review, "status.userInfo.username") or "")
+    return ""
+
+
+def name_user(job: Obj, user: str) -> None:
+    """Annotate the pods with their user for caps and the history, because Kubernetes does not record who made a Job."""
+    if user:
+        job["spec"]["template"]["metadata"]["annotations"][keys.USER] = user
 
 
 def say_start(wanted: Obj, planned: Obj) -> None:
@@ -116,5 +122,5 @@ def say_start(wanted: Obj, planned: Obj) -> None:
         if planned.get("note") and not planned["starts"]:
             say(f"Warning: {planned['note']}")
         if planned.get("timeLimit"):
-            say(f"time limit: {planned['timeLimit']}; --time asks for another")
+            say(f"time limit: {planned['timeLimit']}")
         say(checks.expected_start(wanted, planned))

@@ -100,6 +100,19 @@ def test_running_time_adds_up_over_an_eviction_and_waiting_does_not_count(teams,
     assert teams.ends_after(job, 20 * MINUTE)
 
 
+def test_a_vcjob_keeps_all_its_pods_if_one_takes_longer_to_stop(teams):
+    cluster = teams.cluster
+    teams.limit(default="30m")
+    job = teams.start("train", submit=cluster.submit_vcjob)
+    assert cluster.run(HOUR, lambda: any(pod.condition(keys.STOPPED) for pod in job.pods))
+
+    cluster.api.set_status(job.pods[0].obj, {"Ready": "False"}, phase="Failed", reason="DeadlineExceeded")
+    cluster.run(SLACK_S)
+
+    pods = [pod for pod in cluster.api.list("v1", "Pod").values() if pod["metadata"]["name"].startswith("train-")]
+    assert [pod["status"]["phase"] for pod in pods] == ["Failed"] * 2
+
+
 def test_a_suspension_stops_the_clock(teams):
     teams.limit(default="1h")
     job = teams.start("train")

@@ -181,7 +181,8 @@ class JobController:
             self._work.add(key, pause_s)
             return
         if phase_of(obj) in ACTIVE and (why := dead_ends.stop_reason(pods)):
-            await self._write_status(memory.job, lifecycle.failed(memory.job, why, now))
+            if not dead_ends.are_stopping(pods):
+                await self._write_status(memory.job, lifecycle.failed(memory.job, why, now))
             return
         waiting = await self._follow_policies(memory, pods, departed, now)
         if waiting is None:

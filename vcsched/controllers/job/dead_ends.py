@@ -8,7 +8,7 @@ from graphlib import TopologicalSorter
 
 from vcsched.controllers.job import disruptions, policies
 from vcsched.controllers.job.spec import Job
-from vcsched.controllers.pods import FAILED, PENDING, JobPod
+from vcsched.controllers.pods import FAILED, PENDING, SUCCEEDED, JobPod
 
 
 def reason(job: Job, pods: Collection[JobPod]) -> str:
@@ -37,6 +37,11 @@ def reason(job: Job, pods: Collection[JobPod]) -> str:
 def stop_reason(pods: Collection[JobPod]) -> str:
     """Return why a rule of its queue has ended a job, or "". No policy restarts such a job."""
     return next((pod.stop for pod in pods if pod.stop and (pod.phase == FAILED or not pod.node)), "")
+
+
+def are_stopping(pods: Collection[JobPod]) -> bool:
+    """Return whether a stopped pod is still in its grace period. The job's end would delete it with its log."""
+    return any(pod.stop and pod.node and pod.phase not in (FAILED, SUCCEEDED) for pod in pods)
 
 
 def _is_changing(job: Job, pods: Collection[JobPod]) -> bool:

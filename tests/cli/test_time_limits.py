@@ -60,3 +60,23 @@ def test_a_notebook_and_a_workspace_are_stopped_and_their_pods_fail(stage):
     wait(lambda: [each["status"].get("reason") for each in found("Pod")], ["DeadlineExceeded"] * 2)
     wait(lambda: found("DevWorkspace", workspaces)[0]["spec"], {"started": False})
     wait(lambda: keys.NOTEBOOK_STOPPED in found("Notebook", "kubeflow.org/v1")[0]["metadata"].get("annotations", {}))
+
+
+def test_a_submitted_job_and_a_plain_one_fail_at_the_limit(stage):
+    def failed():
+        jobs = stage.server.objects("Job", "batch/v1")
+        return {
+            job["metadata"]["name"]
+            for job in jobs
+            for each in job.get("status", {}).get("conditions", ())
+            if each["type"] == "Failed"
+        }
+
+    stage.run("queue create short --max-time-limit 2s")
+    stage.until("queues", "short")
+    stage.run("submit --image a -q short --name submitted --gpus 1")
+    plain = template(1)
+    plain.setdefault("metadata", {})["annotations"] = {QUEUE: "short"}
+    stage.add(made("batch/v1", "Job", "plain", {"template": plain}))
+
+    wait(failed, {"submitted", "plain"})

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from vcsched.simulator.storage.store import Obj
 
-COUNT, IGNORE, FAIL_JOB = "Count", "Ignore", "FailJob"
+COUNT, IGNORE, FAIL_JOB, FAIL_INDEX = "Count", "Ignore", "FailJob", "FailIndex"
 
 
 def action_for(spec: Obj, pod: Obj) -> str:

@@ -2,19 +2,21 @@
 
 As in Kubernetes, a finalizer keeps each pod until its end is counted in the status. A pod that others delete counts as
 failed, unless `spec.podFailurePolicy` ignores it. Failed pods are replaced up to `spec.backoffLimit`, but without the
-real controller's back-off delay. Limits per index, `successPolicy` and deadlines are not simulated.
+real controller's back-off delay. `successPolicy` is not simulated, and of the limits per index only `maxFailedIndexes:
+0`. A deadline is noticed when the Job or a pod changes.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
+from datetime import datetime
 from itertools import groupby
 
 from vcsched.simulator.storage.admission import condition
 from vcsched.simulator.storage.registry import NODES, PODS, Registry, key_of
 from vcsched.simulator.storage.resources import BY_PLURAL
 from vcsched.simulator.storage.store import Obj
-from vcsched.simulator.workers.failure_policy import FAIL_JOB, IGNORE, action_for
+from vcsched.simulator.workers.failure_policy import FAIL_INDEX, FAIL_JOB, IGNORE, action_for
 from vcsched.simulator.workers.pods import ENDED, from_template, is_live, phase, running
 
 JOBS = BY_PLURAL["batch", "v1", "jobs"]
@@ -93,12 +95,23 @@ def _count(spec: Obj, status: Obj, ended: list[Obj], now: str) -> None:
     if not status.get("conditions") and (FAIL_JOB in actions or status["failed"] > int(spec.get("backoffLimit", 6))):
         reason = "PodFailurePolicy" if FAIL_JOB in actions else "BackoffLimitExceeded"
         status["conditions"] = [condition("Failed", "True", now, reason=reason)]
+    if not status.get("conditions") and FAIL_INDEX in actions and spec.get("maxFailedIndexes") == 0:
+        status["conditions"] = [condition("Failed", "True", now, reason="MaxFailedIndexesExceeded")]
+
+
+def _is_overdue(spec: Obj, status: Obj, now: str) -> bool:
+    if spec.get("suspend") or not (spec.get("activeDeadlineSeconds") and status.get("startTime")):
+        return False
+    age = datetime.fromisoformat(now) - datetime.fromisoformat(status["startTime"])
+    return age.total_seconds() >= int(spec["activeDeadlineSeconds"])
 
 
 def _scale(registry: Registry, owner: Obj, status: Obj, pods: list[Obj]) -> None:
     """Bring the number of live pods to what the Job still needs, and mark it Complete if it needs none."""
     spec, home, now = owner["spec"], owner["metadata"]["namespace"], registry.now()
     live = list(filter(is_live, pods))
+    if not status.get("conditions") and _is_overdue(spec, status, now):
+        status["conditions"] = [condition("Failed", "True", now, reason="DeadlineExceeded")]
     if status.get("conditions"):
         for pod in live:
             registry.delete(PODS, home, pod["metadata"]["name"], {})

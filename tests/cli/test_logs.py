@@ -118,6 +118,14 @@ def test_a_shell_in_a_failed_job_without_ranks_names_the_pod(run, monkeypatch):
     assert "job/t failed: pod t-0 failed (exit code 3)" in run("shell job/t", (failed, ended(3))).stderr
 
 
+def test_a_pod_that_was_ended_as_idle_is_not_said_to_have_reached_a_time_limit(run):
+    conditions = [{"type": "vcsched.io/Stopped", "status": "True", "reason": "Idle"}]
+
+    said = run("logs job/t", ("Failed", ended(143, reason="DeadlineExceeded") | {"conditions": conditions})).stderr
+
+    assert ("idle" in said, "time limit" in said) == (True, False)
+
+
 def test_a_log_cannot_move_the_cursor(run):
     done = run("logs job/t", ("", RUNS), log=lambda *_: "2026-01-01T00:00:01Z 1%\r2% \x1b[2J\r\n")
 

@@ -9,6 +9,7 @@ from tests.e2e.controllers.process import wait
 from tests.e2e.installation import as_installed
 from tests.scheduling.mixed import Mixed
 from vcsched.cli.main import main
+from vcsched.cli.submit import command, creation
 from vcsched.daemon.questions.queue import queue
 from vcsched.daemon.questions.queues import queues
 from vcsched.kube import keys
@@ -117,6 +118,28 @@ def test_a_submitted_job_waits_at_the_cap_until_that_is_removed(run):
     assert run("queue set lab --max-gpus-per-user none").exit_code == 0
 
     wait(lambda: run("jobs").stdout.count("Running"), 2)
+
+
+def test_submit_judges_the_cap_of_its_caller(run, monkeypatch):
+    def submit(user, flags):
+        for module in creation, command:
+            monkeypatch.setattr(module, "user_of", lambda _: user)
+        return run(f"submit --image i -q shared --gpus 1 {flags}")
+
+    assert run("queue create shared --max-gpus-per-user 1").exit_code == 0
+    wait(lambda: "shared" in run("queues").stdout)
+    assert submit("ann", "--name first").exit_code == 0
+
+    wait(lambda: [submit(user, "--dry-run").exit_code for user in ("ann", "bob")], [1, 0])
+    assert "ann" not in submit("ann", "--dry-run").stdout.replace("annotations", "")
+    assert "user ann" in submit("ann", "--name pair --pods 2").stderr
+
+
+@pytest.mark.parametrize(("after", "warns"), [("1h", True), ("0", False), ("none", False)])
+def test_an_idle_rule_without_readings_is_set_with_a_warning(run, after, warns):
+    done = run(f"queue create quiet --idle-warn-after {after} --dry-run")
+
+    assert (done.exit_code, "history_prometheus_url" in done.stderr) == (0, warns)
 
 
 @pytest.mark.parametrize("key", [keys.MAX_GPUS_PER_USER, keys.MAX_JOBS_PER_USER, *KEYS])

@@ -14,7 +14,7 @@ from vcsched.kube import keys
 
 PACKAGE = Path(vcsched.__file__).parent
 NAMES = {name: value for name, value in vars(keys).items() if name.isupper()}
-WORDS = {"cpu", "memory", "pods", "Invalid"}  # they mean other things, too
+WORDS = {"cpu", "memory", "pods", "Invalid", "Idle"}  # they mean other things, too
 LABEL = re.compile(r"[\w.-]*(volcano\.sh|k8s\.io|kubernetes\.io|nvidia\.com)/(?!v\d)[\w.-]+")
 
 

@@ -68,7 +68,7 @@ def jobs(
 def show_jobs(daemon: str, token: str, output: str, query: dict[str, str]) -> None:
     """Ask for the jobs that match a query, and print them."""
     answer, namespace = ask(daemon, token, "/jobs", query), query.get("namespace", "")
-    if placed := [job for job in answer["jobs"] if job.get("placed")]:
+    if placed := [job for job in answer.get("jobs", ()) if job.get("placed")]:
         loads = running_loads(daemon, token, namespace=namespace)
         for job in placed:
             job |= loads.get((job["namespace"], job["kind"], job["name"]), {})

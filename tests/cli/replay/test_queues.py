@@ -198,3 +198,7 @@ def test_a_time_limit_spares_the_services_of_a_history(kind, ended, monkeypatch)
     assert done.exit_code == 0, done.output
     found = json.loads(Path("replay.json").read_text())["runs"][0]["figures"]
     assert (found["started"], found.get("endedByTimeLimit", 0)) == (1, ended)
+
+    Path("other.yaml").write_text(yaml.safe_dump(queue("other")))
+    done = CliRunner().invoke(replay, "--history --daemon http://127.0.0.1:1 --queues other.yaml -o replay.html")
+    assert "keep the cluster's settings: a" in done.output

@@ -13,7 +13,7 @@ from tests.week.judge.findings import Findings
 from vcsched.kube.keys import DEFAULT_TIME_LIMIT, REASON_TIME_LIMIT_REACHED
 
 _SAMPLE_S = 6 * HOUR
-_SHOWN = "working, %", "idle beside a job that fits, %", "hours of those waits, by the code of their reason"
+_SHOWN = "working, %", "idle beside a job that fits, %"
 
 
 def play(limit, seed, hours):
@@ -68,6 +68,9 @@ def main():
             print(f"default time limit {limit}", flush=True)
             for name, value in (shown | others | dict(counts) | errors).items():
                 print(f"  {name}: {value}", flush=True)
+            for (topic, kind), examples in total.examples.items():
+                for example in examples if topic == "limits" else ():
+                    print(f"  {kind}{example}", flush=True)
 
 
 if __name__ == "__main__":

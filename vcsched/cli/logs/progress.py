@@ -345,6 +345,8 @@ class Progress:
         changes = [_time(each, "lastTransitionTime") for each in items(pod, "status.conditions")]
         ended = _time(end, "finishedAt") or max([_time(pod, "metadata.creationTimestamp"), *changes])
         reason = text(pod, "status.reason") or text(end, "reason") or "Error"
+        stops = [each.get("reason") for each in items(pod, "status.conditions") if each.get("type") == keys.STOPPED]
+        reason = keys.REASON_IDLE if keys.REASON_IDLE in stops else reason
         return Exit(name, ended, reason, end.get("exitCode"), self._last_lines.get(name, 0.0))
 
 

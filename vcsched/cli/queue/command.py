@@ -137,6 +137,7 @@ def create(name: str, metadata: Obj, dry_run: bool, output: str, **fields: Any) 
         checks.warn(checks.above_capability(made, spec, fields["daemon"], fields["token"]))
         checks.warn([*checks.tree_flaws(cluster, made, spec), *checks.missing_namespaces(cluster, spec)])
         checks.warn(settings.contradictions(cluster, made, given))
+        checks.warn(settings.without_readings(given, fields["daemon"], fields["token"]))
     show(made, output, lambda *_: [f"queue/{name} created{' (dry run)' if dry_run else ''}"])
 
 
@@ -157,6 +158,7 @@ def set_queue(name: str, metadata: Obj, dry_run: bool, output: str, **fields: An
         checks.warn(checks.above_capability(made, spec, fields["daemon"], fields["token"]))
         checks.warn([*checks.tree_flaws(cluster, made, spec), *checks.missing_namespaces(cluster, spec)])
         checks.warn(settings.contradictions(cluster, made, given))
+        checks.warn(settings.without_readings(given, fields["daemon"], fields["token"]))
     show(made, output, lambda *_: [f"queue/{name} changed{' (dry run)' if dry_run else ''}"])
 
 

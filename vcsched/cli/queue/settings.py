@@ -11,6 +11,7 @@ import click
 
 from vcsched.cli.client.cluster import Cluster
 from vcsched.cli.client.options import together
+from vcsched.cli.past.gpu_load import running_loads
 from vcsched.cli.text.durations import duration_s, whole_seconds
 from vcsched.conf.duration import short_duration
 from vcsched.kube import keys
@@ -119,13 +120,22 @@ def contradictions(cluster: Cluster, made: Obj, given: Mapping[str, str]) -> Ite
             if times.max_s < seconds < inf:
                 own, most = (short_duration(each, with_days=True) for each in (seconds, times.max_s))
                 yield f"--{kind}-time-limit {own} is more than the maximum in force; jobs get {most}"
-    if given.keys() & {keys.IDLE_WARN_AFTER, keys.IDLE_END_AFTER} and times.idle_end_s < inf == times.idle_warn_s:
+    if keys.IDLE_END_AFTER in given and times.idle_end_s < inf == times.idle_warn_s:
         yield "--idle-end-after counts from a warning, so it ends no job until --idle-warn-after is set"
     if given.keys() & {keys.MAX_GPUS_PER_USER, keys.MAX_JOBS_PER_USER}:
         for name, amount in user_caps.stated_caps(stated[0]).items():
             for parent, above in path.items():
                 if (cap := user_caps.stated_caps(above).get(name, inf)) < amount:
                     yield f"queue {parent} allows each user {cap / user_caps.ONE:.0f} {name}, which applies here too"
+
+
+def without_readings(given: Mapping[str, str], daemon: str, token: str) -> Iterator[str]:
+    """Yield a warning if the idle rule is turned on while the history has no readings of GPUs."""
+    if given.get(keys.IDLE_WARN_AFTER, NONE) not in (NONE, "0") and not running_loads(daemon, token):
+        yield (
+            "no running job has readings of its GPUs, and none is idle without them; if GPU jobs run, check the "
+            "chart's custom.history_prometheus_url and the history's log"
+        )
 
 
 def _with_parents(cluster: Cluster, made: Obj) -> dict[str, dict[str, str]]:

@@ -21,6 +21,7 @@ from vcsched.daemon.questions.schema import AboutPod, AboutPodGroup, Ahead, Help
 from vcsched.daemon.trials.branch import ForbiddenError, UnusableError
 from vcsched.formats import ANSWER
 from vcsched.kube.http.errors import ApiError
+from vcsched.kube.keys import ROUTE
 from vcsched.kube.printable import printable
 from vcsched.kube.reviews import UNKNOWN_TOKEN
 from vcsched.kube.selector_text import parse_selector
@@ -194,7 +195,7 @@ def _hint(kind: str, asked: Asked) -> str:
         return f"; a {owner} has no pods of its own: name one of its jobs, which `vcsched jobs` lists"
     return (
         ", or it has no pods of this scheduler: it may be suspended, have ended or failed to start, "
-        "or have another spec.schedulerName"
+        f"or have another spec.schedulerName; a namespace with the label {ROUTE} also refuses pods with spec.nodeName"
     )
 
 

@@ -10,13 +10,15 @@ from collections import Counter
 from collections.abc import Callable, Iterable
 from typing import NamedTuple
 
+from vcsched.kube import keys
+
 _LAST_WORDS_S = 2.0  # an older line says nothing about the time of the failure
 _CLOCKS_S = 0.05  # by how much the clocks of two nodes may differ
 _NAMED_KINDS = 4
 _VERBS = {
     "OOMKilled": "ran out of memory",
     "DeadlineExceeded": "reached its time limit",
-    "Idle": "was ended for idle GPUs",
+    keys.REASON_IDLE: "was ended for idle GPUs",
     "Error": "failed",
     "Evicted": "was evicted",
 }

@@ -56,8 +56,10 @@ def with_queues(workload: Workload, path: Path) -> Workload:
     for name, obj in given.items():
         if obj.spec.parent and obj.spec.parent not in given:
             raise SourceError(f"{path}: Queue {name}: spec.parent is {obj.spec.parent}; add that Queue to the file")
-    if missing := sorted({job.group.spec.queue for job in workload.arrivals if job.group} - given.keys()):
-        notes.append(f"{path.name}: it lacks these queues, which get weight 1 and no limits: {', '.join(missing)}")
+    missing = {job.group.spec.queue for job in workload.arrivals if job.group} - given.keys()
+    own = {obj.metadata.name for obj in workload.cluster if type(obj) is Queue and obj != queue(obj.metadata.name)}
+    for names, effect in (missing - own, "get weight 1 and no limits"), (missing & own, "keep the cluster's settings"):
+        notes += [f"{path.name}: it lacks these queues, which {effect}: {', '.join(sorted(names))}"] if names else []
     notes += [f"{path.name}: {text}" for text in _absent_types(workload, given.values())]
     notes += [f"{path.name}: {text}" for text in _about_settings(workload, given)]
     cluster = [given.pop(obj.metadata.name, obj) if type(obj) is Queue else obj for obj in workload.cluster]

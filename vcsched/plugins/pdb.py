@@ -8,6 +8,7 @@ selector matches no pod, and the plugin offers shuffle every pod that a budget a
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable, Sequence
 from itertools import islice
 from math import ceil
@@ -25,6 +26,7 @@ if TYPE_CHECKING:
     from vcsched.conf.arguments import Arguments
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
+    from vcsched.model.queue import Queue
     from vcsched.model.task import Task
 
 FORGOTTEN_S = 120.0
@@ -64,12 +66,13 @@ class Budgets(Ledger):
         self._rules: dict[str, tuple[Any, LabelRule]] = {}  # key -> (selector, its rule)
         self._spent: dict[str, Spent] = {}
         self._by_namespace: dict[str, list[Budget]] | None = {}
+        self._exposed: dict[Queue, Counter[str]] = {}  # pods by budget, in this session
 
     def begin(self, ssn: Session) -> None:
         """Called when a session opens; budgets are read when they are first needed."""
         self._all = ssn.cluster.budgets
         self._now, self._ignores_empty = ssn.steady, ssn.compat.pdb_strict
-        self._by_namespace = None
+        self._by_namespace, self._exposed = None, {}
 
     def of(self, task: Task) -> list[Budget]:
         """The budgets that an eviction of the task would use."""
@@ -82,6 +85,13 @@ class Budgets(Ledger):
         allowed = budget.obj.status.disruptions_allowed
         spent = self._spent.get(budget.key)
         return allowed if spent is None or not self._counts(spent, budget) else allowed - spent.count
+
+    def exposed(self, budget: Budget, queue: Queue) -> int:
+        """How many pods of the budget were beyond the queue's own share when the session began."""
+        if queue not in self._exposed:
+            tasks = [task for job in queue.jobs.values() for task in job.tasks.values() if task.is_exposed]
+            self._exposed[queue] = Counter([each.key for task in tasks for each in self.of(task)])
+        return self._exposed[queue][budget.key]
 
     def apply(self, op: Op, again: Any = None) -> list[Spent]:
         """Subtract a victim from its budgets."""
@@ -153,7 +163,8 @@ class Pdb(Plugin):
     def within_budgets(self, tasks: Sequence[Task], evictor: Job | None = None) -> list[Task]:
         """The tasks, in their order, that may be evicted one after the other.
 
-        A task that exceeds one budget still uses its others.
+        A task that exceeds one budget still uses its others. Every victim relieves its queue's share, so a budget is
+        waived only for as many evictions in all as it has exposed pods.
         """
         budgets = self._budgets
         left: dict[str, int] = {}
@@ -167,10 +178,15 @@ class Pdb(Plugin):
                 if rest is None:
                     rest = budget.obj.status.disruptions_allowed if self._strict else budgets.left(budget)
                 left[budget.key] = rest - 1
-                too_far |= rest < 1
-            if not too_far or is_waived(task, evictor):
+                too_far |= rest < 1 and not self._waives(budget, rest, task, evictor)
+            if not too_far:
                 free.append(task)
         return free
+
+    def _waives(self, budget: Budget, rest: int, task: Task, evictor: Job | None) -> bool:
+        if task.job is None or task.job.queue is None or not is_waived(task, evictor):
+            return False
+        return budget.obj.status.disruptions_allowed - rest < self._budgets.exposed(budget, task.job.queue)
 
 
 def _evictions_needed(job: Job, victim: Task) -> int:

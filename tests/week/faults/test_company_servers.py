@@ -93,6 +93,32 @@ def test_reclaim_keeps_the_disruption_budget_of_a_server_while_a_node_is_cordone
     assert not cluster.run(30 * MINUTE, lambda: len(chat.running) < 7), f"evicted: {list(map(str, cluster.evicted))}"
 
 
+@pytest.mark.parametrize("conf", ["plain", "gang"])
+@pytest.mark.parametrize(
+    ("borrowing", "jobs", "left"), [(1, [1, 1, 1], 4), (2, [1, 1, 1], 4), (1, [2], 5), (2, [2], 4), (2, [3], 6)]
+)
+def test_a_budget_holds_again_as_soon_as_the_replicas_fit_the_given_share(company_of, conf, borrowing, jobs, left):
+    """The replicas that borrow are the oldest, so reclaim prefers the one eviction that the budget allows."""
+    cluster = company_of(3, conf)
+    for team, deserved in {"serving": gpus(h100=8), "llm": gpus(h100=16)}.items():
+        cluster.add_queue(team, deserved, limits_protections=True)
+    for node in "h0", "h2":
+        cluster.nodes.cordon(node)
+    chat = cluster.add_server("chat", "serving", borrowing, {"maxUnavailable": 1}, gpus=2)
+    cluster.submit("llm-old", "llm", gpus=8 - 2 * borrowing)
+    cluster.run(10 * MINUTE)
+    cluster.nodes.uncordon("h0")
+    chat.scale(4 + borrowing)
+    cluster.run(5 * MINUTE)
+    require(len(chat.running) == 4 + borrowing, "all replicas run, of which the queue deserves four")
+
+    for number, size in enumerate(jobs):
+        cluster.submit(f"llm-{number}", "llm", size=size, gpus=2)
+    cluster.run(HOUR)
+
+    assert len(chat.running) == left
+
+
 @pytest.mark.parametrize(
     "is_announced", [False, faulty(True, reason="shares shrink at the notice, although the nodes are still in service")]
 )

@@ -110,6 +110,15 @@ class ActiveReservation:
         """Return the latest known end among the awaited pods; 0 if none is known."""
         return max(self._known_ends(self.plan.awaited(), now).values(), default=0.0)
 
+    def is_passed_in(self, plan: Plan) -> bool:
+        """Return whether a new plan waits for a pod of the job's queue that has taken a reserved node by priority."""
+        parts, in_time = self.plan.parts, set(self.leaving)
+        return any(
+            task.job is not None and task.job.queue is self.queue and task.job.priority > self.priority
+            for task in plan.awaited()
+            if task.node_name in parts and task.uid not in parts[task.node_name].leaving and task not in in_time
+        )
+
     def hold(self) -> Hold:
         """Return the reservation as an entry of the list of holds."""
         amounts = np.maximum(-np.array(self.spare), 0.0)

@@ -57,6 +57,7 @@ class Rank(NamedTuple):
     is_reclaimable: bool  # jobs of a higher entitlement could evict it, so they need no reservation to pass it
     has_turn: bool  # it is a borrower that holds against owners for a limited time
     order: dict[Job, int]  # as `Ranking.order` returns it
+    gives_way_before: float = -inf  # owners that were created before this time go first
 
 
 def against_pods(rank: Rank) -> int:
@@ -77,6 +78,8 @@ def must_be_displaced(rank: Rank) -> bool:
 def outranks(one: Rank, kept: ActiveReservation) -> bool:
     """Return whether a job may take the nodes of a reservation. If neither may, the earlier reservation stands."""
     other = kept.rank
+    if _stands_behind(one, other) or _stands_behind(other, one):
+        return one.is_owed
     if one.queue != other.queue and one.entitlement != other.entitlement:
         if one.entitlement < other.entitlement:
             return False
@@ -89,19 +92,26 @@ def outranks(one: Rank, kept: ActiveReservation) -> bool:
     return one.created < other.created and (one.is_urgent if one.is_gang == other.is_gang else one.is_gang)
 
 
+def _stands_behind(borrower: Rank, owner: Rank) -> bool:
+    """Return whether a borrower gives way to an owner of another queue; see `Ranking.note_passed`."""
+    is_pair = owner.is_owed and not borrower.is_owed and owner.queue != borrower.queue
+    return is_pair and owner.created < borrower.gives_way_before
+
+
 def is_gang(ssn: Session, job: Job) -> bool:
     """Return whether a job uses the budget of gangs: it is partially bound, or lacks more than one pod."""
     return job.partially_bound or job.min_available - readiness.counted(job.counts) > 1 or ssn.compat.fixed_reservations
 
 
 class Ranking:
-    """Ranks jobs by the shares of the current session."""
+    """Ranks jobs by the shares of the current session. `passed` has `Rank.gives_way_before` by job key."""
 
     _ssn: Session
 
     def __init__(self, starving_s: float) -> None:
         self._starving_s = starving_s
         self.turns = BorrowerWindows(starving_s)
+        self.passed: dict[str, float] = {}
 
     def begin(self, ssn: Session) -> None:
         """Start a session."""
@@ -136,6 +146,15 @@ class Ranking:
     def is_starving(self, job: Job) -> bool:
         """Return whether a job has waited for `starving-after`."""
         return job.created <= self._ssn.now - self._starving_s
+
+    def note_passed(self, job: Job) -> None:
+        """Put a job behind the owners that wait now, because a later job of its own queue has taken its nodes. If it
+        starves, it would otherwise hold nodes against owners for ever, and its queue would use them."""
+        self.passed[job.key] = self._ssn.now
+
+    def note_served(self, owner: Job) -> None:
+        """Let passed jobs give way only to owners older than this one, and so not to a whole backlog."""
+        self.passed = {key: min(before, owner.created) for key, before in self.passed.items()}
 
     def entitlement(self, queue: Queue, wanted: dict[int, float]) -> int:
         """Return the entitlement of a queue to these amounts, beside what it holds."""
@@ -184,6 +203,7 @@ class Ranking:
             is_reclaimable,
             not is_owed and self.turns.is_of(job),
             self.order(job, in_queue),
+            -inf if job.partially_bound else self.passed.get(job.key, -inf),
         )
 
     def _yields_to_owners(self, job: Job, queue: Queue) -> bool:

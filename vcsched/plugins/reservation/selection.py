@@ -239,7 +239,8 @@ class Selection:
             self._prospects_at, self._prospects = table.changes, {}
             self._ages = sorted([kept.rank.created for kept in table.all.values()])
         kind: Hashable = job
-        if not (job.partially_bound or job.keeps_place or self._ranking.turns.is_of(job)):
+        is_special = self._ranking.turns.is_of(job) or job.key in self._ranking.passed
+        if not (job.partially_bound or job.keeps_place or is_special):
             pods = frozenset([task.form for task in job.pending.values()]) or tuple(minimum_of(job).items())
             age = self._ranking.is_starving(job), bisect_right(self._ages, job.created)
             order = tuple(self._ranking.order(job, table.in_queue(job.queue)).items())

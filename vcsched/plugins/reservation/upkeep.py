@@ -76,6 +76,7 @@ class Upkeep:
         self._end_needless(self._table.all.values())
         for key in ssn.cluster.departed:
             self._stalls.forget(key)
+            self._ranking.passed.pop(key, None)
         log = ssn.cluster.freed_log
         freed, self._freed_at = log.all_since(self._freed_at) if self._table.all else None, log.position
         self._freed = [] if freed is None else [row for row in freed.tolist() if row < ssn.node_table.n]
@@ -150,6 +151,9 @@ class Upkeep:
             self._guests.keep_for_good(kept.uid)
             self._stalls.forget(kept.job.key)
             self._ranking.turns.end(kept)
+            self._ranking.passed.pop(kept.job.key, None)
+            if kept.rank.is_owed:
+                self._ranking.note_served(kept.job)
 
     # ------------------------------------------------------------------ making and ending
 
@@ -157,13 +161,21 @@ class Upkeep:
         """Give a job the nodes of a plan. The reservations that it displaces move or end. `number` is that of the
         reservation which this one replaces."""
         rank, displaced = self._planner.rank_of(job), self._planner.displaced_by(job, plan)
+        older = [kept for kept in self._table.in_queue(job.queue) if kept.job.created < job.created]
         for kept in displaced:
             self._end(kept)
         self._add(job, plan, next(self._numbers) if number is None else number, rank)
         if number is None:
             self._end_over_budget([kept for kept in self._table.all.values() if outranks(rank, kept)])
+        for kept in older:
+            if not self._stands(kept):
+                self._note_passed(kept)
         for kept in displaced:
             self._move_aside(kept)
+
+    def _note_passed(self, kept: ActiveReservation) -> None:
+        self._ranking.note_passed(kept.job)
+        self._judged_at = -1
 
     def _move_aside(self, kept: ActiveReservation) -> None:
         """Give a displaced reservation unreserved nodes at once, so that it keeps the others that it has drained."""
@@ -266,6 +278,8 @@ class Upkeep:
         plan = self._planner.plan(job)
         if plan is not None and self._guests.are_allowed and self._recall(job, plan):
             plan = self._planner.plan(job)
+        if plan is not None and kept.is_passed_in(plan):
+            self._note_passed(kept)
         nodes = 0 if plan is None else len(plan.parts)
         if nodes > len(kept.rows) and nodes > budget.most_nodes(ssn, self._table, job, kept.rank):
             plan = self._planner.plan(job, kept.rows)

@@ -23,7 +23,8 @@ UNPRIVILEGED = "sh" if os.getuid() else "setpriv --bounding-set=-dac_override --
 def as_user(request, monkeypatch):
     if not request.param:
         namespace = {"metadata": {"labels": {keys.POD_SECURITY_LEVEL: "restricted"}}}
-        monkeypatch.setattr(command, "connected", lambda: nullcontext(SimpleNamespace(find=lambda _: namespace)))
+        cluster = SimpleNamespace(find=lambda _: namespace, request=lambda *_: {})  # it does not name the caller
+        monkeypatch.setattr(command, "connected", lambda: nullcontext(cluster))
     write("t.sh", CACHES)
     return lambda line: Submitted(f"{request.param} {line}")
 

@@ -19,6 +19,10 @@ def submit_every(cluster, first_s, every_s, team, **options):
         cluster.clock.after(first_s + number * every_s, partial(cluster.submit, f"{team}-{number}", team, **options))
 
 
+def holders(cluster):
+    return {job.name for job in cluster.jobs.values() if job.is_waiting and cluster.explain(job).reservation}
+
+
 @pytest.fixture
 def cluster(cluster_of):
     """Team `a` has all four nodes for 26 hours, and its gang of low priority waits for them."""
@@ -37,8 +41,7 @@ def test_an_owner_keeps_its_reservation_while_nothing_changes(cluster):
 
     for _ in range(10):
         cluster.run(MINUTE)
-        waiting = [job for job in cluster.jobs.values() if job.is_waiting]
-        assert {job.name for job in waiting if cluster.explain(job).reservation} == {"owner"}
+        assert holders(cluster) == {"owner"}
 
 
 @pytest.mark.parametrize(
@@ -78,3 +81,17 @@ def test_a_passed_borrower_does_not_wait_for_a_whole_backlog_of_owners(cluster):
     require(any(job.team == "b" and job.is_running for job in cluster.jobs.values()), "an owner has gone first")
 
     assert cluster.starts(cluster.jobs["starving"], 3 * HOUR), cluster.why(cluster.jobs["starving"])
+
+
+def test_an_owner_that_its_own_queue_passes_lends_its_place_to_nobody_either(cluster):
+    cluster.run(DAY + 30 * MINUTE)
+    cluster.submit("owner", "b", size=2, gpus=8, priority="low")
+    later = cluster.submit("later", "a", size=4, priority="high", **known(1))
+    cluster.run(20 * MINUTE)
+    cluster.cancel(later)
+    cluster.submit("later-owner", "b", size=2, gpus=8, priority="high")
+    cluster.run(30 * MINUTE)
+
+    for _ in range(10):
+        cluster.run(MINUTE)
+        assert holders(cluster) == {"starving"}

@@ -93,9 +93,10 @@ def outranks(one: Rank, kept: ActiveReservation) -> bool:
 
 
 def _stands_behind(borrower: Rank, owner: Rank) -> bool:
-    """Return whether a borrower gives way to an owner of another queue; see `Ranking.note_passed`."""
+    """Return whether a borrower gives way to an owner of another queue; see `Ranking.note_passed`. An owner that was
+    passed too counts as created then, or its queue would use its place in the same way."""
     is_pair = owner.is_owed and not borrower.is_owed and owner.queue != borrower.queue
-    return is_pair and owner.created < borrower.gives_way_before
+    return is_pair and max(owner.created, owner.gives_way_before) < borrower.gives_way_before
 
 
 def is_gang(ssn: Session, job: Job) -> bool:

@@ -95,3 +95,17 @@ def test_an_owner_that_its_own_queue_passes_lends_its_place_to_nobody_either(clu
     for _ in range(10):
         cluster.run(MINUTE)
         assert holders(cluster) == {"starving"}
+
+
+@pytest.mark.parametrize("conf", ["shipped", "sharing"])
+def test_a_gang_of_all_nodes_starts_beside_an_owner_that_its_own_queue_passes_for_ever(cluster_of, conf):
+    cluster = cluster_of(conf, h100=4)
+    submit_every(cluster, 0, 3 * HOUR, "a", size=4, priority="high", is_protected=True, **known(4))
+    cluster.run(MINUTE)
+    owner = cluster.submit("owner", "a", size=2, priority="low", **known(1))
+    cluster.run(MINUTE)
+    gang = cluster.submit("gang", "b", size=4, **known(1))
+    cluster.run(DAY - HOUR)
+    require(owner.is_waiting and gang.is_waiting, "the stream has passed both")
+
+    assert cluster.starts(gang, DAY + 12 * HOUR), cluster.why(gang)

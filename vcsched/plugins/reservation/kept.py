@@ -48,7 +48,8 @@ class ActiveReservation:
     has the pods that are expected to end in time. `checked_at` is the monotonic time of the last trial, and
     `is_suspect` says that a node has changed since in a way that may rule the gang out. `lends` says whether its nodes
     take guests. `conflict_kinds` are those of its pods together. `earliest` is the time by which a borrower must
-    end: for an owner it leaves out guessed ends, which may come much sooner.
+    end: for an owner it leaves out guessed ends, which may come much sooner. `passed` has the keys of the jobs that
+    lost the nodes to their own queue on the way here. Taking them back from another queue would close a circle.
     """
 
     def __init__(
@@ -71,6 +72,7 @@ class ActiveReservation:
         self._basis: list[object] | None = None  # the node objects and the uids of their pods that never end
         self.was_free = plan.is_free()  # when the nodes were chosen
         self.lends = False
+        self.passed: set[str] = set()
         self.refresh(ssn)
 
     def refresh(self, ssn: Session) -> bool:
@@ -110,14 +112,12 @@ class ActiveReservation:
         """Return the latest known end among the awaited pods; 0 if none is known."""
         return max(self._known_ends(self.plan.awaited(), now).values(), default=0.0)
 
-    def is_passed_in(self, plan: Plan) -> bool:
-        """Return whether a new plan waits for a pod of the job's queue that has taken a reserved node by priority."""
+    def passers_in(self, plan: Plan) -> list[Job]:
+        """Return the jobs of the same queue that have taken a reserved node by priority, and delay a new plan."""
         parts, in_time = self.plan.parts, set(self.leaving)
-        return any(
-            task.job is not None and task.job.queue is self.queue and task.job.priority > self.priority
-            for task in plan.awaited()
-            if task.node_name in parts and task.uid not in parts[task.node_name].leaving and task not in in_time
-        )
+        late = [task for task in plan.awaited() if task.node_name in parts and task not in in_time]
+        jobs = [task.job for task in late if task.uid not in parts[task.node_name].leaving]
+        return [job for job in jobs if job is not None and job.queue is self.queue and job.priority > self.priority]
 
     def hold(self) -> Hold:
         """Return the reservation as an entry of the list of holds."""

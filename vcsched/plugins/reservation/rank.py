@@ -57,7 +57,8 @@ class Rank(NamedTuple):
     is_reclaimable: bool  # jobs of a higher entitlement could evict it, so they need no reservation to pass it
     has_turn: bool  # it is a borrower that holds against owners for a limited time
     order: dict[Job, int]  # as `Ranking.order` returns it
-    gives_way_before: float = -inf  # owners that were created before this time go first
+    since: float = -inf  # replaces `created` between queues; later if the job was passed
+    key: str = ""  # of the job, if it was passed
 
 
 def against_pods(rank: Rank) -> int:
@@ -78,25 +79,19 @@ def must_be_displaced(rank: Rank) -> bool:
 def outranks(one: Rank, kept: ActiveReservation) -> bool:
     """Return whether a job may take the nodes of a reservation. If neither may, the earlier reservation stands."""
     other = kept.rank
-    if _stands_behind(one, other) or _stands_behind(other, one):
-        return one.is_owed
-    if one.queue != other.queue and one.entitlement != other.entitlement:
-        if one.entitlement < other.entitlement:
+    may_displace = one.is_urgent if one.is_gang == other.is_gang else one.is_gang
+    if one.queue != other.queue:
+        if one.key in kept.passed or one.entitlement < other.entitlement:
             return False
-        if one.is_owed or other.is_reclaimable:
+        if one.is_firm and other.is_firm:
+            return one.since < other.since and (may_displace or (other.since > other.created and not other.is_owed))
+        if one.entitlement > other.entitlement and (one.is_owed or other.is_reclaimable):
             return True
-    if one.priority != other.priority and not (one.is_firm and other.is_firm and one.queue != other.queue):
+    if one.priority != other.priority:
         return one.priority > other.priority
     if kept.job in one.order:
         return one.order[kept.job] < 0
-    return one.created < other.created and (one.is_urgent if one.is_gang == other.is_gang else one.is_gang)
-
-
-def _stands_behind(borrower: Rank, owner: Rank) -> bool:
-    """Return whether a borrower gives way to an owner of another queue; see `Ranking.note_passed`. An owner that was
-    passed too counts as created then, or its queue would use its place in the same way."""
-    is_pair = owner.is_owed and not borrower.is_owed and owner.queue != borrower.queue
-    return is_pair and max(owner.created, owner.gives_way_before) < borrower.gives_way_before
+    return one.created < other.created and may_displace
 
 
 def is_gang(ssn: Session, job: Job) -> bool:
@@ -105,7 +100,7 @@ def is_gang(ssn: Session, job: Job) -> bool:
 
 
 class Ranking:
-    """Ranks jobs by the shares of the current session. `passed` has `Rank.gives_way_before` by job key."""
+    """Ranks jobs by the shares of the current session. `passed` has the times of `note_passed` by job key."""
 
     _ssn: Session
 
@@ -148,14 +143,14 @@ class Ranking:
         """Return whether a job has waited for `starving-after`."""
         return job.created <= self._ssn.now - self._starving_s
 
-    def note_passed(self, job: Job) -> None:
-        """Put a job behind the owners that wait now, because a later job of its own queue has taken its nodes. If it
-        starves, it would otherwise hold nodes against owners for ever, and its queue would use them."""
-        self.passed[job.key] = self._ssn.now
+    def note_passed(self, job: Job, by: Job) -> None:
+        """Let a job count as no older than the job of its own queue that has taken its nodes. It would otherwise hold
+        nodes against other queues for ever, and its queue would use them."""
+        self.passed[job.key] = max(by.created, self.passed.get(job.key, -inf))
 
-    def note_served(self, owner: Job) -> None:
-        """Let passed jobs give way only to owners older than this one, and so not to a whole backlog."""
-        self.passed = {key: min(before, owner.created) for key, before in self.passed.items()}
+    def note_served(self, job: Job) -> None:
+        """Let passed jobs give way only to jobs older than this one, and so not to a whole backlog."""
+        self.passed = {key: min(since, job.created) for key, since in self.passed.items()}
 
     def entitlement(self, queue: Queue, wanted: dict[int, float]) -> int:
         """Return the entitlement of a queue to these amounts, beside what it holds."""
@@ -204,7 +199,8 @@ class Ranking:
             is_reclaimable,
             not is_owed and self.turns.is_of(job),
             self.order(job, in_queue),
-            -inf if job.partially_bound else self.passed.get(job.key, -inf),
+            max(job.created, self.passed.get(job.key, -inf)),
+            job.key if job.key in self.passed else "",
         )
 
     def _yields_to_owners(self, job: Job, queue: Queue) -> bool:

@@ -237,7 +237,7 @@ class Selection:
         table = self._table
         if self._prospects_at != table.changes:
             self._prospects_at, self._prospects = table.changes, {}
-            self._ages = sorted([kept.rank.created for kept in table.all.values()])
+            self._ages = sorted([at for kept in table.all.values() for at in (kept.rank.created, kept.rank.since)])
         kind: Hashable = job
         is_special = self._ranking.turns.is_of(job) or job.key in self._ranking.passed
         if not (job.partially_bound or job.keeps_place or is_special):

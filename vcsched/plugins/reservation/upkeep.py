@@ -152,29 +152,31 @@ class Upkeep:
             self._stalls.forget(kept.job.key)
             self._ranking.turns.end(kept)
             self._ranking.passed.pop(kept.job.key, None)
-            if kept.rank.is_owed:
+            if kept.rank.is_firm:
                 self._ranking.note_served(kept.job)
 
     # ------------------------------------------------------------------ making and ending
 
-    def reserve(self, job: Job, plan: Plan, number: int | None = None) -> None:
+    def reserve(self, job: Job, plan: Plan, number: int | None = None) -> ActiveReservation:
         """Give a job the nodes of a plan. The reservations that it displaces move or end. `number` is that of the
         reservation which this one replaces."""
         rank, displaced = self._planner.rank_of(job), self._planner.displaced_by(job, plan)
-        older = [kept for kept in self._table.in_queue(job.queue) if kept.job.created < job.created]
+        behind = [kept for kept in self._table.all.values() if outranks(rank, kept)] if number is None else []
         for kept in displaced:
             self._end(kept)
-        self._add(job, plan, next(self._numbers) if number is None else number, rank)
-        if number is None:
-            self._end_over_budget([kept for kept in self._table.all.values() if outranks(rank, kept)])
-        for kept in older:
-            if not self._stands(kept):
-                self._note_passed(kept)
+        new = self._add(job, plan, next(self._numbers) if number is None else number, rank)
+        self._end_over_budget([kept for kept in behind if self._stands(kept)])
+        for kept in [kept for kept in displaced + behind if not self._stands(kept)]:
+            new.passed |= {kept.job.key} if kept.queue is job.queue else kept.passed
+            if kept.queue is job.queue:
+                self._note_passed(kept, job)
         for kept in displaced:
             self._move_aside(kept)
+        return new
 
-    def _note_passed(self, kept: ActiveReservation) -> None:
-        self._ranking.note_passed(kept.job)
+    def _note_passed(self, kept: ActiveReservation, by: Job) -> None:
+        self._ranking.note_passed(kept.job, by)
+        kept.passed.clear()
         self._judged_at = -1
 
     def _move_aside(self, kept: ActiveReservation) -> None:
@@ -189,7 +191,7 @@ class Upkeep:
             if len(kept.rows) > budget.most_nodes(self._ssn, self._table, kept.job, kept.rank):
                 self._end(kept)
 
-    def _add(self, job: Job, plan: Plan, number: int, rank: Rank) -> None:
+    def _add(self, job: Job, plan: Plan, number: int, rank: Rank) -> ActiveReservation:
         ssn = self._ssn
         job.reserved = Reserved(tuple(plan.parts), plan.at) if plan.parts else None
         job.reserved_by_guess = not self._planner.has_known_end(plan)
@@ -206,6 +208,7 @@ class Upkeep:
         if job.queue is not None:
             self._queue_versions.setdefault(job.queue, _version_of(ssn, job.queue))
         ssn.reconsider(job)  # later reservations no longer apply to it
+        return kept
 
     def _end(self, kept: ActiveReservation, *, is_renewed: bool = False) -> None:
         """End a reservation, and have the jobs that it blocked retried."""
@@ -278,8 +281,8 @@ class Upkeep:
         plan = self._planner.plan(job)
         if plan is not None and self._guests.are_allowed and self._recall(job, plan):
             plan = self._planner.plan(job)
-        if plan is not None and kept.is_passed_in(plan):
-            self._note_passed(kept)
+        for passer in [] if plan is None else kept.passers_in(plan):
+            self._note_passed(kept, passer)
         nodes = 0 if plan is None else len(plan.parts)
         if nodes > len(kept.rows) and nodes > budget.most_nodes(ssn, self._table, job, kept.rank):
             plan = self._planner.plan(job, kept.rows)
@@ -292,7 +295,7 @@ class Upkeep:
         keeps_number = not ssn.compat.fixed_reservations
         self._end(kept, is_renewed=plan is not None and keeps_number)
         if plan is not None:
-            self.reserve(job, plan, kept.number if keeps_number else None)
+            self.reserve(job, plan, kept.number if keeps_number else None).passed |= kept.passed
 
     def _is_unchanged(self, kept: ActiveReservation, new: Plan) -> bool:
         """Return whether a plan differs from a reservation's only by a new guess of the same ends."""

@@ -18,6 +18,7 @@ from vcsched.kube.keys import (
     GROUP_NAME,
     JOB_TRACKING,
     OWN_FAILURE,
+    POD_READY,
     PREEMPTABLE,
     REASON_NODE_LOST,
     REASON_PREEMPTION,
@@ -147,6 +148,11 @@ def disruption(pod: Pod) -> str:
     """Return the reason of the pod's first DisruptionTarget condition; "" unless that is true."""
     said = next((c for c in pod.status.conditions if c.type == DISRUPTION_TARGET), None)
     return said.reason if said is not None and said.status == "True" else ""
+
+
+def is_ready(pod: Pod) -> bool:
+    """Whether the pod's condition `Ready` is true."""
+    return any(each.type == POD_READY and each.status == "True" for each in pod.status.conditions)
 
 
 def is_disrupted(pod: Pod) -> bool:

@@ -119,6 +119,25 @@ def test_a_budget_holds_again_as_soon_as_the_replicas_fit_the_given_share(compan
     assert len(chat.running) == left
 
 
+@pytest.mark.parametrize("conf", ["plain", "gang"])
+@pytest.mark.parametrize("growing", ["chat", "embed"])
+def test_reclaim_takes_a_borrowed_gpu_from_a_replica_that_does_not_serve_yet(company_of, conf, growing):
+    cluster = company_of(2, conf, serving=6, llm=10)
+    servers = {name: cluster.add_server(name, "serving", 3, {"minAvailable": 3}, gpus=1) for name in ("chat", "embed")}
+    cluster.run(MINUTE)
+    cluster.submit("llm-old", "llm", gpus=8)
+    cluster.run(10 * MINUTE)
+    serving = [pod for server in servers.values() for pod in server.running]
+    servers[growing].scale(5)
+    cluster.run(5)
+    require(len(serving) == 6 and len(servers[growing].running) == 5, "two further replicas load their model")
+
+    job = cluster.submit("llm-new", "llm", gpus=2)
+
+    assert cluster.starts(job, MINUTE), cluster.why(job)
+    assert [pod for server in servers.values() for pod in server.running] == serving
+
+
 @pytest.mark.parametrize(
     "is_announced", [False, faulty(True, reason="shares shrink at the notice, although the nodes are still in service")]
 )

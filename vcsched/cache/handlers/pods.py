@@ -137,6 +137,8 @@ def _update(cache: SchedulerCache, task: Task, pod: Pod, ours: bool) -> None:
             cache.accounting.touch(task.job)  # it may have said how long it runs, which opens nodes that are kept
     if task.job is not None and has_other_terms(old.metadata.annotations, pod.metadata.annotations):
         cache.accounting.touch(task.job)
+    elif task.job is not None and cache.cluster_state.budgets and podflags.is_ready(old) != podflags.is_ready(pod):
+        cache.accounting.touch(task.job)  # a queue's share covers the ready pods of a disruption budget first
     task.show(pod)
     _mark_flaw(cache, task)
     if terminating:

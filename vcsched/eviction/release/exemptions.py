@@ -77,9 +77,7 @@ def _serves(task: Task) -> bool:
         is_front = labels[keys.RAY_GROUP] == RAY_HEAD
     else:
         is_front = task.work_kind != BATCH and labels.get(keys.LWS_WORKER_INDEX, "0") == "0"
-    return is_front and any(
-        each.type == keys.POD_READY and each.status == "True" for each in task.pod.status.conditions
-    )
+    return is_front and podflags.is_ready(task.pod)
 
 
 def _fatal_to_job(cache: SchedulerCache, survivors: list[Task]) -> str:

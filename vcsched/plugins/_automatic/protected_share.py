@@ -25,6 +25,7 @@ from vcsched.framework.rule_points import Limit
 from vcsched.model.amounts.algebra import tolerance
 from vcsched.model.amounts.gpu_types import is_gpu
 from vcsched.model.amounts.resources import human
+from vcsched.model.podflags import is_ready
 from vcsched.model.protection import SYSTEM_NAMESPACE, protected_units, stated_protection
 from vcsched.model.queue import Queue
 from vcsched.model.status import PENDING
@@ -197,9 +198,8 @@ class ProtectedShare(Plugin):
         self._accounts.recount(account)
         jobs = sorted(units, key=lambda job: (units[job].since, job.created, job.key))
         ordered = [(job, unit, account.share) for job in jobs for unit in units[job].stated]
-        for job in _by_node([job for job in jobs if units[job].budgeted], units):
-            rest = [[task for task in unit if task not in account.tasks] for unit in units[job].budgeted]
-            ordered += [(job, unit, account.given) for unit in rest]
+        for job, unit in _budgeted(jobs, units):
+            ordered.append((job, [task for task in unit if task not in account.tasks], account.given))
         covered: Amounts = {}
         exposed: dict[Job, list[Task]] = {}
         for job, unit, share in ordered:
@@ -377,13 +377,16 @@ class ProtectedShare(Plugin):
         return points[nodes.rows]
 
 
-def _by_node(jobs: list[Job], units: dict[Job, Units]) -> list[Job]:
-    """Reorder jobs with a disruption budget so that those with the same fullest node are adjacent. If the share covers
-    only some of the jobs, the unprotected ones then tend to fill whole nodes, which reclaim can empty."""
+def _budgeted(jobs: list[Job], units: dict[Job, Units]) -> list[tuple[Job, list[Task]]]:
+    """Return the units of disruption budgets in the order in which a share covers them. Ready ones come first, because
+    evicting the others disrupts nothing. Jobs with the same fullest node are adjacent, so that the exposed ones tend to
+    fill whole nodes, which reclaim can empty."""
     groups: dict[str, list[Job]] = {}
     for job in jobs:
-        groups.setdefault(units[job].budgeted[0][0].node_name, []).append(job)
-    return [job for group in groups.values() for job in group]
+        if units[job].budgeted:
+            groups.setdefault(units[job].budgeted[0][0].node_name, []).append(job)
+    found = [(job, unit) for group in groups.values() for job in group for unit in units[job].budgeted]
+    return sorted(found, key=lambda each: not all(is_ready(task.pod) for task in each[1]))
 
 
 def _shelter(ssn: Session, job: Job, units: list[list[Task]], *, is_sheltered: bool) -> None:

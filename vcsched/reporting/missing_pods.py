@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from vcsched.cache.gangs.job_states import needed_pods
 from vcsched.cache.gangs.successors import MOST_JOB_PAUSE_S
 from vcsched.cache.writes.evictions import DELETED, FORCE_DELETE
 from vcsched.kube.keys import EVICTED_FOR
@@ -35,7 +36,7 @@ def incomplete(cache: SchedulerCache, job: Job) -> Why | None:
             return messages.PODS_FAILED(failed=job.counts[FAILED], pods=pods, minimum=minimum)
         if obstacle := _full_quota(cache, job):
             return messages.PODS_OVER_QUOTA(pods=pods, minimum=minimum, obstacle=obstacle)
-        return messages.PODS_MISSING(pods=pods, minimum=minimum, part="the gang", advice=_advice(job))
+        return messages.PODS_MISSING(pods=pods, minimum=needed_pods(cache, job), part="the gang", advice=_advice(job))
     if job.invalid is None:
         return None
     for role, minimum in job.role_minimum.items():

@@ -18,6 +18,7 @@ from vcsched.daemon.trials.branch import Branch
 from vcsched.daemon.trials.listing import listing
 from vcsched.daemon.trials.when import when
 from vcsched.kube import keys
+from vcsched.kube.generated_groups import generated_name
 from vcsched.kube.link import Evict, Wrote
 from vcsched.reporting.notices import HOLDS_S
 from vcsched.simulator.minting import owner_reference
@@ -232,3 +233,14 @@ def test_a_generated_podgroup_that_comes_after_its_pod_gets_the_reason(world):
     world.create(made(keys.SCHEDULING_API, "PodGroup", name, {"minMember": 1, "minResources": {"cpu": "1"}}), pod)
 
     assert "no CPU is free" in world.statuses()[f"default/{name}"].status.conditions[0].message
+
+
+def test_a_job_without_pods_is_told_the_minimum_of_its_gang_and_not_that_of_its_generated_group(world):
+    job = made("batch/v1", "Job", "a", indexed(2))
+    group = made(keys.SCHEDULING_API, "PodGroup", generated_name(job["metadata"]["uid"]), {"minMember": 1})
+    group["metadata"]["ownerReferences"] = [owner_reference(job)]
+
+    world.create(job, group)
+    world.session(2)
+
+    assert "0 of 2 pods" in explained(world, "job")

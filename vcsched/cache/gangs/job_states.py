@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from vcsched.kube.generated_groups import generated_name
 from vcsched.kube.keys import AUTO_RESUME
 from vcsched.kube.workloads import kinds
 from vcsched.kube.workloads.references import controller_uid
@@ -58,6 +59,14 @@ def counts_as_running(cache: SchedulerCache, job: Job) -> bool:
     """Return whether a job is listed as running. An ended job is listed while it has pods on nodes."""
     state = state_of(cache, job)
     return readiness.holding(job.counts) > 0 if state in ENDED else state not in (PENDING, SUSPENDED)
+
+
+def needed_pods(cache: SchedulerCache, job: Job) -> int:
+    """Return a job's minimum. While a Job has no pods, its generated PodGroup lacks that of the gang they will form."""
+    owner = None if job.tasks else owner_of(cache, job)
+    if owner is None or owner.source != kinds.JOB.name or job.name != generated_name(owner.metadata.uid):
+        return job.min_available
+    return owner.size if owner.summary is not None and owner.summary.is_whole_gang else job.min_available
 
 
 def owner_of(cache: SchedulerCache, job: Job) -> Workload | None:

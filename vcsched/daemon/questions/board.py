@@ -13,10 +13,10 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
-from vcsched.cache.gangs.job_states import counts_as_running
+from vcsched.cache.gangs.job_states import counts_as_running, needed_pods
 from vcsched.daemon.questions.domains import domain_of
 from vcsched.daemon.questions.outside import outside
-from vcsched.daemon.questions.podless import needed_pods, podless
+from vcsched.daemon.questions.podless import podless
 from vcsched.daemon.questions.queue import bounds, deserved_of, offered_types
 from vcsched.daemon.questions.queue_settings import settings_of
 from vcsched.daemon.questions.states import SUSPENDED, jobs_by_queue, state_of, trouble_of

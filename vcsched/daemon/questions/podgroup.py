@@ -6,12 +6,13 @@ from collections import Counter
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
+from vcsched.cache.gangs.job_states import needed_pods
 from vcsched.cache.gangs.unread_annotations import topology_warnings
 from vcsched.cache.health.lost_devices import device_warnings
 from vcsched.cache.queues.pod_queues import overruled_queue
 from vcsched.daemon.questions.autoscaling import scaling_warnings
 from vcsched.daemon.questions.domains import domain_of
-from vcsched.daemon.questions.podless import needed_pods, podless_job
+from vcsched.daemon.questions.podless import podless_job
 from vcsched.daemon.questions.protections import protections
 from vcsched.daemon.questions.queue import pause_warnings, usage
 from vcsched.daemon.questions.schema import AboutPodGroup, Against, Examined, Gang, Reservation

@@ -8,12 +8,13 @@ from __future__ import annotations
 from collections.abc import Container, Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Any
 
-from vcsched.cache.gangs.job_states import owner_of, summary_for
+from vcsched.cache.gangs.job_states import needed_pods as needed_pods  # the released name
+from vcsched.cache.gangs.job_states import summary_for
 from vcsched.daemon.questions.states import PENDING, STOPPED
 from vcsched.kube.generated_groups import generated_name
 from vcsched.kube.keys import USER
 from vcsched.kube.objects import ObjectMeta, PodGroup, Workload
-from vcsched.kube.workloads.kinds import BY_NAME, JOB, is_job
+from vcsched.kube.workloads.kinds import BY_NAME, is_job
 from vcsched.kube.workloads.queues import queue_of
 from vcsched.kube.workloads.references import controllers_of, reference_to
 from vcsched.model.derived import Derived
@@ -58,14 +59,6 @@ def podless_job(cache: SchedulerCache, args: Mapping[str, Any]) -> Job | None:
     namespace, _, name = key.partition("/")
     jobs = podless(cache, (PENDING, *STOPPED), namespace, args.get("vcjobs", ()))
     return next((job for job in jobs if job.key == key or (job.derived and name in job.derived.names)), None)
-
-
-def needed_pods(cache: SchedulerCache, job: Job) -> int:
-    """Return a job's minimum. While a Job has no pods, its generated PodGroup lacks that of the gang they will form."""
-    owner = None if job.tasks else owner_of(cache, job)
-    if owner is None or owner.source != JOB.name or job.name != generated_name(owner.metadata.uid):
-        return job.min_available
-    return owner.size if owner.summary is not None and owner.summary.is_whole_gang else job.min_available
 
 
 def _key(workload: Workload) -> str:

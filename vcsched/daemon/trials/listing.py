@@ -13,10 +13,10 @@ from contextlib import suppress
 from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from vcsched.cache.gangs.job_states import owner_of
+from vcsched.cache.gangs.job_states import needed_pods, owner_of
 from vcsched.daemon.questions.autoscaling import awaits_autoscaler, awaits_boot
 from vcsched.daemon.questions.board import resources_shown
-from vcsched.daemon.questions.podless import needed_pods, podless
+from vcsched.daemon.questions.podless import podless
 from vcsched.daemon.questions.schema import JobList, ListedJob, Reason
 from vcsched.daemon.questions.states import ENDED, PENDING, RUNNING, SUSPENDED, progress_of, state_of, trouble_of
 from vcsched.daemon.questions.waiting import (

@@ -107,7 +107,8 @@ ROWS = {
     },
     "[Time limits](time-limits.md)": {
         "cache.time_limits.runs.NOTICE_S": "Least time that a new limit leaves a running job",
-        "cache.time_limits.stops.AGAIN_S": "Wait for the controller `stop`, after which the scheduler deletes a pod",
+        "cache.time_limits.stops.CONTROLLER_S": "Wait for the controller `stop`, after which a pod is deleted",
+        "cache.time_limits.stops.AGAIN_S": "Time after which a lost write is repeated",
     },
     "[Idle GPUs](idle-gpus.md)": {
         "history.idle.monitor.STEP_S": "Period of one reading",

@@ -14,7 +14,8 @@ from vcsched.kube import keys
 
 PACKAGE = Path(vcsched.__file__).parent
 NAMES = {name: value for name, value in vars(keys).items() if name.isupper()}
-WORDS = {"cpu", "memory", "pods", "Invalid", "Idle"}  # they mean other things, too
+WORDS = {"cpu", "memory", "pods", "Invalid"}  # they mean other things, too
+HOMONYMS = {("model/scale_up.py", "Idle"), ("cache/dumper/nodes.py", "Idle")}  # a phase, and a key of Volcano's dump
 LABEL = re.compile(r"[\w.-]*(volcano\.sh|k8s\.io|kubernetes\.io|nvidia\.com)/(?!v\d)[\w.-]+")
 
 
@@ -44,7 +45,7 @@ def test_no_key_is_spelled_elsewhere() -> None:
         for file, source in sources().items()
         if not file.startswith("simulator/")
         for line, text in texts_in(source)
-        if text in known or LABEL.fullmatch(text)
+        if (text in known and (file, text) not in HOMONYMS) or LABEL.fullmatch(text)
     ] == []
 
 

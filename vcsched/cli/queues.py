@@ -9,7 +9,7 @@ import click
 
 from vcsched.cli.client.asking import ask, asks, show
 from vcsched.cli.explain.words import outside
-from vcsched.cli.text.queue_settings import value_in
+from vcsched.cli.text.queue_settings import ORDER, value_in
 from vcsched.cli.text.tables import table
 from vcsched.conf.duration import short_duration
 from vcsched.kube.printable import printable
@@ -48,14 +48,10 @@ def lines(answer: dict[str, Any], wide: bool = False) -> Iterator[str]:
         yield from _settings(rows)
 
 
-def _setting_order(name: str) -> tuple[bool, bool, bool, str]:
-    """Caps come first, then time limits, and the idle warning before the end."""
-    return name.startswith("idle"), name.endswith("limit"), "end" in name, name
-
-
 def _settings(rows: list[dict[str, Any]]) -> list[str]:
     """Return a table with a column for each setting that is in force in some of these queues."""
-    names = sorted({each["name"] for row in rows for each in row["settings"]}, key=_setting_order)
+    stated = {each["name"] for row in rows for each in row["settings"]}
+    names = [name for name in ORDER if name in stated] + sorted(stated.difference(ORDER))
 
     def cell(row: dict[str, Any], name: str) -> str:
         return ", ".join(value_in(row["name"], each) for each in row["settings"] if each["name"] == name) or "-"

@@ -7,7 +7,7 @@ do so, and deletes the pod if the controller does not act.
 from __future__ import annotations
 
 import logging
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from vcsched.kube.keys import REASON_TIME_LIMIT, STOPPED, TIME_LIMIT_REACHED
 from vcsched.kube.link import Condition, Evict, PodStatus, Wrote
@@ -21,50 +21,65 @@ if TYPE_CHECKING:
 log = logging.getLogger(__name__)
 
 AGAIN_S: Final = 60.0
-"""After this time, a write that a pod does not show is repeated, and a stopped pod without its deadline is deleted."""
+"""After this time, a write that has failed or that a pod does not show is repeated."""
+CONTROLLER_S: Final = 60.0
+"""How long the controller `stop` may take to give a stopped pod its deadline. The pod is then deleted."""
+
+
+class Marking(NamedTuple):
+    """The first phase: the condition is sent, but the pod does not show it. `due` is a steady time."""
+
+    due: float
+    message: str
+
+
+class Ending(NamedTuple):
+    """The second phase: the pod has the condition, and is deleted if it still runs at the steady time `due`."""
+
+    due: float
 
 
 class Stops:
-    """`pods` has those that are being ended, by uid: the message of the condition while they lack it, and the steady
-    time of the last step."""
+    """`pods` has the phases of those that are being ended, by uid."""
 
     def __init__(self, cache: SchedulerCache) -> None:
         self._cache = cache
-        self.pods: dict[str, tuple[str, float]] = {}
+        self.pods: dict[str, Marking | Ending] = {}
 
     def stop(self, task: Task, message: str) -> None:
         """End a pod because of its time limit."""
-        if task.uid not in self.pods and not stop_reason(task.pod):
-            self._write(task, message)
+        if task.uid not in self.pods and not stop_reason(task.pod) and not _is_done(task):
+            self._mark(task, message)
 
     def seen(self, task: Task) -> None:
         """Go on with a pod if it has the condition."""
-        if stop_reason(task.pod) and self.pods.get(task.uid, ("new", 0.0))[0] and not _is_done(task):
-            self.pods[task.uid] = "", self._cache.steady()
+        if stop_reason(task.pod) and not isinstance(self.pods.get(task.uid), Ending) and not _is_done(task):
+            self.pods[task.uid] = Ending(self._cache.steady() + CONTROLLER_S)
 
     def advance(self) -> None:
         """Forget the pods that have ended, and take the next step for those that are overdue."""
         tasks, steady = self._cache.cluster_state.tasks, self._cache.steady()
-        for uid, (message, written) in list(self.pods.items()):
+        for uid, phase in list(self.pods.items()):
             if (task := tasks.get(uid)) is None or _is_done(task):
                 del self.pods[uid]
-            elif steady >= written + AGAIN_S and not self._cache.evictor.pause:
-                self._write(task, message)
+            elif steady < phase.due or self._cache.evictor.pause:
+                continue
+            elif isinstance(phase, Marking):
+                self._mark(task, phase.message)
+            else:
+                self._delete(task)
 
-    def _write(self, task: Task, message: str) -> None:
-        """Write the condition with this message, or without one delete the pod."""
-        if _is_done(task):
-            return
-        self.pods[task.uid] = message, self._cache.steady()
-        outbox = self._cache.outbox
-        number = outbox.number(_written, task.key)
-        if message:
-            kinds = STOPPED, TIME_LIMIT_REACHED
-            conditions = tuple([Condition(kind, "True", REASON_TIME_LIMIT, message) for kind in kinds])
-            outbox.send(PodStatus(number, task.namespace, task.name, task.uid, conditions))
-        else:
-            text = next(each.message for each in task.pod.status.conditions if each.type == STOPPED)
-            outbox.send(Evict(number, task.namespace, task.name, task.uid, (), text))
+    def _mark(self, task: Task, message: str) -> None:
+        self.pods[task.uid], outbox = Marking(self._cache.steady() + AGAIN_S, message), self._cache.outbox
+        conditions = [Condition(kind, "True", REASON_TIME_LIMIT, message) for kind in (STOPPED, TIME_LIMIT_REACHED)]
+        outbox.send(
+            PodStatus(outbox.number(_written, task.key), task.namespace, task.name, task.uid, tuple(conditions))
+        )
+
+    def _delete(self, task: Task) -> None:
+        self.pods[task.uid], outbox = Ending(self._cache.steady() + AGAIN_S), self._cache.outbox
+        text = next(each.message for each in task.pod.status.conditions if each.type == STOPPED)
+        outbox.send(Evict(outbox.number(_written, task.key), task.namespace, task.name, task.uid, (), text))
 
 
 def _is_done(task: Task) -> bool:

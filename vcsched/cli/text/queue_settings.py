@@ -4,6 +4,13 @@ from __future__ import annotations
 
 from typing import Any
 
+from vcsched.kube import keys
+
+_CAPS = keys.MAX_GPUS_PER_USER, keys.MAX_JOBS_PER_USER
+_TIMES = keys.DEFAULT_TIME_LIMIT, keys.MAX_TIME_LIMIT, keys.IDLE_WARN_AFTER, keys.IDLE_END_AFTER
+ORDER = [key.rpartition("/")[2] for key in (*_CAPS, *_TIMES)]
+"""The names of the settings in the order of their columns. A newer scheduler may know more."""
+
 
 def value_in(queue: str, setting: dict[str, Any]) -> str:
     """Return a setting's value, with the ancestor that states it if that is not the queue itself."""

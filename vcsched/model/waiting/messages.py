@@ -292,9 +292,12 @@ NODES_SET_ASIDE: Final = Message("", "{nodes} set aside: {fault}", "")
 IN_MAINTENANCE: Final = Message("", "{nodes} in maintenance {times}", "a maintenance is in progress")
 _DUE: Final = "{nodes} due for maintenance {times}"
 _DUE_BRIEF: Final = "it is not known to end before a planned maintenance"
-MAINTENANCE_TOO_SOON: Final = Message("", _DUE + ", and this job could still be running then", _DUE_BRIEF)
+MAINTENANCE_TOO_SOON: Final = Message("", _DUE + ", and closed to this job, which could still run then", _DUE_BRIEF)
 MAINTENANCE_NO_END: Final = Message(
-    "", _DUE + ", and its run time is unknown: set `submit --time` or the pods' activeDeadlineSeconds", _DUE_BRIEF
+    "",
+    _DUE + ", and closed to this job while its run time is unknown: "
+    "set `submit --time` or the pods' activeDeadlineSeconds",
+    _DUE_BRIEF,
 )
 MAINTENANCE_NO_SESSIONS: Final = Message(
     "", _DUE + ", which is too near for a new notebook", "a planned maintenance is too near for a notebook"

@@ -234,3 +234,21 @@ def test_of_owners_that_have_become_borrowers_only_the_first_keeps_its_nodes(clu
     cluster.run(MINUTE)
 
     assert sum(cluster.explain(gang).reservation is not None for gang in gangs) == 1
+
+
+@pytest.mark.parametrize("estimate_s", [40, 60, 600])
+def test_a_starving_gang_starts_although_jobs_of_under_a_minute_keep_arriving(cluster_of, estimate_s):
+    cluster = cluster_of("shipped", h100=4)
+    for number in range(2):  # they end at different times
+        cluster.submit(f"long-{number}", "a", size=2, gpus=8, work_s=25 * HOUR + 12 * number, estimate_s=26 * HOUR)
+    cluster.run(MINUTE)
+    gang = cluster.submit("gang", "b", size=3, gpus=8, priority="low")
+    cluster.run(25 * HOUR - 2 * MINUTE)
+
+    def submit_short(number):
+        cluster.submit(f"short-{number}", "a", size=2, gpus=8, priority="high", work_s=25, estimate_s=estimate_s)
+        cluster.clock.after(11, submit_short, number + 1)
+
+    submit_short(0)
+
+    assert cluster.starts(gang, 6 * MINUTE), cluster.why(gang)

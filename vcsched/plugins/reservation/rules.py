@@ -19,6 +19,7 @@ from vcsched.placement.fit import nominated_node
 from vcsched.plugins.reservation.exclusion import Domain, refuse_domains, rivals_of, wide_terms
 from vcsched.plugins.reservation.kept import PURPOSE, missing_in
 from vcsched.plugins.reservation.placements import PlacementChecks, conflict_kinds
+from vcsched.plugins.reservation.plan import SOONEST_S
 from vcsched.plugins.reservation.rank import FIRM, OWNED
 from vcsched.plugins.reservation.table import ANY_OTHER, ReservationQuery, respects
 from vcsched.queues.demand import ask_with, total_of
@@ -122,7 +123,7 @@ class Rules:
         if length_s is None and self._learns:
             length_s = self._ssn.cluster.lengths.learned_s(form)
         own = self._table.all.get(key)
-        end = inf if length_s is None else self._ssn.now + length_s
+        end = inf if length_s is None else self._ssn.now + max(length_s, SOONEST_S + 1)  # else it passes every plan
         made = inf if own is None else own.number
         if demand is None or not demand.queue.jobs:
             return ReservationQuery(priority, end, made, may_be_guest, nominated=nominated)

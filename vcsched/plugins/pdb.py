@@ -47,13 +47,13 @@ class Budget(NamedTuple):
 
 
 class Spent:
-    """How much of a budget evictions have used since its status last changed."""
+    """How much of a budget evictions have used since its status last changed; `earlier` before this session."""
 
-    __slots__ = ("at", "count", "obj")
+    __slots__ = ("at", "count", "earlier", "obj")
 
     def __init__(self, obj: PodDisruptionBudget) -> None:
         self.obj = obj
-        self.count = 0
+        self.count = self.earlier = 0
         self.at = 0.0
 
 
@@ -73,6 +73,8 @@ class Budgets(Ledger):
         self._all = ssn.cluster.budgets
         self._now, self._ignores_empty = ssn.steady, ssn.compat.pdb_strict
         self._by_namespace, self._exposed = None, {}
+        for spent in self._spent.values():
+            spent.earlier = spent.count
 
     def of(self, task: Task) -> list[Budget]:
         """The budgets that an eviction of the task would use."""
@@ -87,11 +89,13 @@ class Budgets(Ledger):
         return allowed if spent is None or not self._counts(spent, budget) else allowed - spent.count
 
     def exposed(self, budget: Budget, queue: Queue) -> int:
-        """How many pods of the budget were beyond the queue's own share when the session began."""
+        """How many pods of the budget were beyond the queue's own share when the session began, plus the earlier
+        victims that `left` still counts."""
         if queue not in self._exposed:
             tasks = [task for job in queue.jobs.values() for task in job.tasks.values() if task.is_exposed]
             self._exposed[queue] = Counter([each.key for task in tasks for each in self.of(task)])
-        return self._exposed[queue][budget.key]
+        spent = self._spent.get(budget.key)
+        return self._exposed[queue][budget.key] + (spent.earlier if spent and self._counts(spent, budget) else 0)
 
     def apply(self, op: Op, again: Any = None) -> list[Spent]:
         """Subtract a victim from its budgets."""

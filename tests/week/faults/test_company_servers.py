@@ -138,6 +138,22 @@ def test_reclaim_takes_a_borrowed_gpu_from_a_replica_that_does_not_serve_yet(com
     assert [pod for server in servers.values() for pod in server.running] == serving
 
 
+@pytest.mark.parametrize("conf", ["plain", "gang"])
+def test_evictions_that_a_budgets_status_never_shows_delay_no_further_owner(company_of, conf):
+    cluster = company_of(3, conf, serving=8, llm=8, labs=8)
+    chat = cluster.add_server("chat", "serving", 2, {"maxUnavailable": 1}, gpus=4)
+    cluster.run(10 * MINUTE)
+    serving = chat.running
+    chat.scale(6)
+    cluster.run(5)
+    require(cluster.starts(cluster.submit("first", "llm", gpus=8), 30), "two loading replicas have made way")
+
+    job = cluster.submit("second", "labs", gpus=8)
+
+    assert cluster.starts(job, 30), cluster.why(job)
+    assert chat.running == serving
+
+
 @pytest.mark.parametrize(
     "is_announced", [False, faulty(True, reason="shares shrink at the notice, although the nodes are still in service")]
 )

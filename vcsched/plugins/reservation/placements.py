@@ -10,6 +10,7 @@ the nodes that no dry run has cleared.
 
 from __future__ import annotations
 
+from contextlib import closing
 from typing import TYPE_CHECKING, Final
 
 from vcsched.model.status import PENDING
@@ -76,8 +77,8 @@ class PlacementChecks:
 
     def _gang_fits(self, kept: ActiveReservation, node: Node, newcomer: Task | None) -> bool | None:
         """Return whether the gang's pods fit a node beside a newcomer; None if that does not fit itself."""
-        leaving, trial = kept.leaving_from(node, self._ssn.now), Trial(self._ssn)
-        try:
+        leaving = kept.leaving_from(node, self._ssn.now)
+        with closing(Trial(self._ssn)) as trial:
             if newcomer is not None and not trial.start(newcomer, node):
                 return None
             planned = [task for task in kept.plan.parts[node.name].tasks if self._is_pending(task)]
@@ -85,8 +86,6 @@ class PlacementChecks:
             for task in leaving:
                 trial.remove(task)
             return all(trial.fits(task, node) and trial.place(task, node) for task in planned)
-        finally:
-            trial.close()
 
     def _is_pending(self, task: Task) -> bool:
         return task.status == PENDING and self._ssn.cluster.tasks.get(task.uid) is task

@@ -17,7 +17,7 @@ from vcsched.placement.eligibility import may_be_placed
 from vcsched.placement.fit import nominated_node
 from vcsched.plugins.reservation import budget
 from vcsched.plugins.reservation.domains import plan_in_domains
-from vcsched.plugins.reservation.kept import ActiveReservation, precedence
+from vcsched.plugins.reservation.kept import precedence
 from vcsched.plugins.reservation.outlook import Outlook
 from vcsched.plugins.reservation.plan import Plan, make_plan
 from vcsched.plugins.reservation.queue_time import capability_ends, ceiling_ends, queue_would_allow, with_queue_time
@@ -66,23 +66,15 @@ class Planner:
     @contextmanager
     def planning(self) -> Iterator[None]:
         """Return a context in which reservations do not apply."""
-        self.is_planning = True
+        before, self.is_planning = self.is_planning, True
         try:
             yield
         finally:
-            self.is_planning = False
+            self.is_planning = before
 
     def rank_of(self, job: Job) -> Rank:
         """Return the rank that a job has now."""
         return self._ranking.rank(job, amounts_to_start(self._ssn.space, job), self._table.in_queue(job.queue))
-
-    def displaced_by(self, job: Job, plan: Plan) -> list[ActiveReservation]:
-        found = [self._table.at(self._ssn.nodes[name].row) for name in plan.parts]
-        return list({kept: None for kept in found if kept is not None and kept.job is not job})
-
-    def unreserved_rows(self, job: Job) -> list[int]:
-        reserved = self._table.nodes.difference(() if job.reserved is None else job.reserved.nodes)
-        return [node.row for name, node in self._ssn.nodes.items() if name not in reserved]
 
     def has_known_end(self, plan: Plan) -> bool:
         """Return whether every pod that a plan waits for is terminating or has a known end that is still to come."""

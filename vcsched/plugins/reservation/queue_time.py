@@ -34,8 +34,7 @@ def queue_would_allow(ssn: Session, queue: Queue, tasks: Sequence[Task]) -> bool
     probe, request = tasks[0], request_of(total)
     if not ssn.limits.could_ever_hold(probe.job or queue.name, total):
         return _allows(ssn, queue, probe, request)  # draining cannot help, but a switch may turn the limit off
-    trial = Trial(ssn)
-    try:
+    with closing(Trial(ssn)) as trial:
         drained: set[Queue] = set()
         sources = [queue]
         while sources:
@@ -51,8 +50,6 @@ def queue_would_allow(ssn: Session, queue: Queue, tasks: Sequence[Task]) -> bool
                             trial.remove(task)
             sources = [other for other in _limiting_queues(ssn, queue, probe, request) if other not in drained]
         return _allows(ssn, queue, probe, request)
-    finally:
-        trial.close()
 
 
 def with_queue_time(

@@ -89,7 +89,6 @@ class Rules:
         self._upkeep = upkeep
         self._guests = guests
         self._learns = learns
-        self._is_asking = False  # the other plugins are being asked about an enlarged request
         self._share_for: dict[str, Job] = {}  # by job key, the gang that `why_not` names in this session
         self._entitlements: dict[Demand, int] = {}  # until a node's pods change or the session ends
         self._entitlements_at = -1  # the position in `room_log`
@@ -264,7 +263,7 @@ class Rules:
 
     def leaves_share(self, queue: Queue, task: Task) -> bool:
         """Return whether the queue's share covers the task in addition to the reservations that it must respect."""
-        if self._is_asking or self._planner.is_planning:
+        if self._planner.is_planning:
             return True
         self._upkeep.end_started()
         if not self._table.in_queue(queue) and not self._capabilities_to_check(queue, task):
@@ -303,11 +302,8 @@ class Rules:
         if beside is None:
             return True
         self._share_for[task.job_key] = beside.gang
-        self._is_asking = True
-        try:
+        with self._planner.planning():  # only the other plugins are asked about the enlarged request
             return ask_with(beside.request, self._ssn.allocatable, queue, task)
-        finally:
-            self._is_asking = False
 
     def _displaced_under(self, limit: Capability, task: Task, asker: ReservationQuery) -> Job | None:
         """Return a reserved gang that a task would take beyond a narrow limit. That would end the gang's reservation,

@@ -62,7 +62,7 @@ class Beside(NamedTuple):
 
 
 class ReservationTable:
-    """The table of reservations. `all` has them by job key, and `nodes` has the names of their nodes.
+    """The table of reservations. `all` has them by job key.
 
     `changes` grows whenever they may refuse something else for a reason other than the free resources of nodes.
     `outdated` grows when a reservation ends that the reason of a pending pod may name.
@@ -70,10 +70,8 @@ class ReservationTable:
 
     def __init__(self) -> None:
         self.all: dict[str, ActiveReservation] = {}
-        self.nodes: set[str] = set()
         self.changes = self.outdated = 0
         self._named: set[int] = set()  # numbers of those that a reason has named
-        self._keys: dict[int, str] = {}  # by number
         self._in_queue: dict[Queue | None, list[ActiveReservation]] = {}
         self._sensitive: dict[ActiveReservation, None] = {}  # those whose pods may conflict with any other
         self._weighs_entitlements: bool | None = None  # until the table changes
@@ -127,8 +125,6 @@ class ReservationTable:
     def add(self, kept: ActiveReservation) -> None:
         """Add a reservation. Its nodes must not belong to another one."""
         self.all[kept.job.key] = kept
-        self._keys[kept.number] = kept.job.key
-        self.nodes.update(kept.plan.parts)
         self._in_queue.setdefault(kept.queue, []).append(kept)
         if ANY_POD in kept.conflict_kinds:
             self._sensitive[kept] = None
@@ -139,9 +135,7 @@ class ReservationTable:
         """Remove and return the reservation of the job with this key. One that `is_renewed` comes back at once under
         its number, so the reasons that name it stay true."""
         kept = self.all.pop(key)
-        del self._keys[kept.number]
         self._sensitive.pop(kept, None)
-        self.nodes.difference_update(kept.plan.parts)
         self._in_queue[kept.queue].remove(kept)
         if not self._in_queue[kept.queue]:
             del self._in_queue[kept.queue]
@@ -236,11 +230,7 @@ class ReservationTable:
 
     def leaves(self, idle: Cells, request: Request, row: int) -> bool:
         """Return whether a reserved node has the amounts of a request beside those that are reserved."""
-        spare = self._at_row[row][1]
-        for column, amount in request.items:
-            if amount > 0 and idle[column][row] + spare[column] <= amount - EPSILON:
-                return False
-        return True
+        return _fit(idle, row, request, self._at_row[row][1]) > 0
 
     def refuse(
         self,
@@ -263,7 +253,8 @@ class ReservationTable:
         if closed:
             refused |= np.isin(np.arange(nodes.table.n)[nodes.rows], closed)
         if len(numbers := self._terms[NUMBER, nodes.rows][refused]):
-            kept = None if np.count_nonzero(numbers != numbers[0]) else self.all[self._keys[int(numbers[0])]]
+            first = int(np.argmax(self._terms[NUMBER] == numbers[0]))
+            kept = None if np.count_nonzero(numbers != numbers[0]) else self.at(first)
             verdict.fail(refused, self._reason(kept, namespace), UNSCHEDULABLE)
 
     def _reason(self, only: ActiveReservation | None, namespace: str) -> str:

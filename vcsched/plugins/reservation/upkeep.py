@@ -19,7 +19,7 @@ from vcsched.plugins.reservation.plan import Plan
 from vcsched.plugins.reservation.planner import Planner, lacking
 from vcsched.plugins.reservation.rank import OWNED, Rank, Ranking, must_be_displaced, outranks
 from vcsched.queues.demand import tasks_to_start
-from vcsched.search.summary import EPSILON
+from vcsched.search.slots import slots_in
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -160,16 +160,19 @@ class Upkeep:
     def reserve(self, job: Job, plan: Plan, number: int | None = None) -> ActiveReservation:
         """Give a job the nodes of a plan. The reservations that it displaces move or end. `number` is that of the
         reservation which this one replaces."""
-        rank, displaced = self._planner.rank_of(job), self._planner.displaced_by(job, plan)
+        rank, there = self._planner.rank_of(job), [self._table.at(self._ssn.nodes[name].row) for name in plan.parts]
+        displaced = [kept for kept in dict.fromkeys(there) if kept is not None]
         behind = [kept for kept in self._table.all.values() if outranks(rank, kept)] if number is None else []
         for kept in displaced:
             self._end(kept)
         new = self._add(job, plan, next(self._numbers) if number is None else number, rank)
         self._end_over_budget([kept for kept in behind if self._stands(kept)])
         for kept in [kept for kept in displaced + behind if not self._stands(kept)]:
-            new.passed |= {kept.job.key} if kept.queue is job.queue else kept.passed
             if kept.queue is job.queue:
+                new.passed.add(kept.job.key)
                 self._note_passed(kept, job)
+            else:
+                new.passed |= kept.passed
         for kept in displaced:
             self._move_aside(kept)
         return new
@@ -182,7 +185,8 @@ class Upkeep:
     def _move_aside(self, kept: ActiveReservation) -> None:
         """Give a displaced reservation unreserved nodes at once, so that it keeps the others that it has drained."""
         most = budget.most_nodes(self._ssn, self._table, kept.job, kept.rank)
-        plan = self._planner.plan(kept.job, self._planner.unreserved_rows(kept.job)) if most >= 1 else None
+        unreserved = [node.row for node in self._ssn.nodes.values() if self._table.at(node.row) is None]
+        plan = self._planner.plan(kept.job, unreserved) if most >= 1 else None
         if plan is not None and len(plan.parts) <= most:
             self._add(kept.job, plan, kept.number, kept.rank)
 
@@ -247,12 +251,14 @@ class Upkeep:
         rows = [row for row in self._freed if table.at(row) is None]
         for_owners = rows + [row for row in self._freed if (kept := table.at(row)) and must_be_displaced(kept.rank)]
         own = {table.at(row) for row in self._freed}
-        most = ssn.node_table.future[:, for_owners].max(axis=1, initial=0.0).tolist()
+        waiting = [kept for kept in table.all.values() if not kept.was_free]
+        free = {False: ssn.node_table.future[:, rows], True: ssn.node_table.future[:, for_owners]}
+        asked = {(kept.rank.is_owed, request) for kept in waiting for request in kept.requests}
+        fits = {(is_owed, request): slots_in(free[is_owed], request.items).any() for is_owed, request in asked}
         due = [
             kept
-            for kept in table.all.values()
-            if not kept.was_free
-            and ((kept.lends and kept in own) or _could_use(ssn, kept, for_owners if kept.rank.is_owed else rows, most))
+            for kept in waiting
+            if (kept.lends and kept in own) or any(fits[kept.rank.is_owed, request] for request in kept.requests)
         ]
         return sorted(due, key=precedence)[:MOVES]
 
@@ -279,7 +285,9 @@ class Upkeep:
         kept.checked_at, kept.is_suspect = ssn.steady, False
         self._note_overruns(kept, strict=kept.plan.at <= ssn.now)
         plan = self._planner.plan(job)
-        if plan is not None and self._guests.are_allowed and self._recall(job, plan):
+        with self._planner.planning():
+            is_outdated = plan is not None and self._guests.are_allowed and self._guests.recall(job, plan)
+        if is_outdated:
             plan = self._planner.plan(job)
         for passer in [] if plan is None else kept.passers_in(plan):
             self._note_passed(kept, passer)
@@ -330,11 +338,6 @@ class Upkeep:
             return False
         return self._stalls.gives_up(job, len(plan.awaited()), self._ssn.now, self._ssn.steady)
 
-    def _recall(self, job: Job, plan: Plan) -> bool:
-        """Call `Guests.recall` without the limits that reservations add."""
-        with self._planner.planning():
-            return self._guests.recall(job, plan)
-
     def _note_overruns(self, kept: ActiveReservation, *, strict: bool) -> None:
         """Withdraw the credit of namespaces whose pods on the reserved nodes have outrun their estimates. With
         `strict`, for a gang that should have started by now, there is no tolerance."""
@@ -342,17 +345,6 @@ class Upkeep:
         for name in kept.plan.parts:
             for task in ssn.cluster.lengths.declaring(ssn.nodes[name].tasks.values()):
                 ssn.cluster.lengths.note_overrun(task, ssn.now, strict=strict)
-
-
-def _could_use(ssn: Session, kept: ActiveReservation, rows: list[int], most: list[float]) -> bool:
-    """Return whether one of these nodes has the resources for a pod of the gang. `most` is their maximum by column."""
-    future = ssn.node_table.cells.future
-    for request in kept.requests:
-        if all(most[column] > amount - EPSILON for column, amount in request.items):
-            for row in rows:
-                if all(future[column][row] > amount - EPSILON for column, amount in request.items):
-                    return True
-    return False
 
 
 def _version_of(ssn: Session, queue: Queue) -> object:

@@ -47,13 +47,13 @@ class Budget(NamedTuple):
 
 
 class Spent:
-    """How much of a budget evictions have used since its status last changed; `earlier` before this session."""
+    """How much of a budget evictions have used since its status last changed."""
 
-    __slots__ = ("at", "count", "earlier", "obj")
+    __slots__ = ("at", "count", "obj")
 
     def __init__(self, obj: PodDisruptionBudget) -> None:
         self.obj = obj
-        self.count = self.earlier = 0
+        self.count = 0
         self.at = 0.0
 
 
@@ -67,14 +67,13 @@ class Budgets(Ledger):
         self._spent: dict[str, Spent] = {}
         self._by_namespace: dict[str, list[Budget]] | None = {}
         self._exposed: dict[Queue, Counter[str]] = {}  # pods by budget, in this session
+        self._evicted: Counter[str] = Counter()  # victims by budget, in this session
 
     def begin(self, ssn: Session) -> None:
         """Called when a session opens; budgets are read when they are first needed."""
         self._all = ssn.cluster.budgets
         self._now, self._ignores_empty = ssn.steady, ssn.compat.pdb_strict
-        self._by_namespace, self._exposed = None, {}
-        for spent in self._spent.values():
-            spent.earlier = spent.count
+        self._by_namespace, self._exposed, self._evicted = None, {}, Counter()
 
     def of(self, task: Task) -> list[Budget]:
         """The budgets that an eviction of the task would use."""
@@ -89,15 +88,14 @@ class Budgets(Ledger):
         return allowed if spent is None or not self._counts(spent, budget) else allowed - spent.count
 
     def exposed(self, budget: Budget, queue: Queue) -> int:
-        """How many pods of the budget were beyond the queue's own share when the session began, plus the earlier
-        victims that `left` still counts."""
+        """How many pods of the budget were beyond the queue's own share when the session began, less the
+        session's victims."""
         if queue not in self._exposed:
             tasks = [task for job in queue.jobs.values() for task in job.tasks.values() if task.is_exposed]
             self._exposed[queue] = Counter([each.key for task in tasks for each in self.of(task)])
-        spent = self._spent.get(budget.key)
-        return self._exposed[queue][budget.key] + (spent.earlier if spent and self._counts(spent, budget) else 0)
+        return self._exposed[queue][budget.key] - self._evicted[budget.key]
 
-    def apply(self, op: Op, again: Any = None) -> list[Spent]:
+    def apply(self, op: Op, again: Any = None) -> list[str]:
         """Subtract a victim from its budgets."""
         taken = []
         for budget in self.of(op.task) if op.kind == EVICT else ():
@@ -106,12 +104,14 @@ class Budgets(Ledger):
                 spent = self._spent[budget.key] = Spent(budget.obj)
             spent.count += 1
             spent.at = self._now
-            taken.append(spent)
+            self._evicted[budget.key] += 1
+            taken.append(budget.key)
         return taken
 
-    def undo(self, op: Op, token: list[Spent]) -> None:
-        for spent in token:
-            spent.count -= 1
+    def undo(self, op: Op, token: list[str]) -> None:
+        for key in token:
+            self._spent[key].count -= 1
+            self._evicted[key] -= 1
 
     def _counts(self, spent: Spent, budget: Budget) -> bool:
         return spent.obj is budget.obj and self._now - spent.at < FORGOTTEN_S
@@ -170,27 +170,25 @@ class Pdb(Plugin):
         A task that exceeds one budget still uses its others. Every victim relieves its queue's share, so a budget is
         waived only for as many evictions in all as it has exposed pods.
         """
-        budgets = self._budgets
-        left: dict[str, int] = {}
+        taken: Counter[str] = Counter()
         free = []
         for task in tasks:
             if self._strict and not task.pod.metadata.labels:
                 continue
             too_far = False
-            for budget in budgets.of(task):
-                rest = left.get(budget.key)
-                if rest is None:
-                    rest = budget.obj.status.disruptions_allowed if self._strict else budgets.left(budget)
-                left[budget.key] = rest - 1
-                too_far |= rest < 1 and not self._waives(budget, rest, task, evictor)
+            for budget in self._budgets.of(task):
+                too_far |= not self._allows(budget, taken[budget.key], task, evictor)
+                taken[budget.key] += 1
             if not too_far:
                 free.append(task)
         return free
 
-    def _waives(self, budget: Budget, rest: int, task: Task, evictor: Job | None) -> bool:
-        if task.job is None or task.job.queue is None or not is_waived(task, evictor):
-            return False
-        return budget.obj.status.disruptions_allowed - rest < self._budgets.exposed(budget, task.job.queue)
+    def _allows(self, budget: Budget, taken: int, task: Task, evictor: Job | None) -> bool:
+        """Whether a budget allows a task's eviction after so many others."""
+        if taken < (budget.obj.status.disruptions_allowed if self._strict else self._budgets.left(budget)):
+            return True
+        queue = None if task.job is None else task.job.queue
+        return queue is not None and is_waived(task, evictor) and taken < self._budgets.exposed(budget, queue)
 
 
 def _evictions_needed(job: Job, victim: Task) -> int:

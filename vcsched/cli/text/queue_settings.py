@@ -5,10 +5,10 @@ from __future__ import annotations
 from typing import Any
 
 from vcsched.kube import keys
+from vcsched.model import queue_times
 
 _CAPS = keys.MAX_GPUS_PER_USER, keys.MAX_JOBS_PER_USER
-_TIMES = keys.DEFAULT_TIME_LIMIT, keys.MAX_TIME_LIMIT, keys.IDLE_WARN_AFTER, keys.IDLE_END_AFTER
-ORDER = [key.rpartition("/")[2] for key in (*_CAPS, *_TIMES)]
+ORDER = [key.rpartition("/")[2] for key in (*_CAPS, *queue_times.KEYS)]
 """The names of the settings in the order of their columns. A newer scheduler may know more."""
 
 

@@ -317,6 +317,26 @@ def test_an_estimate_says_that_it_depends_on_the_autoscaler(page, address, answe
     expect(page.get_by_label("One job")).to_contain_text(shown)
 
 
+def test_an_estimate_stays_when_the_drawing_before_it_finishes_last(page, address):
+    estimates, lists = [], []
+    page.route("**/api/changes*", lambda route: None)  # nothing changes, so no later drawing corrects the page
+    page.route("**/api/when*", lambda route: estimates.append(route))
+    look(page, address, "jobs/default/wide")
+    page.route(f"{address}/api/jobs?", lambda route: lists.append(route), times=1)
+    with page.expect_request_finished(lambda request: "/api/job?" in request.url):
+        page.get_by_role("button", name="Estimate").click()
+    while not (estimates and lists):
+        page.wait_for_timeout(10)
+    estimates[0].fulfill(json=msgspec.to_builtins(Estimate("default/wide", started=True)))
+    page.wait_for_selector("text=It has started.")
+
+    with page.expect_request_finished(lambda request: request == lists[0].request):
+        lists[0].continue_()
+    page.wait_for_timeout(200)
+
+    assert "It has started." in page.get_by_label("One job").inner_text()
+
+
 def test_held_gpus_look_neither_free_nor_used(page: Page, address: str) -> None:
     nodes = told(address, "nodes") | {"free": [4, 4, 0, 3, 4, 4, 0], "held": [0, 4, 0, 2, 0, 0, 0]}
     page.route("**/api/nodes*", lambda route: route.fulfill(json=nodes))

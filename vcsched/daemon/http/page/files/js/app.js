@@ -23,6 +23,8 @@ function place() {
 }
 
 let drawing = null; // the latest drawing, while it waits for its answers
+let begun = 0; // drawings are numbered, because their answers can arrive in another order
+let drawn = 0;
 
 function draw() {
   const mine = show().finally(() => drawing === mine && (drawing = null));
@@ -31,17 +33,20 @@ function draw() {
 
 async function show() {
   const asked = location.hash;
+  const number = ++begun;
+  const put = (content) => {
+    if (location.hash !== asked || number < drawn) return false; // the user went on, or a later drawing was faster
+    drawn = number;
+    render(content, main);
+    return true;
+  };
   const { name, path, query } = place();
   for (const link of document.querySelectorAll("nav a"))
     link.toggleAttribute("aria-current", link.hash === `#/${name}`);
   try {
-    const shown = await VIEWS[name]({ path, query, again: draw });
-    if (location.hash !== asked) return; // somebody went on meanwhile
-    render(shown, main);
-    main.dataset.shows = asked;
+    if (put(await VIEWS[name]({ path, query, again: draw }))) main.dataset.shows = asked;
   } catch (error) {
-    if (location.hash !== asked) return;
-    render(error.status === 401 || error.status === 403 ? who(error.message) : html`<p class="first">${error.message}</p>`, main);
+    put(error.status === 401 || error.status === 403 ? who(error.message) : html`<p class="first">${error.message}</p>`);
   }
 }
 

@@ -207,7 +207,7 @@ def test_a_job_larger_than_the_capability_of_its_queue_says_so_at_once() -> None
 
     assert world.victims() == []
     assert "queue small may use cpu 2; this gang needs 3" in world.why("p")
-    assert "would exceed that capability on its own; also, no CPU is free" in world.why("p")
+    assert "would exceed that limit on its own; also, no CPU is free" in world.why("p")
 
 
 @pytest.mark.parametrize(("level", "expected"), [(0, 1), (1, 0)])

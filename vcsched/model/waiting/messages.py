@@ -158,7 +158,7 @@ EMPTY_DOMAINS: Final = Message(codes.TOPOLOGY, "{part}needs one {level}, and non
 
 _OVER: Final = "queue {queue} may use {usage}; {who} needs {needs}"
 _OVER_BRIEF: Final = "queue {queue} has a capability of {limits}, which {who} would exceed{alone}"
-OVER_CAPABILITY: Final = Message(codes.LIMIT, _OVER + ", which would exceed that capability{alone}", _OVER_BRIEF)
+OVER_CAPABILITY: Final = Message(codes.LIMIT, _OVER + ", which would exceed that limit{alone}", _OVER_BRIEF)
 RAISE_CAPABILITY: Final = Message(codes.LIMIT, _OVER + ": raise its capability by {missing}", _OVER_BRIEF)
 OVER_USER_GPUS: Final = Message(
     codes.LIMIT,
@@ -292,7 +292,7 @@ NODES_SET_ASIDE: Final = Message("", "{nodes} set aside: {fault}", "")
 IN_MAINTENANCE: Final = Message("", "{nodes} in maintenance {times}", "a maintenance is in progress")
 _DUE: Final = "{nodes} due for maintenance {times}"
 _DUE_BRIEF: Final = "it is not known to end before a planned maintenance"
-MAINTENANCE_TOO_SOON: Final = Message("", _DUE + ", and closed to this job, which could still run then", _DUE_BRIEF)
+MAINTENANCE_TOO_SOON: Final = Message("", _DUE + ", and closed to this job, which may not end in time", _DUE_BRIEF)
 MAINTENANCE_NO_END: Final = Message(
     "",
     _DUE + ", and closed to this job while its run time is unknown: "

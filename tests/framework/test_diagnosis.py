@@ -187,7 +187,7 @@ def test_advice_that_no_longer_works_leaves_the_podgroup_and_costs_no_write_of_a
     submit(world, "urgent", queue="q", priority_class="high")
     wait(world)
 
-    assert world.get("PodGroup", "job")["status"]["conditions"][-1]["message"].endswith("that capability on its own")
+    assert world.get("PodGroup", "job")["status"]["conditions"][-1]["message"].endswith("that limit on its own")
     assert world.marks()["default/job-0"] is told
 
 

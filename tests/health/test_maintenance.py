@@ -41,7 +41,7 @@ def test_only_a_job_that_ends_in_time_gets_the_node(short):
     assert not world.start("unknown", **WHOLE)
     assert not world.start("long", **lasting(2))
     full = "no GPU is free on the only node that it can use; this pod needs 8"
-    assert world.why("long") == f"{full}; {DUE}, and closed to this job, which may not end in time"
+    assert world.why("long") == f"{full}; {DUE}, and closed to this job, which might not end in time"
     assert world.why("unknown").startswith(f"{full}; {DUE}, and closed to this job while its run time is unknown")
     assert world.start("short", **short) == {"n-0"}
 
@@ -69,7 +69,7 @@ def test_a_job_that_has_waited_too_long_starts_after_the_maintenance():
     world.after(1)
     assert (
         world.why("late")
-        == f"it needs nodes that are unavailable to it; {DUE}, and closed to this job, which may not end in time"
+        == f"it needs nodes that are unavailable to it; {DUE}, and closed to this job, which might not end in time"
     )
     assert "maintenance due (from 2027-01-15 10:00 to 11:00 UTC): n-0" in world.listed()
     world.after(HOUR)

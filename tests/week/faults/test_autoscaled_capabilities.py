@@ -64,7 +64,7 @@ def test_a_gang_at_the_capability_is_not_told_to_add_nodes(cluster_with):
     gang = cluster.submit("train", "a", size=3, gpus=8)
     cluster.run(MINUTE)
 
-    assert cluster.why(gang).endswith("would exceed that capability")
+    assert cluster.why(gang).endswith("would exceed that limit")
     assert cluster.helps(gang) == [
         "raise the capability of queue a (nvidia.com/gpu from 32 to 40) (if the autoscaler then adds nodes)"
     ]

@@ -292,7 +292,7 @@ NODES_SET_ASIDE: Final = Message("", "{nodes} set aside: {fault}", "")
 IN_MAINTENANCE: Final = Message("", "{nodes} in maintenance {times}", "a maintenance is in progress")
 _DUE: Final = "{nodes} due for maintenance {times}"
 _DUE_BRIEF: Final = "it is not known to end before a planned maintenance"
-MAINTENANCE_TOO_SOON: Final = Message("", _DUE + ", and closed to this job, which may not end in time", _DUE_BRIEF)
+MAINTENANCE_TOO_SOON: Final = Message("", _DUE + ", and closed to this job, which might not end in time", _DUE_BRIEF)
 MAINTENANCE_NO_END: Final = Message(
     "",
     _DUE + ", and closed to this job while its run time is unknown: "

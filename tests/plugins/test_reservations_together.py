@@ -5,6 +5,7 @@ from __future__ import annotations
 import random
 from itertools import takewhile
 
+import numpy as np
 import pytest
 
 from tests.harness import SessionWorld
@@ -14,6 +15,8 @@ from tests.plugins.test_reservations_remembered import made_now
 from vcsched.model.task import Task
 from vcsched.plugins.reservation import Reservation
 from vcsched.plugins.reservation.kept import ActiveReservation
+from vcsched.search.nodes import Nodes
+from vcsched.search.rules import Verdict
 from vcsched.search.summary import EPSILON
 
 CONF = """
@@ -161,3 +164,32 @@ def test_asking_node_by_node_does_not_make_a_reason_for_each_gang() -> None:
 
     assert len(reasons) > 1
     assert set(reasons) == {"node(s) kept for gangs that have waited longer"}
+
+
+@pytest.mark.parametrize("is_slice", [True, False])
+def test_refused_nodes_name_their_gang_if_they_have_only_one(is_slice: bool) -> None:
+    world = SessionWorld(CONF, now=START + 60)
+    world.nodes(4, cpu=8)
+    for number, length in enumerate(["90m", "10m", "20m", "90m"]):
+        world.running(f"runs-{number}", on=f"n-{number}", cpu=6, annotations={"volcano.sh/running-estimate": length})
+    for name in ("first", "second"):
+        world.queue(name)
+        world.gang(name, cpu=8, queue=name, phase="Inqueue")
+    world.now += 120
+    world.session(2)
+    world.gang("asks", cpu=2, phase="Inqueue")
+    ssn = world.open()
+    plugin = next(plugin for _, plugin in world.scheduler.plugins if isinstance(plugin, Reservation))
+    holders = {row: kept.job.name for kept in plugin._table.all.values() for row in kept.rows}
+    assert holders.keys() == {1, 2}
+
+    def named(rows: list[int]) -> set[str]:
+        nodes = Nodes(ssn.cluster_state, slice(0, len(rows)) if is_slice else np.array(rows), len(rows))
+        verdict = Verdict(len(rows), [])
+        plugin._rules.filter(ssn.search.ask(world.task("asks-0")), nodes, verdict)
+        (reason,) = verdict.texts
+        return {name for name in holders.values() if name in reason}
+
+    assert named([0, 1, 2]) == set()
+    assert named([0, 1]) == {holders[1]}
+    assert is_slice or named([0, 2]) == {holders[2]}

@@ -68,8 +68,8 @@ class Shown:
 class Nodes(NodeColumns[Any, Any, Any]):
     """Some rows of the node table, as arrays; `OneNode` has the same attributes as floats.
 
-    `rows` is a slice or an index array, `k` the number of rows; `NodeColumns` says which attributes there are. Amounts
-    are by resource name, in milli-CPU, bytes, or the resource's own unit.
+    `rows` is a slice from 0 or an index array, `k` the number of rows; `NodeColumns` says which attributes there are.
+    Amounts are by resource name, in milli-CPU, bytes, or the resource's own unit.
     """
 
     maths: Maths = ARRAYS

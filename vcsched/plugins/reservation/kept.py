@@ -77,15 +77,14 @@ class ActiveReservation:
 
     def refresh(self, ssn: Session) -> bool:
         """Recompute `rows`, `spare`, `leaving` and `is_suspect`. Returns False if one of the nodes is gone."""
-        nodes = [ssn.nodes.get(name) for name in self.plan.parts]
-        self.rows = [node.row for node in nodes if node is not None]
-        if len(self.rows) < len(nodes):
+        nodes = [ssn.nodes[name] for name in self.plan.parts if name in ssn.nodes]
+        self.rows = [node.row for node in nodes]
+        if len(nodes) < len(self.plan.parts):
             return False
         self.spare: list[list[float]] = []  # of each node, by column, beside what is idle
         leaving = list(self.plan.ending_in_queue)
         basis: list[object] = []
         for node, part in zip(nodes, self.plan.parts.values(), strict=True):
-            assert node is not None
             spare = [0.0] * ssn.space.width
             self.spare.append(spare)
             for column, amount in part.amounts.items():

@@ -84,8 +84,7 @@ class Guests:
 
     def keep_for_good(self, uid: str) -> None:
         """Make the guests of the gang with this uid ordinary pods."""
-        if self._hosts:
-            self._hosts = {pod: host for pod, host in self._hosts.items() if host != uid}
+        self._hosts = {pod: host for pod, host in self._hosts.items() if host != uid}
 
     def end_of(self, guest: Task) -> float:
         """Return a guest's end for a plan: a moment from now, so that empty nodes are preferred, and the later the

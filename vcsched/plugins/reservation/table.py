@@ -253,8 +253,8 @@ class ReservationTable:
         if closed:
             refused |= np.isin(np.arange(nodes.table.n)[nodes.rows], closed)
         if len(numbers := self._terms[NUMBER, nodes.rows][refused]):
-            first = int(np.argmax(self._terms[NUMBER] == numbers[0]))
-            kept = None if np.count_nonzero(numbers != numbers[0]) else self.at(first)
+            first = refused.argmax() if isinstance(nodes.rows, slice) else nodes.rows[refused.argmax()]
+            kept = None if np.count_nonzero(numbers != numbers[0]) else self.at(int(first))
             verdict.fail(refused, self._reason(kept, namespace), UNSCHEDULABLE)
 
     def _reason(self, only: ActiveReservation | None, namespace: str) -> str:

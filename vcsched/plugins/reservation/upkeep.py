@@ -184,9 +184,10 @@ class Upkeep:
 
     def _move_aside(self, kept: ActiveReservation) -> None:
         """Give a displaced reservation unreserved nodes at once, so that it keeps the others that it has drained."""
-        most = budget.most_nodes(self._ssn, self._table, kept.job, kept.rank)
+        if (most := budget.most_nodes(self._ssn, self._table, kept.job, kept.rank)) < 1:
+            return
         unreserved = [node.row for node in self._ssn.nodes.values() if self._table.at(node.row) is None]
-        plan = self._planner.plan(kept.job, unreserved) if most >= 1 else None
+        plan = self._planner.plan(kept.job, unreserved)
         if plan is not None and len(plan.parts) <= most:
             self._add(kept.job, plan, kept.number, kept.rank)
 
@@ -248,18 +249,12 @@ class Upkeep:
         ssn, table = self._ssn, self._table
         if not self._freed:
             return []
-        rows = [row for row in self._freed if table.at(row) is None]
-        for_owners = rows + [row for row in self._freed if (kept := table.at(row)) and must_be_displaced(kept.rank)]
-        own = {table.at(row) for row in self._freed}
+        unreserved = [row for row in self._freed if table.at(row) is None]
+        borrowed = [row for row in self._freed if (kept := table.at(row)) and must_be_displaced(kept.rank)]
         waiting = [kept for kept in table.all.values() if not kept.was_free]
-        free = {False: ssn.node_table.future[:, rows], True: ssn.node_table.future[:, for_owners]}
-        asked = {(kept.rank.is_owed, request) for kept in waiting for request in kept.requests}
-        fits = {(is_owed, request): slots_in(free[is_owed], request.items).any() for is_owed, request in asked}
-        due = [
-            kept
-            for kept in waiting
-            if (kept.lends and kept in own) or any(fits[kept.rank.is_owed, request] for request in kept.requests)
-        ]
+        due = {kept for row in self._freed if (kept := table.at(row)) and kept.lends}
+        due |= _could_use(ssn, [kept for kept in waiting if kept.rank.is_owed], unreserved + borrowed)
+        due |= _could_use(ssn, [kept for kept in waiting if not kept.rank.is_owed], unreserved)
         return sorted(due, key=precedence)[:MOVES]
 
     def _try_to_move(self, kept: ActiveReservation) -> bool:
@@ -285,10 +280,9 @@ class Upkeep:
         kept.checked_at, kept.is_suspect = ssn.steady, False
         self._note_overruns(kept, strict=kept.plan.at <= ssn.now)
         plan = self._planner.plan(job)
-        with self._planner.planning():
-            is_outdated = plan is not None and self._guests.are_allowed and self._guests.recall(job, plan)
-        if is_outdated:
-            plan = self._planner.plan(job)
+        if plan is not None and self._guests.are_allowed:
+            with self._planner.planning():
+                plan = self._planner.plan(job) if self._guests.recall(job, plan) else plan
         for passer in [] if plan is None else kept.passers_in(plan):
             self._note_passed(kept, passer)
         nodes = 0 if plan is None else len(plan.parts)
@@ -345,6 +339,14 @@ class Upkeep:
         for name in kept.plan.parts:
             for task in ssn.cluster.lengths.declaring(ssn.nodes[name].tasks.values()):
                 ssn.cluster.lengths.note_overrun(task, ssn.now, strict=strict)
+
+
+def _could_use(ssn: Session, reservations: list[ActiveReservation], rows: list[int]) -> set[ActiveReservation]:
+    """Return the reservations whose gangs have a pod that fits one of these nodes."""
+    free = ssn.node_table.future[:, rows]
+    requests = {request for kept in reservations for request in kept.requests}
+    fitting = {request for request in requests if slots_in(free, request.items).any()}
+    return {kept for kept in reservations if not fitting.isdisjoint(kept.requests)}
 
 
 def _version_of(ssn: Session, queue: Queue) -> object:

@@ -6,16 +6,20 @@ import json
 from pathlib import Path
 
 import pytest
+import yaml
 from click.testing import CliRunner
 from msgspec.structs import replace
 
+from tests.cli.replay.test_shortcuts import SHIPPED
 from vcsched.cli.replay import replay
 from vcsched.cli.replay.course import Course
 from vcsched.cli.replay.history import History
 from vcsched.cli.replay.sources import read
-from vcsched.cli.replay.workload import Maker, Workload, in_order, node, queue
+from vcsched.cli.replay.sources.errors import SourceError
+from vcsched.cli.replay.workload import Change, Maker, Workload, in_order, node, queue
 from vcsched.conf.loader import BUILT_IN
 from vcsched.conf.reader import parse
+from vcsched.kube.link import Upsert
 from vcsched.simulator.world import World
 
 PREEMPT = """
@@ -46,6 +50,52 @@ def test_a_gang_waits_until_all_its_nodes_are_free() -> None:
 
     assert course.started_s == pytest.approx({0: 0, 1: 10, 2: 210}, abs=5)
     assert course.ended_s == pytest.approx({0: 100, 1: 210, 2: 260}, abs=8)
+
+
+@pytest.mark.parametrize("min_resources", [None, {"cpu": 8}])
+def test_a_gang_reserves_between_two_distant_events(min_resources) -> None:
+    """With `minResources`, the full cluster must first admit it."""
+    work = workload((0, 1800, 1), (0, 7200, 1), (60, 3600, 2), (1800, 10800, 1))
+    gang = work.arrivals[2]
+    work.arrivals[2] = gang._replace(
+        group=replace(gang.group, spec=replace(gang.group.spec, min_resources=min_resources))
+    )
+
+    assert run(work, SHIPPED).started_s == pytest.approx({0: 0, 1: 0, 2: 7200, 3: 10800}, abs=5)
+
+
+def test_a_job_that_never_fits_does_not_end_a_replay_with_many_distant_changes() -> None:
+    work = workload((0, 60, 3), (301 * 3600, 60, 1))
+    changes = [Change(3600 * hour, Upsert(node("n0", {"cpu": 4}))) for hour in range(1, 300)]
+
+    assert list(run(work._replace(changes=tuple(changes))).ended_s) == [1]
+
+
+def manifests(folder: Path, **metadata: str) -> Path:
+    """Write two gangs of two pods without uids, and with this metadata on each pod."""
+    world = World()
+    world.nodes(2, cpu=4)
+    for name in ("first", "second"):
+        world.gang(name, pods=2, cpu=4)
+    documents = list(yaml.safe_load_all(world.yaml()))
+    for document in documents:
+        document["metadata"].pop("uid")
+        document["metadata"].pop("ownerReferences", None)
+        document["metadata"].update(metadata if document["kind"] == "Pod" else {})
+    (folder / "world.yaml").write_text(yaml.safe_dump_all(documents))
+    return folder / "world.yaml"
+
+
+def test_manifests_need_no_uids(tmp_path: Path) -> None:
+    course = run(read(manifests(tmp_path), None))
+
+    assert course.started_s == pytest.approx({0: 0, 1: 3600}, abs=5)
+    assert len(course.ended_s) == 2
+
+
+def test_pods_with_the_same_uid_are_named(tmp_path: Path) -> None:
+    with pytest.raises(SourceError, match=r"default/first-0.*default/first-1"):
+        read(manifests(tmp_path, uid="copied"), None)
 
 
 def test_a_job_runs_where_its_volume_is(tmp_path: Path) -> None:

@@ -2,7 +2,8 @@
 
 The clock goes from one event to the next, `period_s` at least, and a session follows. Where nothing has come or gone
 and the last session changed nothing, none is run, nor while nobody waits. Jobs are diagnosed only at the end.
-So a timer that does not call `Session.wake_in`, such as that of a reservation, takes effect only at the next event.
+Some timers, such as those of reservations, do not call `Session.wake_in`. So while jobs wait, the clock goes only half
+the way to a distant event, and a session follows there too.
 """
 
 from __future__ import annotations
@@ -32,6 +33,8 @@ if TYPE_CHECKING:
 
 PATIENCE = 1000
 """So many sessions may come to nothing while nothing else can happen; some plugins ask to be asked again for ever."""
+DISTANT_S = 60.0
+"""An event is distant if it is more than this long, and more than two periods, ahead."""
 KEPT_S = 60.0
 """For so long the pods of a job that has ended stay."""
 MANY = 50_000
@@ -110,7 +113,7 @@ class Course:
 
     def _run(self, until_s: float) -> Iterator[Moved]:
         arrivals, changes = self.workload.arrivals, self.workload.changes
-        is_busy, failed = True, 0
+        is_busy, is_halfway, failed = True, False, 0
         while self.now_s <= until_s and failed < PATIENCE:
             while self._changed < len(changes) and changes[self._changed].at_s <= self.now_s:
                 self._put(changes[self._changed].news)
@@ -124,11 +127,11 @@ class Course:
                 is_busy = True
             wake = self.scheduler.wake
             is_due = wake is not None and wake <= self.now_s
-            if is_busy or is_due:
+            if is_busy or is_due or is_halfway:
                 self.cache.drain()
                 before = self.cache.cluster_state.changes
                 decided = self._session() if is_due or self._is_worth_it() else []
-                failed = 0 if decided or self._ends else failed + 1
+                failed = 0 if decided or self._ends else failed + (not is_halfway)
                 is_busy = bool(decided) or (self._waits() and self._has_changed(before))
                 yield from self._answer(decided)
             events = [self.now_s] if is_busy else []
@@ -138,7 +141,9 @@ class Course:
             events += [self.scheduler.wake] if self.scheduler.wake is not None and self._of else []
             if not events or not (self._of or self._came < len(arrivals)):
                 return
-            self.now_s = max(self.now_s + self.period_s, min(events))
+            next_s = min(events)
+            is_halfway = self._waits() and next_s - self.now_s > max(DISTANT_S, 2 * self.period_s)
+            self.now_s = max(self.now_s + self.period_s, (self.now_s + next_s) // 2 if is_halfway else next_s)
 
     def delays_s(self) -> dict[int, float]:
         """Return the delay of each job that has ended: its completion minus its submission and its run time."""

@@ -21,7 +21,18 @@ from vcsched.cli.replay.sources.values import LONGEST_S
 from vcsched.cli.replay.workload import START, Arrival, Workload, in_order, queue
 from vcsched.kube import yaml_text
 from vcsched.kube.keys import GROUP_NAME
-from vcsched.kube.objects import KINDS, ConfigMap, Lease, Object, PersistentVolumeClaim, Pod, PodGroup, Queue, decode
+from vcsched.kube.objects import (
+    KINDS,
+    ConfigMap,
+    Lease,
+    Object,
+    PersistentVolumeClaim,
+    Pod,
+    PodGroup,
+    Queue,
+    decode,
+    key_of,
+)
 from vcsched.kube.objects.pod import PodStatus
 from vcsched.model.rules.volumes.uses import claims_of
 from vcsched.simulator.fragments import RUN_SECONDS
@@ -41,6 +52,10 @@ def read(path: Path) -> Workload:
         found = [obj for document in documents for obj in _read(document)]
     except (yaml.YAMLError, msgspec.ValidationError, AttributeError, TypeError, ValueError) as error:
         raise SourceError(f"{path}: {' '.join(str(error).split())}") from None
+    pods: dict[str, str] = {}  # their keys by uid
+    for pod in [obj for obj in found if type(obj) is Pod]:
+        if (first := pods.setdefault(pod.metadata.uid, key_of(pod))) != key_of(pod):
+            raise SourceError(f"{path}: the pods {first} and {key_of(pod)} have the same uid; remove it from one")
     return workload_of(path.name, found)
 
 
@@ -85,7 +100,9 @@ def _read(document: Any) -> Iterator[Object]:
         return
     kind = _KIND_OF.get((document.get("apiVersion", ""), document.get("kind", "")))
     if kind is not None and kind not in _NOT_STATE:
-        yield decode(kind, json.dumps(document, default=str).encode())
+        obj = decode(kind, json.dumps(document, default=str).encode())
+        uid = obj.metadata.uid or f"{document['kind']}/{key_of(obj)}"  # manifests have none
+        yield msgspec.structs.replace(obj, metadata=msgspec.structs.replace(obj.metadata, uid=uid))
 
 
 def _made(pods: list[Pod]) -> float:

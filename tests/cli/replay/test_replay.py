@@ -64,6 +64,35 @@ def test_a_gang_reserves_between_two_distant_events(min_resources) -> None:
     assert run(work, SHIPPED).started_s == pytest.approx({0: 0, 1: 0, 2: 7200, 3: 10800}, abs=5)
 
 
+def two_teams(*jobs: tuple[str, float, float, int, int]) -> Workload:
+    """Jobs as (queue, comes, runs, pods, CPUs of a pod). Queues a and b each own one node of 4 CPUs."""
+    maker = Maker()
+    arrivals = [
+        maker.job(f"j{number}", at_s, runs_s, {"cpu": cpu}, pods=pods, queue=name)
+        for number, (name, at_s, runs_s, pods, cpu) in enumerate(jobs)
+    ]
+    return Workload("test", [queue("a"), queue("b"), node("n0", {"cpu": 4}), node("n1", {"cpu": 4})], arrivals)
+
+
+def test_an_owner_displaces_a_reservation_when_it_is_due_and_not_at_the_next_event() -> None:
+    work = two_teams(("b", 0, 10800, 1, 2), ("a", 10, 600, 2, 4), ("b", 1000, 600, 1, 2))
+
+    assert run(work, SHIPPED).started_s[2] == pytest.approx(1000 + 600, abs=65)
+
+
+def test_a_gang_that_starts_in_its_turn_is_protected_from_reclaim() -> None:
+    """The protection is an annotation of the bind."""
+    stream = [("b", 5400 * number, 10740, 1, 2) for number in range(24)]
+    reclaims = SHIPPED.replace("allocate, ", "allocate, reclaim, ").replace(
+        "name: gang", "name: gang\n    enableReclaimable: false"
+    )
+    course = run(two_teams(stream[0], ("a", 600, 3000, 2, 4), *stream[1:]), reclaims)
+
+    assert 86400 < course.started_s[1] < stream[-1][1]
+    assert course.ended_s[1] - course.started_s[1] == pytest.approx(3000, abs=5)
+    assert course.evicted == 0
+
+
 def test_a_job_that_never_fits_does_not_end_a_replay_with_many_distant_changes() -> None:
     work = workload((0, 60, 3), (301 * 3600, 60, 1))
     changes = [Change(3600 * hour, Upsert(node("n0", {"cpu": 4}))) for hour in range(1, 300)]
@@ -72,12 +101,12 @@ def test_a_job_that_never_fits_does_not_end_a_replay_with_many_distant_changes()
 
 
 def manifests(folder: Path, **metadata: str) -> Path:
-    """Write two gangs of two pods without uids, and with this metadata on each pod."""
+    """Write two gangs of two pods without queues or uids, and with this metadata on each pod."""
     world = World()
     world.nodes(2, cpu=4)
     for name in ("first", "second"):
         world.gang(name, pods=2, cpu=4)
-    documents = list(yaml.safe_load_all(world.yaml()))
+    documents = [each for each in yaml.safe_load_all(world.yaml()) if each["kind"] != "Queue"]
     for document in documents:
         document["metadata"].pop("uid")
         document["metadata"].pop("ownerReferences", None)
@@ -91,6 +120,14 @@ def test_manifests_need_no_uids(tmp_path: Path) -> None:
 
     assert course.started_s == pytest.approx({0: 0, 1: 3600}, abs=5)
     assert len(course.ended_s) == 2
+
+
+def test_manifests_need_no_root_queue(tmp_path: Path) -> None:
+    tree = SHIPPED.replace("- name: proportion", "- {name: capacity, enableHierarchy: true}")
+    assert tree != SHIPPED
+    work = read(manifests(tmp_path), None)
+
+    assert len(run(work, tree).ended_s) == 2
 
 
 def test_pods_with_the_same_uid_are_named(tmp_path: Path) -> None:

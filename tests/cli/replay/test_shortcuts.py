@@ -113,6 +113,7 @@ def test_what_a_replay_leaves_out_changes_no_decision() -> None:
     @examples(20)
     @example(106, BUILT_IN)  # one that had begun while nobody waited was still counted as admitted
     @example(327643, SHIPPED)  # reporting retries gangs while a reservation is due
+    @example(3466, SHIPPED)  # the run time of one that began and ended while nobody waited was not recorded
     @given(st.integers(0, 10**6), st.sampled_from((BUILT_IN, SHIPPED, EVICTING)))
     def is_the_same(number: int, conf: str) -> None:
         work = workload(random.Random(number))

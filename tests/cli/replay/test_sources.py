@@ -154,4 +154,4 @@ def test_a_config_map_among_objects_is_no_part_of_the_cluster(tmp_path: Path) ->
         "{apiVersion: v1, kind: Pod, metadata: {name: p}, spec: {schedulerName: volcano}}"
     )
 
-    assert [type(obj) for obj in read(path, None).cluster] == [Node, Queue]
+    assert [type(obj) for obj in read(path, None).cluster] == [Node, Queue, Queue]  # root and default

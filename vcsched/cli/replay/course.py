@@ -2,8 +2,8 @@
 
 The clock goes from one event to the next, `period_s` at least, and a session follows. Where nothing has come or gone
 and the last session changed nothing, none is run, nor while nobody waits. Jobs are diagnosed only at the end.
-Some timers, such as those of reservations, do not call `Session.wake_in`. So while jobs wait, the clock goes only half
-the way to a distant event, and a session follows there too.
+Some timers, such as those of reservations, do not call `Session.wake_in`. So while jobs wait, sessions also run between
+distant events, in steps that grow with the time since the last one.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from msgspec.structs import replace
 from vcsched.cache.cache import SchedulerCache
 from vcsched.cache.options import CacheOptions
 from vcsched.daemon.gcpolicy import GcPolicy
-from vcsched.daemon.trials.simulated_cluster import made_anew
+from vcsched.daemon.trials.simulated_cluster import made_anew, running
 from vcsched.kube.link import Bind, Deleted, Evict, Upsert, Wrote
 from vcsched.kube.objects import Pod, PodGroup, key_of
 from vcsched.model.waiting.diagnosis import Diagnosis
@@ -33,8 +33,8 @@ if TYPE_CHECKING:
 
 PATIENCE = 1000
 """So many sessions may come to nothing while nothing else can happen; some plugins ask to be asked again for ever."""
-DISTANT_S = 60.0
-"""An event is distant if it is more than this long, and more than two periods, ahead."""
+STEP_S, STEP = 60.0, 0.1
+"""A step between events is so many seconds or this part of the time since the last event, whichever is more."""
 KEPT_S = 60.0
 """For so long the pods of a job that has ended stay."""
 MANY = 50_000
@@ -54,12 +54,13 @@ class Moved(NamedTuple):
 class _Job:
     """One job on its way; `begun` counts its runs, since it may be evicted and begin again."""
 
-    __slots__ = ("arrival", "begun", "limit_at_s", "number", "placed", "waiting")
+    __slots__ = ("arrival", "begun", "limit_at_s", "number", "placed", "unbound", "waiting")
 
     def __init__(self, number: int, arrival: Arrival) -> None:
         self.number = number
         self.arrival = arrival
         self.waiting = {pod.metadata.uid: pod for pod in arrival.pods}
+        self.unbound = dict(self.waiting)  # all pods, without what their binds added
         self.placed: dict[str, Pod] = {}
         self.begun = 0
         self.limit_at_s = inf  # when the time limit of its queue ends it
@@ -97,7 +98,7 @@ class Course:
         self._ends: list[tuple[float, int, int, bool]] = []  # (when, number, its run, whether its pods go)
         self._of: dict[int, _Job] = {}
         self._came = self._changed = 0
-        self._is_owed = False  # a session, since some job has ended, or has begun and still counts as admitted
+        self._is_owed = False  # a session, since some job has ended
         self._put = self.cache.link.put
         for obj in workload.cluster:
             self._put(Upsert(obj))
@@ -113,7 +114,7 @@ class Course:
 
     def _run(self, until_s: float) -> Iterator[Moved]:
         arrivals, changes = self.workload.arrivals, self.workload.changes
-        is_busy, is_halfway, failed = True, False, 0
+        is_busy, is_step, busy_at_s, failed = True, False, 0.0, 0
         while self.now_s <= until_s and failed < PATIENCE:
             while self._changed < len(changes) and changes[self._changed].at_s <= self.now_s:
                 self._put(changes[self._changed].news)
@@ -127,11 +128,12 @@ class Course:
                 is_busy = True
             wake = self.scheduler.wake
             is_due = wake is not None and wake <= self.now_s
-            if is_busy or is_due or is_halfway:
+            busy_at_s = self.now_s if is_busy else busy_at_s
+            if is_busy or is_due or is_step:
                 self.cache.drain()
                 before = self.cache.cluster_state.changes
                 decided = self._session() if is_due or self._is_worth_it() else []
-                failed = 0 if decided or self._ends else failed + (not is_halfway)
+                failed = 0 if decided or self._ends else failed + (not is_step)
                 is_busy = bool(decided) or (self._waits() and self._has_changed(before))
                 yield from self._answer(decided)
             events = [self.now_s] if is_busy else []
@@ -141,9 +143,9 @@ class Course:
             events += [self.scheduler.wake] if self.scheduler.wake is not None and self._of else []
             if not events or not (self._of or self._came < len(arrivals)):
                 return
-            next_s = min(events)
-            is_halfway = self._waits() and next_s - self.now_s > max(DISTANT_S, 2 * self.period_s)
-            self.now_s = max(self.now_s + self.period_s, (self.now_s + next_s) // 2 if is_halfway else next_s)
+            step_to_s = self.now_s + max(self.period_s, STEP_S, round(STEP * (self.now_s - busy_at_s)))
+            is_step = self._waits() and step_to_s + self.period_s <= min(events)  # it delays no event
+            self.now_s = step_to_s if is_step else max(self.now_s + self.period_s, min(events))
 
     def delays_s(self) -> dict[int, float]:
         """Return the delay of each job that has ended: its completion minus its submission and its run time."""
@@ -216,22 +218,21 @@ class Course:
         for message in decided:
             if type(message) is Bind:
                 job = self._jobs[message.uid]
-                pod = job.waiting.pop(message.uid)
-                status = replace(pod.status, phase="Running", start_time=self._time())
-                job.placed[message.uid] = replace(pod, spec=replace(pod.spec, node_name=message.node), status=status)
-                self._put(Upsert(job.placed[message.uid]))
-                began.setdefault(job.number, []).append(job.placed[message.uid])
+                pod = job.placed[message.uid] = running(job.waiting.pop(message.uid), message, self._time())
+                self._put(Upsert(pod))
+                began.setdefault(job.number, []).append(pod)
             else:
                 yield from self._evict(message.uid)
         for number, pods in began.items():
             job = self._of[number]
-            if len(job.placed) == len(pods) and (task := self.cache.cluster_state.tasks.get(pods[0].metadata.uid)):
+            task = self.cache.cluster_state.tasks.get(pods[0].metadata.uid)
+            if task is not None and len(job.placed) == len(pods):
                 job.limit_at_s = self.now_s + (task.limit_s or inf)
+            if task is not None and task.job is not None and task.job.has_started():
+                self.cache.accounting.set_phase(task.job, "Running")  # it may end before the next session
             if not job.waiting or len(job.placed) == len(pods):
                 job.begun += 1
                 self._plan_end(job)
-            if job.arrival.group is not None and job.arrival.group.spec.min_resources:
-                self._is_owed = True
             self.started_s.setdefault(number, self.now_s)
             yield Moved(self.now_s, number, tuple(pods), 1)
 
@@ -242,8 +243,8 @@ class Course:
         self.evicted += 1
         self._put(Deleted(Pod, key_of(pod), uid))
         yield Moved(self.now_s, job.number, (pod,), -1, is_eviction=True)
-        again = made_anew(pod)
-        job.waiting[again.metadata.uid] = again
+        again = made_anew(job.unbound.pop(uid))
+        job.waiting[again.metadata.uid] = job.unbound[again.metadata.uid] = again
         self._jobs[again.metadata.uid] = job
         job.begun += 1  # the end that was planned does not come
         if job.placed:

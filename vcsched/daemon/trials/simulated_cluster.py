@@ -121,7 +121,7 @@ class SimulatedCluster:
         later = self.cache.placeholders.come_true()
         binds += [Bind(no=0, namespace=t.namespace, name=t.name, uid=t.uid, node=t.node_name) for t in later]
         if binds:
-            self.apply_events(upserts([_running(tasks[bind.uid].pod, bind, now) for bind in binds]))
+            self.apply_events(upserts([running(tasks[bind.uid].pod, bind, now) for bind in binds]))
         started = [tasks[bind.uid] for bind in binds]
         for task in started:
             if task.job is not None and task.job.has_started():
@@ -154,8 +154,11 @@ class SimulatedCluster:
         return news
 
 
-def _running(pod: Pod, bind: Bind, now: datetime) -> Pod:
-    meta = replace(pod.metadata, annotations=pod.metadata.annotations | (bind.annotations or {}))
+def running(pod: Pod, bind: Bind, now: datetime) -> Pod:
+    """Return the pod after its bind and its start."""
+    meta = pod.metadata
+    if bind.annotations:
+        meta = replace(meta, annotations=meta.annotations | bind.annotations)
     status = replace(pod.status, phase="Running", start_time=now)
     return replace(pod, metadata=meta, spec=replace(pod.spec, node_name=bind.node), status=status)
 

@@ -34,6 +34,7 @@ from vcsched.kube.objects import (
     key_of,
 )
 from vcsched.kube.objects.pod import PodStatus
+from vcsched.model.queue import ROOT
 from vcsched.model.rules.volumes.uses import claims_of
 from vcsched.simulator.fragments import RUN_SECONDS
 
@@ -83,8 +84,8 @@ def workload_of(name: str, objects: list[Object]) -> Workload:
         Arrival(_made(found) - start, _length(found[0]), groups.get(key), tuple(_waiting(pod, claims) for pod in found))
         for key, found in members.items()
     ]
-    if not any(type(obj) is Queue and obj.metadata.name == "default" for obj in cluster):
-        cluster.append(queue("default"))  # as the daemon does
+    given = {obj.metadata.name for obj in cluster if type(obj) is Queue}
+    cluster += [queue(each) for each in (ROOT, "default") if each not in given]  # as the daemon does
     count = sum(any(_lacks_claims(pod, claims) for pod in found) for found in members.values())
     gap = f"{name}: it lacks the volume claims of {count:,} of its jobs, which are replayed without these volumes"
     notes = (gap,) if count else ()

@@ -1,6 +1,6 @@
 # Every target that needs Python makes .venv first, and again only when pyproject.toml has changed.
-# Needs Python 3.11 or newer and make; `make e2e`, `e2e-scale`, `operators-test` and `fuzz` also need Go 1.26.
-# `make operators-test` needs Java 17 or newer too.
+# Needs Python 3.11 or newer and make; `make e2e`, `e2e-scale`, `operators-test` and `fuzz` also need Go 1.27.
+# `make operators-test` needs Java 25 or newer too.
 
 PYTHON ?= $(shell for p in python3.11 python3 python3.12 python3.13 python3.14; do \
 	$$p -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null && echo $$p && break; done)
@@ -71,7 +71,7 @@ decisions: $(READY) ## Compare every write of the scheduler with a commit's, by 
 	@$(BIN)/python -m tests.decisions $(addprefix --baseline ,$(BASELINE)) $(ARGS)
 
 # GOGC lets the API server, etcd and kubectl collect garbage less often.
-e2e: $(READY) ## Run the tests on a real kube-apiserver and etcd, built once with Go (E2E_KUBERNETES=1.37)
+e2e: $(READY) ## Run the tests on a real kube-apiserver and etcd, built once with Go (E2E_KUBERNETES=1.36)
 	$(BIN)/python -m tests.controlplane.build
 	GOGC=400 $(BIN)/pytest tests/e2e -m "controlplane and not fuzz and not scale" --timeout 600
 

@@ -6,7 +6,7 @@ cache outside the tree, so only the first run waits for the compiler. So are kub
 kube-controller-manager, and kubectl where the machine has none. This module does not start them (`launch.py`
 and `beside.py` do) and downloads no finished programs.
 
-`E2E_KUBERNETES`, such as 1.37, chooses the `go.mod` in the folder of that name instead.
+`E2E_KUBERNETES`, such as 1.36, chooses the `go.mod` in the folder of that name instead.
 
     python -m tests.controlplane.build      # prints where each is
 """
@@ -103,7 +103,7 @@ def _build(package: str, target: Path) -> None:
     go = shutil.which("go")
     if go is None:
         raise NoControlPlaneError(
-            f"a real control plane needs Go 1.26 or newer on PATH to build {target.name}, "
+            f"a real control plane needs Go 1.27 or newer on PATH to build {target.name}, "
             "or KUBEBUILDER_ASSETS set to a folder that has it"
         )
     print(f"building {target.name} into {target.parent} (once)", file=sys.stderr, flush=True)

@@ -155,7 +155,7 @@ def _without_descriptions(value: Any) -> Any:
 
 def _go(folder: Path, *arguments: str) -> str:
     if shutil.which("go") is None:
-        raise RuntimeError("building the operators needs Go 1.26 or newer on PATH")
+        raise RuntimeError("building the operators needs Go 1.27 or newer on PATH")
     environment = {**os.environ, "CGO_ENABLED": "0"}
     done = subprocess.run(["go", *arguments], cwd=folder, env=environment, capture_output=True, text=True, check=False)
     if done.returncode:

@@ -3,7 +3,7 @@
 // They share one module, so that client-go and controller-runtime are compiled once.
 module vcsched.invalid/operators
 
-go 1.26.0
+go 1.27.0
 
 tool (
 	github.com/kubeflow/mpi-operator/cmd/mpi-operator

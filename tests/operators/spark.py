@@ -38,7 +38,7 @@ _ON_LOOPBACK = {
 def install() -> None:
     """Install pyspark unless it is there."""
     if not shutil.which("java"):
-        sys.exit("Spark needs Java 17 or newer on the PATH")
+        sys.exit("Spark needs Java 25 or newer on the PATH")
     if not _SUBMIT.exists():
         flags = ["--quiet", "--no-deps", "--no-compile", "--target", str(FOLDER)]
         subprocess.run([sys.executable, "-m", "pip", "install", *flags, f"pyspark=={VERSION}"], check=True)

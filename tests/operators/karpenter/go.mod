@@ -3,7 +3,7 @@
 // It is a module of its own, because Karpenter is written for an older client-go than the other operators.
 module vcsched.invalid/karpenter
 
-go 1.26.6
+go 1.27.0
 
 tool sigs.k8s.io/karpenter/kwok
 

@@ -1,7 +1,5 @@
 """`python -m benchmarks SUITE [--only NAME ...] [--baseline COMMIT [--rounds N]] [--all] [--json DIR] [--profile]`."""
 
-from __future__ import annotations
-
 import os
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """What an API server answers to writes: success, and the object with its new status."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import msgspec

@@ -4,8 +4,6 @@ Absolute times mean little on a shared machine. The baseline runs its own versio
 internals that change. One that it lacks is taken from this checkout.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import statistics

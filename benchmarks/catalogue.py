@@ -1,7 +1,5 @@
 """What there is to run, by suite and name. Each entry is a function without arguments that gives figures."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from benchmarks import small, startup, teams_cost

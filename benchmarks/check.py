@@ -4,8 +4,6 @@ The speed of a shared core changes from second to second. Both versions therefor
 where each change affects both. If the operating system cannot pin a process, they take turns.
 """
 
-from __future__ import annotations
-
 import os
 import statistics
 import subprocess

@@ -4,8 +4,6 @@ Nodes have 32 CPUs and 128 GiB, pods ask 1 CPU and 1 GiB unless said otherwise, 
 reference.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

@@ -5,8 +5,6 @@ where one process does all the work, also by that process' CPU time: on a machin
 second is the fairer one, and neither is better than the machine was quiet.
 """
 
-from __future__ import annotations
-
 import statistics
 import time
 from collections.abc import Iterator, Sequence

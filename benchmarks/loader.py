@@ -4,8 +4,6 @@ What it reaches is what the API server gives on this machine at this moment: the
 binds. It shares no code with `vcsched.kube`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import multiprocessing
 import ssl

@@ -1,7 +1,5 @@
 """On what the figures were taken: CPU, cores, load, Python, numpy. Reads /proc; elsewhere it says less."""
 
-from __future__ import annotations
-
 import math
 import os
 import platform

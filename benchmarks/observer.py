@@ -1,7 +1,5 @@
 """A third party's watch on all pods: when was the last one bound? It reads three fields of each event."""
 
-from __future__ import annotations
-
 import asyncio
 import threading
 import time

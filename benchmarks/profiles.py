@@ -4,8 +4,6 @@ The graphs are pyinstrument's HTML, to be opened in a browser, and the same as t
 their own, so profiling does not disturb the figures.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The released versions and their commits, read from the table in docs/reference/releases.md."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The report: one table a benchmark on the terminal, one JSON file each under benchmarks/out."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -3,8 +3,6 @@
 The yardsticks are timed in that process before and after the work, and the better of both counts.
 """
 
-from __future__ import annotations
-
 import multiprocessing
 import sys
 import traceback

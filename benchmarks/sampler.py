@@ -1,7 +1,5 @@
 """Prints session times and a profile by source line, for the command lines of `worlds` and `cloud`."""
 
-from __future__ import annotations
-
 import os
 import signal
 import statistics

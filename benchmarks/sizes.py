@@ -6,8 +6,6 @@ Both run as processes against the embedded API server, which holds a full campus
 the controllers' CRDs, so only the `podgroup` controller runs: that one holds the pods and the PodGroups, but no vcjobs.
 """
 
-from __future__ import annotations
-
 import re
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """The cloud and two of the worlds at the fixed, small sizes of `make bench-check`."""
 
-from __future__ import annotations
-
 from benchmarks.cloud.measure import played, session_times
 from benchmarks.figures import Figure
 from benchmarks.worlds import scenes

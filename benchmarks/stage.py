@@ -4,8 +4,6 @@ No server and no second thread, so what is timed here is the session thread's wo
 runs as in the daemon, between sessions, with the loaded picture frozen and in huge pages.
 """
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Callable, Collection, Iterable

@@ -5,8 +5,6 @@ was. Modules that work for several stages (plugins, row maths, the tables) count
 takes next to nothing, so the split is that of an unprofiled session.
 """
 
-from __future__ import annotations
-
 import signal
 from collections import Counter
 from collections.abc import Iterator

@@ -3,8 +3,6 @@
 This module is not in `measures`, so that `--baseline` can run it in a version that lacks it.
 """
 
-from __future__ import annotations
-
 import contextlib
 import resource
 import subprocess

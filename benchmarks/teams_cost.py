@@ -4,8 +4,6 @@ The trace is from github.com/microsoft/elasticflow-traces (MIT licence, copyrigh
 `TEAMS` names its folder.
 """
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -6,8 +6,6 @@ The trace is Alibaba's cluster-trace-gpu-v2023. It has no license that would let
 Task after task is drawn from a mix, until they ask for a part of all GPUs that may be more than there are.
 """
 
-from __future__ import annotations
-
 import csv
 import lzma
 import os

@@ -4,8 +4,6 @@ Two of them, since the scheduler's time goes to both: a loop of plain Python, an
 of a large cluster. They are short, so that some of many repetitions run undisturbed even on a busy machine.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Fixtures for tests of rules: a world with a scheduler, in memory."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.harness import SessionWorld

@@ -9,8 +9,6 @@ No server and no thread: objects are encoded as the API server would send them, 
 session writes is taken off it. `confirm` plays the API server's part for binds.
 """
 
-from __future__ import annotations
-
 import copy
 import json
 from collections.abc import Iterable

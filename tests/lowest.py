@@ -1,7 +1,5 @@
 """Prints pip constraints that pin each dependency to its lower bound in `pyproject.toml`, for `make lowest`."""
 
-from __future__ import annotations
-
 import re
 import tomllib
 from pathlib import Path

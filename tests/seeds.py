@@ -4,8 +4,6 @@
 tests that follow it by the markers `hypothesis`, which every `@given` test has, and `seeded`.
 """
 
-from __future__ import annotations
-
 import os
 
 import pytest

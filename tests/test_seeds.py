@@ -1,7 +1,5 @@
 """A seed repeats the examples of a property test."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

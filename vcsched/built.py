@@ -3,8 +3,6 @@
 `deploy/Dockerfile` puts its build arguments into the environment.
 """
 
-from __future__ import annotations
-
 import os
 from typing import NamedTuple
 

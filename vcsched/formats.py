@@ -3,8 +3,6 @@
 A version rises when an older reader would misread the document. Further keys alone do not raise it.
 """
 
-from __future__ import annotations
-
 ANSWER = 1
 DUMP = 1
 HISTORY = 2

@@ -4,8 +4,6 @@ Plugin objects and search caches last as long as the configuration; `configure` 
 02 §6.5). In a test, `drain` and `run_once` are a complete pass.
 """
 
-from __future__ import annotations
-
 import logging
 import random
 import time

@@ -5,8 +5,6 @@ pods, of which about a thousand jobs wait once the cluster is full. The number o
 Deterministic by seed.
 """
 
-from __future__ import annotations
-
 import math
 import random
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """A cluster as people have it, filled and then at work: what counts is the CPU time of the session thread."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 

@@ -3,8 +3,6 @@
 The daemon is the real one, under the arguments of deploy/; the embedded server has the campus as it is once it is full.
 """
 
-from __future__ import annotations
-
 import json
 import time
 

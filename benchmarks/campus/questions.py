@@ -4,8 +4,6 @@ A session that is due waits for the first, whoever asks also for the second. Bet
 session after a trial pays for the memory that both still share.
 """
 
-from __future__ import annotations
-
 import resource
 import time
 from collections.abc import Mapping

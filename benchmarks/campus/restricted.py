@@ -1,7 +1,5 @@
 """What a node set or a second job filter adds to a session with few changes, on a tenth of the campus."""
 
-from __future__ import annotations
-
 import statistics
 import time
 from collections.abc import Hashable

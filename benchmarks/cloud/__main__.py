@@ -12,8 +12,6 @@ It prints one line for each kind of session, in CPU seconds, with the number of 
     quiet    sessions a second apart, after nothing has happened
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path

@@ -5,8 +5,6 @@ and 15 % have no GPU. Racks have 16 nodes and blocks 128. There are DaemonSets, 
 4 departments.
 """
 
-from __future__ import annotations
-
 from random import Random
 from typing import NamedTuple
 

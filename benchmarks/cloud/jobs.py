@@ -1,7 +1,5 @@
 """The jobs of the cloud: how many there are of each kind, and the objects that each consists of."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 from dataclasses import dataclass, field

@@ -4,8 +4,6 @@ Its `--session-timeout` is short, to stand for a first session that is longer th
 wall-clock times, so each compares the two halves of one round. They are still noisy on a busy machine.
 """
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import re

@@ -3,8 +3,6 @@
 Each benchmark also plays a tenth of the nodes, to show how the cost grows.
 """
 
-from __future__ import annotations
-
 import os
 import resource
 import statistics

@@ -3,8 +3,6 @@
 A session's time is the CPU time of the session thread: events, decisions, replies, metrics and garbage collection.
 """
 
-from __future__ import annotations
-
 import time
 from collections import Counter
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """Keeps the cloud in a second process, so that the measured memory and garbage collection are the scheduler's."""
 
-from __future__ import annotations
-
 import multiprocessing
 from collections.abc import Callable
 from contextlib import suppress

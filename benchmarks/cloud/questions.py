@@ -4,8 +4,6 @@ The limits on the duration of trials are applied to their CPU time, as on an idl
 what else the machine does. `BENCH_SAMPLES` sets for how many gangs, and how many other jobs, `explain` is asked.
 """
 
-from __future__ import annotations
-
 import os
 import time
 from contextlib import closing

@@ -3,8 +3,6 @@
 When a job ends, one of the same kind and size arrives, so the backlog stands. Nodes fail now and then.
 """
 
-from __future__ import annotations
-
 import math
 from random import Random
 

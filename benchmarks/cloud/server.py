@@ -1,7 +1,5 @@
 """The cloud's API server and kubelets: they carry out the scheduler's writes, and produce watch events."""
 
-from __future__ import annotations
-
 import json
 from datetime import UTC, datetime
 

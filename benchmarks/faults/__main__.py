@@ -1,7 +1,5 @@
 """`python -m benchmarks.faults`: plays the trace with each variant and seed, and prints a table."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """A stand-in for Kubernetes in virtual time: the node controller, the Job controller, kubelets and their programs."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from heapq import heappop, heappush

@@ -3,8 +3,6 @@
 The trace is from github.com/stepfun-ai/InfiniteHBD-Trace (Apache-2.0). It has no jobs.
 """
 
-from __future__ import annotations
-
 import csv
 from math import log
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The API objects of the cluster, decoded as the scheduler receives them. Keys are spelled out for older releases."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 from typing import Any
 

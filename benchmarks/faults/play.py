@@ -3,8 +3,6 @@
 This module also runs with the `vcsched` and `benchmarks.answers` of release 0.3.0.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import dataclass, field, replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """`python -m benchmarks.installation [--runs N] [--jobs N] [--nodes N]`."""
 
-from __future__ import annotations
-
 import sys
 import tempfile
 from collections import Counter

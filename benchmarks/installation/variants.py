@@ -1,7 +1,5 @@
 """The two installations. Each starts its processes on a control plane, and yields their pids by part."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

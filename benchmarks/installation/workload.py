@@ -4,8 +4,6 @@ Nothing here watches. Kubernetes' components read protobuf, and a watch in JSON 
 encoding beside kube-scheduler too.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable

@@ -3,8 +3,6 @@
 From just before the create of a gang's last pod to its last bind by the API server's own audit log.
 """
 
-from __future__ import annotations
-
 import contextlib
 import tempfile
 import time

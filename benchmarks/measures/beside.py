@@ -5,8 +5,6 @@ last write, so it includes the first lists and the Events, and for vcsched the I
 number of pods; `schedulers` has the other settings.
 """
 
-from __future__ import annotations
-
 import os
 import time
 from collections.abc import Callable

@@ -6,8 +6,6 @@ process says with its result, ends the clock. Loader and I/O take turns, so both
 client's own limit of requests a second is lifted; in the daemon --kube-api-qps may be what limits.
 """
 
-from __future__ import annotations
-
 import statistics
 import time
 from collections.abc import Callable

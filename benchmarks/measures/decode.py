@@ -1,7 +1,5 @@
 """Reading a pod of 6 kB from the wire, as the watch and the first list do for every one."""
 
-from __future__ import annotations
-
 import json
 import time
 from typing import Any

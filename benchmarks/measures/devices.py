@@ -5,8 +5,6 @@ messages that it writes. On the real API server the claims exist beforehand, and
 its start to the last bind, so it includes the first lists.
 """
 
-from __future__ import annotations
-
 import os
 
 from benchmarks import clusters

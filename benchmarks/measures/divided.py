@@ -4,8 +4,6 @@ The embedded server in a process of its own has 3,000 nodes and 30,000 pods befo
 on this machine, so three are only faster than one where it has cores for them.
 """
 
-from __future__ import annotations
-
 import contextlib
 import tempfile
 from collections import Counter

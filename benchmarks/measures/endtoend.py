@@ -6,8 +6,6 @@ party's watch says, some time later. The loader binds pods of another scheduler 
 account, so that the audit costs both the same; its time ends with the last answer.
 """
 
-from __future__ import annotations
-
 import contextlib
 import re
 import tempfile

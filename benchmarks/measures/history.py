@@ -1,7 +1,5 @@
 """The history's answers must not slow down as its database grows."""
 
-from __future__ import annotations
-
 import tempfile
 from pathlib import Path
 

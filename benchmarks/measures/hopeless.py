@@ -1,7 +1,5 @@
 """Jobs that fit nowhere: said once, and then no work until something changes."""
 
-from __future__ import annotations
-
 from benchmarks import clusters
 from benchmarks.figures import Figure, Watch, amount, duration
 from benchmarks.stage import Stage

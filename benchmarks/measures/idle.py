@@ -1,7 +1,5 @@
 """Sessions in which nothing, or little, happened: their time must not grow with the cluster."""
 
-from __future__ import annotations
-
 import itertools
 import statistics
 

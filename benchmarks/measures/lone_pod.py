@@ -1,7 +1,5 @@
 """How soon a single pod is bound on an idle cluster: from just before its creation until a watch shows its node."""
 
-from __future__ import annotations
-
 import contextlib
 import statistics
 import time

@@ -1,7 +1,5 @@
 """Placements a second where kubelets pin CPUs, and what the plugin numa-aware costs pods that name no policy."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from benchmarks.figures import Figure, Watch, rate, ratio

@@ -4,8 +4,6 @@ The real daemon takes in the cluster from the embedded server and binds every po
 include its I/O process. The pods are the same in both cases; only the JobSet case has Jobs and JobSets to watch.
 """
 
-from __future__ import annotations
-
 import re
 from functools import partial
 

@@ -4,8 +4,6 @@ Tasks of a public trace come one by one until they ask for 130 % of all GPUs. Ea
 ends. What is idle once 100 % were asked for is waste, and what still is at the end has nobody who fits.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from itertools import accumulate
 from typing import NamedTuple

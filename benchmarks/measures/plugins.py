@@ -1,7 +1,5 @@
 """What plugins cost: all of them in one configuration, and an extender or a source of loads that hangs."""
 
-from __future__ import annotations
-
 import json
 import socket
 import statistics

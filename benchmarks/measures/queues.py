@@ -1,7 +1,5 @@
 """A thousand queues in a tree: what their shares cost a session."""
 
-from __future__ import annotations
-
 from benchmarks.clusters import SCHEDULED
 from benchmarks.figures import Figure, Watch, duration
 from benchmarks.stage import Stage, wire

@@ -4,8 +4,6 @@ The clock is the benchmark's own: a session a second, ten minutes of them. The A
 short jobs are started and end, and what is written on a PodGroup is shown.
 """
 
-from __future__ import annotations
-
 from collections import deque
 
 from benchmarks import clusters

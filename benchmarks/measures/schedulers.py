@@ -4,8 +4,6 @@
 `BESIDE_ROUNDS` is the number of turns.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import subprocess

@@ -4,8 +4,6 @@ Every repetition is a new scheduler on the same objects. What the session decide
 so a fast session that forgets pods fails the benchmark.
 """
 
-from __future__ import annotations
-
 from benchmarks import clusters
 from benchmarks.figures import Figure, Watch, duration, rate
 from benchmarks.stage import Stage, binds, wire

@@ -1,7 +1,5 @@
 """Shared GPUs: how fast vGPU pods are placed, and how much of a production cluster `fragmentation` gives out."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from benchmarks import trace

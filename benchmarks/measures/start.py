@@ -4,8 +4,6 @@ The cluster is served by the embedded server in a process of its own; the daemon
 arguments of deploy/.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import multiprocessing

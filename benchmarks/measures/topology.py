@@ -4,8 +4,6 @@ The cluster has 5,000 nodes of 8 GPUs in 50 racks, 10 blocks and 2 zones. Each r
 that take turns, by CPU time.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -5,8 +5,6 @@ The controllers also write each job's status afterwards; the second ratio includ
 that of the scheduler on the same cluster.
 """
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 import tempfile

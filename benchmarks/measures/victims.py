@@ -1,7 +1,5 @@
 """Evictions: 200 pods that find room only where others run, by preempt and by reclaim."""
 
-from __future__ import annotations
-
 from benchmarks import clusters
 from benchmarks.figures import Figure, Watch, duration
 from benchmarks.stage import Stage, evictions

@@ -5,8 +5,6 @@ Claims and volumes are as a cloud has them: volumes are reached from one zone, a
 says how much storage is left in each zone.
 """
 
-from __future__ import annotations
-
 import tempfile
 import time
 from pathlib import Path

@@ -4,8 +4,6 @@ Every eighth of the GPU nodes, and the jobs of the last month that ended within 
 fast and run as long as they did; those of 8 GPUs come ten times as often.
 """
 
-from __future__ import annotations
-
 from benchmarks.trace import GPU, rows
 from vcsched.cli.replay.workload import Arrival, Maker, Workload, in_order, node, queue
 

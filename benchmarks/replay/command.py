@@ -1,7 +1,5 @@
 """What `vcsched replay` costs, from the file to the report: a month of full load, and a public trace."""
 
-from __future__ import annotations
-
 import csv
 import random
 from collections.abc import Iterable, Sequence

@@ -6,8 +6,6 @@ The trace is replayed without stated run times. At evenly spaced arrivals, `when
 turn the youngest and a random one. A start counts as within the range if it is at most one period outside.
 """
 
-from __future__ import annotations
-
 import argparse
 import random
 from functools import partial

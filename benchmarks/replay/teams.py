@@ -4,8 +4,6 @@ The trace is a week of github.com/microsoft/elasticflow-traces (MIT licence, cop
 `TEAMS` names its folder. `TEAMS_CONF` selects one of `CONFIGURATIONS`, or names a scheduler.conf.
 """
 
-from __future__ import annotations
-
 import csv
 import os
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Queues on a cluster of GPUs: how many are in use while jobs wait, and who waits how long."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from statistics import fmean
 

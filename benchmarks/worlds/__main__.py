@@ -9,8 +9,6 @@ It prints one line for each kind of session, in CPU seconds:
     quiet    a session after nothing has happened
 """
 
-from __future__ import annotations
-
 import argparse
 from pathlib import Path
 

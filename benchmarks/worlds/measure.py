@@ -1,7 +1,5 @@
 """The workloads as benchmarks. `BENCH_NODES` in the environment sets their size; the bounds are for 1,000 nodes."""
 
-from __future__ import annotations
-
 import os
 import statistics
 

@@ -3,8 +3,6 @@
 This module also runs against baseline commits, so it uses only what their `benchmarks.stage` has.
 """
 
-from __future__ import annotations
-
 import time
 from collections import Counter
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The workloads. Each builds a cluster and says what happens between two sessions. All are deterministic."""
 
-from __future__ import annotations
-
 import random
 from datetime import UTC, datetime
 from typing import Any

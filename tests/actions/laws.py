@@ -3,8 +3,6 @@
 `Laws` looks at the cluster state before and after each session and at what was evicted for whom in it.
 """
 
-from __future__ import annotations
-
 import itertools
 
 from tests.actions.playing import LiveWorld

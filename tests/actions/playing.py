@@ -12,8 +12,6 @@ it; not at all, if its name is in `refused`) and, with `come_back`, its controll
 another uid `made_after` sessions later.
 """
 
-from __future__ import annotations
-
 import copy
 import datetime
 from collections import deque

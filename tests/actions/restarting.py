@@ -8,8 +8,6 @@ others, deletes the PodGroup, and after the last pod makes a new one; pods follo
 itself it sees a moment later, as everything that comes over a watch: who asks in between finds the old PodGroup.
 """
 
-from __future__ import annotations
-
 import copy
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Random full clusters with a fixed demand, as plain data that shrinks, and the configurations played on them."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import Any
 

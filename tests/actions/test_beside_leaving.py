@@ -1,7 +1,5 @@
 """A pod that was evicted a moment ago is still on its node: nothing is bound beside it that it excludes."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Gangs of queues that hold too much: who goes first, and what is left of their queue (`singlePodVictims`)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """An eviction action skips its jobs in quiet sessions, which delays no eviction."""
 
-from __future__ import annotations
-
 from unittest.mock import patch
 
 import pytest

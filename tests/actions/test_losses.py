@@ -1,7 +1,5 @@
 """What a gang has lost and will get back: pods that have failed, leave or are gone, also before the scheduler began."""
 
-from __future__ import annotations
-
 import datetime
 
 import pytest

@@ -1,7 +1,5 @@
 """What people reported about preemption, each with the outcome it should have, over several sessions."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """What people reported about queues that take back their share, each with the outcome it should have."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Evictions that the API server refuses: asked for again with pauses, and others may go meanwhile."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 from typing import Any
 

@@ -4,8 +4,6 @@ Each situation is the same: a node where lower pods would make room, beside one 
 node full of such pods. Without a rule one pod goes; under one that no eviction fixes, none does.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Searches that start no job share a budget, and hold up neither the session nor a job that can be helped."""
 
-from __future__ import annotations
-
 from contextlib import closing
 
 import pytest

@@ -1,7 +1,5 @@
 """Gangs made of sub-groups: how many of them there must be."""
 
-from __future__ import annotations
-
 from tests.harness import SessionWorld
 
 

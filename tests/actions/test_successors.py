@@ -1,7 +1,5 @@
 """A gang that lost a pod keeps room for its successor, which a controller is about to make."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.actions.playing import LiveWorld

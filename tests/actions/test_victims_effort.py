@@ -1,7 +1,5 @@
 """Effort and record: what is hopeless costs little, and what is evicted can be looked up."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.actions.playing import LiveWorld

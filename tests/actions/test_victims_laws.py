@@ -3,8 +3,6 @@
 What is checked after every session, and at the end, is said in `tests.actions.laws`.
 """
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import HealthCheck, given, seed, settings
 

@@ -1,7 +1,5 @@
 """Pod counters: idle while nobody asks, exact when somebody does, and rid of what nobody asks any more."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """Binds leave while the session goes on, and a gang's binds leave together."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Iterable
 

@@ -1,7 +1,5 @@
 """What jobs add to the reserved sums of their queue (spec 05 §1.2, §11.1)."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

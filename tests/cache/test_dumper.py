@@ -1,7 +1,5 @@
 """The dump of the cluster state: six documents under Volcano's names, ours behind them (spec 02 §19)."""
 
-from __future__ import annotations
-
 import json
 import logging
 from pathlib import Path

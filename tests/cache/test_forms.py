@@ -1,7 +1,5 @@
 """What is kept about a kind of pods goes with the last of them: every job may bring a kind of its own."""
 
-from __future__ import annotations
-
 import gc
 import weakref
 

@@ -1,7 +1,5 @@
 """Which CPUs are free: what agents report, less what was chosen for pods that they do not know yet."""
 
-from __future__ import annotations
-
 import json
 import logging
 from collections import Counter

@@ -1,7 +1,5 @@
 """Schedulers that share a cluster by names and labels: whose pods one places, and where (spec 02 §9.2, §21.1)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.harness import SessionWorld

@@ -1,7 +1,5 @@
 """Nodes and pods to which binds are refused are passed over for a while, and longer each time."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

@@ -1,7 +1,5 @@
 """Statuses come out right in whatever order writes, answers, the watch and other writers come."""
 
-from __future__ import annotations
-
 import copy
 from typing import Any
 

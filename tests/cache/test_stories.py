@@ -1,7 +1,5 @@
 """Whatever happens in whatever order: everything kept equals its recomputation (docs/design.md#invariants)."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 

@@ -1,7 +1,5 @@
 """Comparing an outcome with what a case expects."""
 
-from __future__ import annotations
-
 import collections
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any

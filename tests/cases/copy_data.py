@@ -3,8 +3,6 @@
 The folder `unit/` is re-expressed from Volcano's own tests and is never copied.
 """
 
-from __future__ import annotations
-
 import json
 import lzma
 import sys

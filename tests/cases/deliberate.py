@@ -5,8 +5,6 @@ recorded; some need several switches together. `python -m tests.cases.deliberate
 writes deliberate.toml again; the counts there are then reviewed like any expected value.
 """
 
-from __future__ import annotations
-
 import collections
 import functools
 import sys

@@ -1,7 +1,5 @@
 """Binds counted by HyperNode, as `bindsPerHyperNode` wants them."""
 
-from __future__ import annotations
-
 import collections
 from collections.abc import Mapping
 

@@ -1,7 +1,5 @@
 """Reading case files (JSON; `data/` has examples), plain or packed with xz."""
 
-from __future__ import annotations
-
 import functools
 import json
 import lzma

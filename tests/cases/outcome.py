@@ -1,7 +1,5 @@
 """What came out of a case, whoever ran it: the neutral form in which oracle and product are compared."""
 
-from __future__ import annotations
-
 import collections
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field

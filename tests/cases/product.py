@@ -4,8 +4,6 @@ Objects → JSON bytes → decode → link → cache → session with exactly th
 off the link. Only what is not written (task statuses, pipelined tasks, probes) is read from the open session.
 """
 
-from __future__ import annotations
-
 import collections
 import functools
 import json

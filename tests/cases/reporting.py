@@ -3,8 +3,6 @@
 Tests record how many cases they ran and left out as properties, so that the summary is right under xdist too.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from dataclasses import dataclass

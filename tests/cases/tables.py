@@ -1,7 +1,5 @@
 """What a person needs to understand a failing case: its situation as tables, and what went differently."""
 
-from __future__ import annotations
-
 import collections
 import json
 from collections.abc import Iterable, Mapping

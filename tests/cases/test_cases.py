@@ -1,7 +1,5 @@
 """Every recorded case of a built subject comes out as in Volcano, or differs where we mean it to."""
 
-from __future__ import annotations
-
 import functools
 import tomllib
 from pathlib import Path

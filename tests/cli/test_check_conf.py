@@ -1,7 +1,5 @@
 """`vcsched check-conf` says what the daemon would say."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """`vcsched demo` shows the main job, and its exit status says whether it went as it should."""
 
-from __future__ import annotations
-
 import contextlib
 import io
 import json

@@ -1,7 +1,5 @@
 """Commands import only the large packages that they use, since imports are most of their CPU time."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 

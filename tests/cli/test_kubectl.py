@@ -1,7 +1,5 @@
 """The commands as a user of kubectl runs them, against the embedded API server and a daemon beside it."""
 
-from __future__ import annotations
-
 import json
 import os
 import socket

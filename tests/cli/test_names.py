@@ -1,7 +1,5 @@
 """The names that `jobs` prints, given to other commands."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """The commands for a laptop need nothing that only Linux has. Other platforms are imitated by taking that away."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

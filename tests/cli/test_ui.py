@@ -1,7 +1,5 @@
 """`vcsched ui`: the way to the leader's page."""
 
-from __future__ import annotations
-
 import socket
 import threading
 import urllib.request

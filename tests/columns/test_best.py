@@ -1,7 +1,5 @@
 """The best rows are those of the highest value, however single rows moved."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from hypothesis import given

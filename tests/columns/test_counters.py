@@ -1,7 +1,5 @@
 """Counters by row: their sums over any partition of the rows are what adding up gives."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from hypothesis import given

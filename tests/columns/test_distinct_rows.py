@@ -1,9 +1,5 @@
 """Rows share a sample exactly when all their cells are equal, whatever changed in which order."""
 
-from __future__ import annotations
-
-from typing import Generic
-
 import numpy as np
 import pytest
 from hypothesis import given
@@ -13,10 +9,10 @@ from tests.generators.effort import examples
 from vcsched.columns.distinct_rows import DistinctRows
 from vcsched.columns.rowlog import RowLog
 from vcsched.columns.space import Space
-from vcsched.columns.table import Amounts, BoolArray, Count, Flag, FloatArray, IntArray, Table
+from vcsched.columns.table import BoolArray, FloatArray, IntArray, Table
 
 
-class Columns(Generic[Amounts, Count, Flag]):
+class Columns[Amounts, Count, Flag]:
     idle: Amounts
     used: Amounts
     alive: Flag

@@ -1,7 +1,5 @@
 """Interned columns answer per row what the values say, and ask once per distinct value."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from hypothesis import given

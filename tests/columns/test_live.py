@@ -1,7 +1,5 @@
 """The live queue pops what the heap of spec 03 §11 pops, also while the order changes under it."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 

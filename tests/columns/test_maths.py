@@ -1,7 +1,5 @@
 """Both number worlds give the same bits for every function that a formula may use."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import numpy as np

@@ -1,7 +1,5 @@
 """The row log tells each reader which rows changed since it looked, or that it must look at all of them."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """Dicts that have emptied are made small."""
 
-from __future__ import annotations
-
 from sys import getsizeof
 
 from vcsched.columns.sparse import shrink

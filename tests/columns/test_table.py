@@ -1,9 +1,5 @@
 """Tables grow in rows and in resources without losing a cell, and memoryviews show the arrays."""
 
-from __future__ import annotations
-
-from typing import Generic
-
 import numpy as np
 import pytest
 from hypothesis import given
@@ -11,10 +7,10 @@ from hypothesis import strategies as st
 
 from tests.generators.effort import examples
 from vcsched.columns.space import CPU, MEMORY, PODS, Space
-from vcsched.columns.table import Amounts, BoolArray, Count, Flag, FloatArray, IntArray, Table
+from vcsched.columns.table import BoolArray, FloatArray, IntArray, Table
 
 
-class Columns(Generic[Amounts, Count, Flag]):
+class Columns[Amounts, Count, Flag]:
     room: Amounts
     count: Count
     alive: Flag

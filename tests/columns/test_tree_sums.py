@@ -1,7 +1,5 @@
 """Sums over a tree of rows, kept by the rows that changed."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from hypothesis import given

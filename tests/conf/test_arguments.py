@@ -1,7 +1,5 @@
 """Arguments: typed reading that warns and never stops (spec 03 §5)."""
 
-from __future__ import annotations
-
 import logging
 from typing import Any
 

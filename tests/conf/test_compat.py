@@ -1,7 +1,5 @@
 """The switches of the deliberate differences."""
 
-from __future__ import annotations
-
 import pytest
 
 from vcsched.conf.compat import SWITCHES, Compatibility, differences, read_switch

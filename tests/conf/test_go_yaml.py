@@ -1,7 +1,5 @@
 """Plain scalars mean what they mean to Volcano, and places are kept."""
 
-from __future__ import annotations
-
 from datetime import UTC, date, datetime
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Which configuration is in force (spec 02 §6.4)."""
 
-from __future__ import annotations
-
 import logging
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The grammar of scheduler.conf (spec 02 §6, spec 03 §4)."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -195,7 +195,7 @@ def test_a_resumed_job_keeps_succeeded_pods_and_runs_failed_ones_again():
 def test_a_running_job_is_judged_by_its_pods(spec, ends, phase):
     first, *rest = [{"S": "Succeeded", "F": "Failed", "R": "Running", "P": "Pending"}[letter] for letter in ends]
     one = read(job(task("a"), task("w", 2, minAvailable=1), **{"minAvailable": 3} | spec))
-    assert step(one, pod(0, first, "a"), *map(pod, (0, 1), rest)).status["state"]["phase"] == phase
+    assert step(one, pod(0, first, "a"), *map(pod, (0, 1), rest, strict=False)).status["state"]["phase"] == phase
 
 
 @pytest.mark.parametrize(("iteration", "created"), [("any", 1), ("all", 0)])

@@ -4,8 +4,6 @@ Only who, what and the answer's code are kept, and only of ServiceAccounts, so t
 requests of the tests themselves.
 """
 
-from __future__ import annotations
-
 import json
 from datetime import datetime
 from pathlib import Path

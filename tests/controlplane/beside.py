@@ -1,7 +1,5 @@
 """kube-scheduler and kube-controller-manager, run beside the API server by the tests that need them."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 from collections.abc import Iterator, Sequence

@@ -11,8 +11,6 @@ and `beside.py` do) and downloads no finished programs.
     python -m tests.controlplane.build      # prints where each is
 """
 
-from __future__ import annotations
-
 import fcntl
 import os
 import re

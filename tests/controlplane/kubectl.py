@@ -1,7 +1,5 @@
 """kubectl as a function, and what a cluster needs before the scheduler can start: everything in `deploy/`."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import time

@@ -8,8 +8,6 @@ nodes or collects garbage, hence the two admission plugins that lean on it are o
     python -m tests.controlplane.launch     # runs until Ctrl-C, prints the kubeconfig of the admin
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import secrets

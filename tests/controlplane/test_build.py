@@ -1,7 +1,5 @@
 """Where the programs of the control plane come from, and what is said when there are none."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """When a session begins before its time: soon, not too often, and not for what could not start."""
 
-from __future__ import annotations
-
 from tests.harness import SessionWorld
 from vcsched.daemon.at_once import APART_S, GATHER_S, REST, AtOnce
 

@@ -1,7 +1,5 @@
 """A changed file is noticed once, also through the links of a mounted ConfigMap (spec 02 §6.5)."""
 
-from __future__ import annotations
-
 import itertools
 import os
 import queue

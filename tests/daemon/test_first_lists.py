@@ -1,7 +1,5 @@
 """No decision on half a cluster state: nodes and pods are waited for, the rest for a while."""
 
-from __future__ import annotations
-
 import threading
 
 import pytest

@@ -1,7 +1,5 @@
 """The garbage collector runs between sessions only."""
 
-from __future__ import annotations
-
 import gc
 from collections.abc import Iterator
 

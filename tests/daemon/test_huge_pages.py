@@ -1,7 +1,5 @@
 """Memory in use is moved into huge pages, and stays what it was."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

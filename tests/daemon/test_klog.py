@@ -1,7 +1,5 @@
 """The log looks like klog's and follows -v."""
 
-from __future__ import annotations
-
 import io
 import json
 import logging

@@ -1,7 +1,5 @@
 """The session thread's turn: what goes wrong in one session is told, and the next one runs."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import math

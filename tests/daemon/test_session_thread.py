@@ -1,7 +1,5 @@
 """The scheduling thread's parts know of the end of the I/O process, however early it comes."""
 
-from __future__ import annotations
-
 import errno
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor

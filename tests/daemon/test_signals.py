@@ -1,7 +1,5 @@
 """Signals, tried on a process of its own (spec 02 §2 no. 7, W36)."""
 
-from __future__ import annotations
-
 import signal
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """The thread that decides lets others go first, on top of what the daemon as a whole was told."""
 
-from __future__ import annotations
-
 import os
 import threading
 

@@ -1,7 +1,5 @@
 """A session thread that hangs is named with plugin and point, and ends the process after its limit."""
 
-from __future__ import annotations
-
 import faulthandler
 import itertools
 import subprocess

@@ -1,7 +1,5 @@
 """The kubelet's admission of a pod, with a check that each container gets the cards that were chosen for it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 
 from tests.device_plugins import plugins

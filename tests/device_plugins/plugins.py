@@ -3,8 +3,6 @@
 Where releases differ, a model does what asks the most of the scheduler.
 """
 
-from __future__ import annotations
-
 import json
 from datetime import datetime
 from typing import NamedTuple

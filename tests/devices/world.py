@@ -1,7 +1,5 @@
 """A `SessionWorld` whose writes of resource claims are answered as the API server and its controller would."""
 
-from __future__ import annotations
-
 from tests.harness import SessionWorld, start_pod, wire
 from vcsched.conf.loader import BUILT_IN
 from vcsched.kube.link import ReleaseClaim, ReserveClaim, Wrote

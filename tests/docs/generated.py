@@ -1,7 +1,5 @@
 """What `make docs` writes: whole files, and parts of pages between two comments that name them."""
 
-from __future__ import annotations
-
 import json
 import re
 import textwrap

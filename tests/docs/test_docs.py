@@ -1,7 +1,5 @@
 """What the pages say about names, flags, points and examples is so."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

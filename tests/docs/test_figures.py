@@ -1,7 +1,5 @@
 """What the benchmarks call met."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

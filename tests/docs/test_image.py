@@ -1,7 +1,5 @@
 """The image has what the package asks for, and says what it is."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

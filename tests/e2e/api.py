@@ -4,22 +4,19 @@ It speaks dicts and HTTP and shares nothing with `vcsched.kube`, so a mistake th
 same mistake here. One thread runs the event loop; every public method may be called from the test's thread.
 """
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 import threading
 from collections.abc import AsyncIterator, Coroutine, Iterable
 from contextlib import asynccontextmanager
 from pathlib import Path
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 import aiohttp
 import msgspec
 import yaml
 
 Obj = dict[str, Any]
-T = TypeVar("T")
 
 AT_A_TIME = 48
 PROTECTED = {"PersistentVolume", "PersistentVolumeClaim"}  # by finalizers that a controller would take off
@@ -162,7 +159,7 @@ class Api:
 
     # ---------------------------------------------------------------- for coroutines on the loop
 
-    def call(self, work: Coroutine[Any, Any, T]) -> T:
+    def call[T](self, work: Coroutine[Any, Any, T]) -> T:
         """Run a coroutine on the loop and wait for its result."""
         return asyncio.run_coroutine_threadsafe(work, self._loop).result()
 
@@ -251,5 +248,5 @@ def path(kind: str, namespace: str = "", name: str = "") -> str:
     return "/".join(parts)
 
 
-async def _all(work: Iterable[Coroutine[Any, Any, T]]) -> list[T]:
+async def _all[T](work: Iterable[Coroutine[Any, Any, T]]) -> list[T]:
     return await asyncio.gather(*work)

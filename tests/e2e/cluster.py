@@ -6,8 +6,6 @@ cluster.submit()
 cluster.wait(lambda: cluster.bound("fits") == 3)
 """
 
-from __future__ import annotations
-
 import time
 from collections import Counter
 from collections.abc import Callable

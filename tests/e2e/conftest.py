@@ -4,8 +4,6 @@
 runs a command as the admin. One control plane serves the whole run; a test leaves it empty.
 """
 
-from __future__ import annotations
-
 import itertools
 import subprocess
 from collections.abc import Callable, Iterator

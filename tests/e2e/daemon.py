@@ -5,8 +5,6 @@ replaces that link. Settings that a test needs otherwise (ports, paths, a shorte
 arguments, where the last one wins.
 """
 
-from __future__ import annotations
-
 import shutil
 import signal
 import tempfile
@@ -92,7 +90,7 @@ class Daemon:
         try:
             with urllib.request.urlopen(self.healthz + path, timeout=5):
                 return True
-        except (urllib.error.URLError, OSError):
+        except urllib.error.URLError, OSError:
             return False
 
     def wait_until(self, path: str = "/readyz") -> None:

@@ -3,8 +3,6 @@
 Victims are deleted gracefully, and their owner makes pods of the same names again.
 """
 
-from __future__ import annotations
-
 import copy
 import time
 from collections.abc import Callable

@@ -4,8 +4,6 @@ The scheduler and the controllers run as processes with the chart's flags and co
 Only addresses and paths differ, and sessions run ten times as often.
 """
 
-from __future__ import annotations
-
 import tempfile
 from collections.abc import Iterator
 from contextlib import ExitStack, closing, contextmanager

@@ -4,8 +4,6 @@ Bound pods become Running, and end when their World said so (`run_seconds`, `exi
 Failed before it goes. The cluster state is what the API server's watch showed, never what was asked for.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import time
@@ -66,7 +64,7 @@ class Kubelet:
         while True:
             try:
                 listed = await self._api.request("GET", path("Pod"))
-            except (ApiError, aiohttp.ClientError):  # a fault that the test has put in force
+            except ApiError, aiohttp.ClientError:  # a fault that the test has put in force
                 await asyncio.sleep(0.1)
                 continue
             self.pods = {_key(pod): pod for pod in listed["items"]}
@@ -140,7 +138,7 @@ class Kubelet:
             except ApiError as error:
                 if error.code < 500 and error.code != 403:  # this it says until it has read its roles
                     raise
-            except (aiohttp.ClientError, TimeoutError):
+            except aiohttp.ClientError, TimeoutError:
                 pass
             await asyncio.sleep(0.1)
 

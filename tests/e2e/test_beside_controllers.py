@@ -1,7 +1,5 @@
 """Beside Volcano's controllers, a pod is not bound before they have made its PodGroup."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.e2e.api import path

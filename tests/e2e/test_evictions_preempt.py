@@ -1,7 +1,5 @@
 """Preempt, seen from the API server: the rows of spec 08 §10.2, with pods that are made again."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The groups of `scheduling.k8s.io` on a real API server with the gate GenericWorkload: cases U1 to U10 of spec 10."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 from contextlib import closing

@@ -1,7 +1,5 @@
 """`deploy/` on a real API server: all of it applies, and the CRDs are those of spec 08 §0 and 01 §12."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """`kubectl vcsched` on a real API server, for a user with the chart's rights in one namespace."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """The daemon does all it has to under our role, and under the very role of the scheduler it replaces."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.controlplane import audit

@@ -1,7 +1,5 @@
 """Rolling updates of gangs, by the real controllers of Deployments and StatefulSets. Each pod fills one of 4 nodes."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator
 from contextlib import closing

@@ -1,7 +1,5 @@
 """A large burst against a real API server: 1,000 nodes and 10,000 pods in 100 gangs."""
 
-from __future__ import annotations
-
 import time
 
 import pytest

@@ -3,8 +3,6 @@
 The scheduler starts after the objects are there where the outcome depends on what it sees in one session.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The names and states of Jobs, with the real Job controller. The tests write what a kubelet would report."""
 
-from __future__ import annotations
-
 import itertools
 import json
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """A scheduler that dies, hands over or is told to change its mind loses no pod and breaks no gang."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import pytest

@@ -1,7 +1,5 @@
 """Topology and gangpreempt on the real API server, under our role and with our CRDs."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.e2e.cluster import Cluster

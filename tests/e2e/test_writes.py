@@ -4,8 +4,6 @@ The role of Volcano has no patch on PodGroups, Queue status and pod status and n
 (spec 08 §8.1): the same result has to come about the longer way.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from pathlib import Path

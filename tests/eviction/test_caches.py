@@ -1,7 +1,5 @@
 """No cache changes a decision: the same history gives the same binds and evictions with all of them turned off."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 

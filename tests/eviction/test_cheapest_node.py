@@ -1,7 +1,5 @@
 """Where to evict is found by bounds; nothing worse is found than by trying everybody on every node."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import HealthCheck, given, settings
 

@@ -1,7 +1,5 @@
 """Nodes that were closed to a job when it was last tried, and are not any more."""
 
-from __future__ import annotations
-
 from tests.actions.playing import LiveWorld
 from tests.actions.situations import CAPACITY_ONE_TIER, HOST, UNWEIGHED
 

@@ -1,7 +1,5 @@
 """What was searched in vain is tried again when the answer may be another one."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import numpy as np

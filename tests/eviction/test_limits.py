@@ -1,7 +1,5 @@
 """A queue at its limit: who has to make way does so wherever it runs, and no more than the limit asks for."""
 
-from __future__ import annotations
-
 import random
 from itertools import islice
 

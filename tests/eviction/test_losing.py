@@ -1,7 +1,5 @@
 """Victims that are sorted go in the order in which a queue that compares them would give them."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

@@ -1,7 +1,5 @@
 """Who is reclaimed from does not push out others in turn, as long as a queue that wants nothing back could give."""
 
-from __future__ import annotations
-
 from tests.actions.playing import LiveWorld
 from tests.actions.situations import CAPACITY
 

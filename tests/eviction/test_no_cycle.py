@@ -1,7 +1,5 @@
 """Queues do not take from each other in turn, whichever plugins vote and however many queues there are."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A vcjob's gang that goes whole is restarted by its controller: one pod leaves first, so that it can follow."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.actions.restarting import RestartingWorld

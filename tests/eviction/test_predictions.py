@@ -1,7 +1,5 @@
 """Plugins predict whether a victim's queue could reclaim its resources back; a dry run comes out the same."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import HealthCheck, given, settings
 

@@ -1,7 +1,5 @@
 """Pending jobs are judged by equivalence class, and a class is tried only while evictions could help it."""
 
-from __future__ import annotations
-
 from tests.actions.playing import LiveWorld
 from tests.actions.situations import CAPACITY, SHIPPED
 from vcsched.conf.arguments import Arguments

@@ -1,7 +1,5 @@
 """While pods of a queue are made again the others deserve more; nobody is evicted for that."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

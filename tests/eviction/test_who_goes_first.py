@@ -1,7 +1,5 @@
 """Of the pods that could go, the least important go first, then the youngest, also where plugins count."""
 
-from __future__ import annotations
-
 import itertools
 
 import pytest

@@ -1,7 +1,5 @@
 """The example plugins, loaded from their directory as a user would."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import numpy as np

@@ -1,7 +1,5 @@
 """The YAML examples, submitted to the embedded API server and scheduled by the daemon as their comments say."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import closing
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Bad input: that one object gets one clear reason, as condition and event; everything else goes on (issue: Truth)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Conditions of PodGroups and pods: the newest one is True and says how things stand; texts that tools match on."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A function of a plugin that fails for some pods costs these pods their turn, and says which plugin it was."""
 
-from __future__ import annotations
-
 import logging
 import math
 from collections.abc import Callable

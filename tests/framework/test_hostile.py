@@ -1,7 +1,5 @@
 """Hostile objects through the whole path: decode, drain, session. Nothing ends early and nothing else is lost."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,7 +1,5 @@
 """What a plugin, a queue or the API server does wrong stays with it: sessions end clean, gangs whole."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

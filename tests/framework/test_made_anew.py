@@ -1,7 +1,5 @@
 """Jobs that are deleted and made again under their name between two sessions, as by `kubectl replace --force`."""
 
-from __future__ import annotations
-
 from tests.harness import SessionWorld
 
 

@@ -1,7 +1,5 @@
 """A waiting job is tried again when that can help, and not at every change."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.harness import SessionWorld

@@ -1,7 +1,5 @@
 """A plugin may answer with numpy's numbers and bools, also where sessions are compiled code, which checks types."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """One obstacle takes the place of another: event, conditions and explain say one sentence, about the present one."""
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Callable
 from itertools import permutations

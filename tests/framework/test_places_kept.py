@@ -1,8 +1,6 @@
 """What refused jobs are sorted by is kept from session to session, and is what it would be if it was asked for
 again."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import Any
 

@@ -3,8 +3,6 @@
 See docs/design.md#invariants.
 """
 
-from __future__ import annotations
-
 import copy
 
 import pytest

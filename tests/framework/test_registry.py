@@ -1,7 +1,5 @@
 """Plugins and actions by name, built-in and custom (spec 03 §6)."""
 
-from __future__ import annotations
-
 import sys
 from importlib.metadata import EntryPoint
 from pathlib import Path

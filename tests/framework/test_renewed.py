@@ -1,8 +1,6 @@
 """What another configuration says of jobs that run comes a few in each session; what its plugins must know of them they
 know at once."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.harness import SessionWorld

@@ -1,7 +1,5 @@
 """Who waits hears the first reason at once, another one when it has held, and new numbers rarely."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Where schedulers divide the cluster by a hash, a reason names the shard that it is true of."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from tests.harness import SessionWorld

@@ -4,8 +4,6 @@ A plain model says what each task must be; the sums must follow (`verify`), and 
 table bit for bit (docs/design.md#invariants).
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Why a point answers as it does: asked of the plugin that said so."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.plugins.asking import said

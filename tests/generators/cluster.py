@@ -1,7 +1,5 @@
 """The objects of a drawn cluster: queues, nodes, disruption budgets, HyperNodes."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:

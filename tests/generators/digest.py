@@ -1,7 +1,5 @@
 """Everything that a session may move, as one value: equal digests mean that nothing was moved, to the bit."""
 
-from __future__ import annotations
-
 import hashlib
 from typing import Any
 

@@ -1,7 +1,5 @@
 """How hard property tests try: a few seconds a file by default, `EFFORT=20 pytest …` for a soak."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """Families of situations: which actions and plugins take part, and what the objects show."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 Tiers = tuple[tuple[str, ...], ...]

@@ -1,7 +1,5 @@
 """Faults that the daemon survives must not hide in tests: they are logged with their exception."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Hostile objects: real ones with some of their values replaced by nonsense, as the API server might send them."""
 
-from __future__ import annotations
-
 import copy
 from typing import Any
 

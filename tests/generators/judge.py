@@ -1,7 +1,5 @@
 """Whether an outcome lies within what the oracle permits."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """What a drawn pod may wish of its node: selectors, tolerations, affinity, ports, spread."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:

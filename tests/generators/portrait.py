@@ -1,7 +1,5 @@
 """The world by names: what two caches must agree on, whatever rows and columns their objects have got."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from vcsched.cache.cache import SchedulerCache

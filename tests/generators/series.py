@@ -5,8 +5,6 @@ start, end and go, nodes are cordoned, jobs arrive. The oracle starts each time 
 goes on with the cluster state it keeps. Whatever it carries over wrongly shows as a decision that is not permitted.
 """
 
-from __future__ import annotations
-
 import copy
 import json
 from pathlib import Path

@@ -3,11 +3,9 @@
 Every choice has its plainest value first, so that hypothesis shrinks a failure to a small, plain case.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable, Iterable, Sequence
-from typing import Any, TypeVar
+from typing import Any
 
 from hypothesis import strategies as st
 
@@ -19,7 +17,6 @@ from .families import Family
 from .podwishes import add_wishes
 
 Object = dict[str, Any]
-Item = TypeVar("Item")
 
 SWITCHES = (
     "enableBestNode", "enableJobEnqueued", "enableJobOrder", "enableJobPipelined", "enableJobReady",
@@ -68,7 +65,7 @@ class Draw:
         self.drawn.append(number)
         return min(max(number, low), high)  # what is told again may meet another question by now
 
-    def pick(self, items: Sequence[Item]) -> Item:
+    def pick[Item](self, items: Sequence[Item]) -> Item:
         return items[self.number(0, len(items) - 1)]
 
     def once_in(self, times: int) -> bool:

@@ -1,7 +1,5 @@
 """Edges that random situations reach rarely: made by hand, judged by the oracle."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

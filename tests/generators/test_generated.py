@@ -1,7 +1,5 @@
 """On random situations the product does what the oracle permits."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable
 from dataclasses import replace

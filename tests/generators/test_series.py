@@ -1,7 +1,5 @@
 """A story that goes wrong can be told again from what it left behind."""
 
-from __future__ import annotations
-
 import random
 from pathlib import Path
 

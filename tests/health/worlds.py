@@ -1,7 +1,5 @@
 """A cluster of GPU nodes with the chart's configuration, in which pods and nodes fail."""
 
-from __future__ import annotations
-
 from functools import partial
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Lets tests of this room be coroutines."""
 
-from __future__ import annotations
-
 import asyncio
 import inspect
 

@@ -4,8 +4,6 @@ It keeps objects by path, counts resourceVersions, and knows just enough of list
 patches for the transport to be told right from wrong. `fail` queues faults; `requests` is what arrived.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

@@ -1,7 +1,5 @@
 """A fake server, a client, a link and a writer, set up for one test."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

@@ -1,7 +1,5 @@
 """While the number of schedulers changes, nobody decides with the old one once another has begun with the new one."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import AsyncIterator

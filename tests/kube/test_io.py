@@ -1,7 +1,5 @@
 """The whole I/O side against a server, in a thread and in a process: from the login to the released lease."""
 
-from __future__ import annotations
-
 import contextlib
 import threading
 import time

@@ -1,7 +1,5 @@
 """`kube/keys.py` has every key that is used, and no other. The simulator is the other side: it spells as it likes."""
 
-from __future__ import annotations
-
 import ast
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """One leader at a time, and none that writes after it lost the lease."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging

@@ -1,7 +1,5 @@
 """Objects are read as they stand in the API: its spellings, its nulls, its zero values."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Text from strangers forges no line and steers no terminal."""
 
-from __future__ import annotations
-
 import json
 
 from hypothesis import given

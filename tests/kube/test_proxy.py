@@ -1,7 +1,5 @@
 """Proxies are chosen by Go's rules, also by the commands that ask the scheduler."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 

@@ -1,7 +1,5 @@
 """What happens once at start: queues are made, rights are asked for, limits hold."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection
 from contextlib import nullcontext

@@ -1,7 +1,5 @@
 """Lists of pods, PodGroups and the configuration: accepted at their limit, refused with a reason beyond it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Trials, requests and recordings are bounded, and probes always get through."""
 
-from __future__ import annotations
-
 import asyncio
 import gzip
 import sys

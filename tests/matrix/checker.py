@@ -3,8 +3,6 @@
 It reads API objects only, never the scheduler's state, so that a wrong sum there cannot hide a wrong decision.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator
 from decimal import Decimal

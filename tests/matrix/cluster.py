@@ -9,8 +9,6 @@
 Time is simulated, and nothing depends on the speed of the machine.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from functools import partial
 from typing import Any, NamedTuple

@@ -6,8 +6,6 @@
 A cell is named `column/row/variant…`, which is also its test id: `pytest tests/matrix -k preempt/vgpu/`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from itertools import product
 

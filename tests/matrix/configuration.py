@@ -1,7 +1,5 @@
 """The scheduler's configuration in the matrix: the shipped one, plus what a row or a column needs."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable
 from functools import cache

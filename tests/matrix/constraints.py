@@ -3,8 +3,6 @@
 The first letter of a node's name is its rack, A or B, and also its node group.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from tests.matrix.cluster import Cluster

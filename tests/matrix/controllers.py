@@ -3,8 +3,6 @@
 Each acts once in a step, before the session, and sees nothing but the store.
 """
 
-from __future__ import annotations
-
 from datetime import datetime
 
 from tests.matrix.objects import (

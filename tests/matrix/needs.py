@@ -3,8 +3,6 @@
 Every need is measured in units, and every node has two. A small job takes one, and a pod of the big gang takes both.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Reads fields of API objects, for the cluster stand-in and the checker. Uses none of the scheduler's parsers."""
 
-from __future__ import annotations
-
 from vcsched.kube import keys
 from vcsched.simulator.fragments import Obj
 

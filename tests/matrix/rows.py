@@ -1,7 +1,5 @@
 """The rows of the matrix. A row pairs a need with a constraint, and builds the nodes, queues and jobs for them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any

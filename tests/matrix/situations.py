@@ -4,8 +4,6 @@ Four nodes in two racks have two units each. The gang `big` needs two whole node
 one unit each.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

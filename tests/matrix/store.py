@@ -1,7 +1,5 @@
 """The API server's objects, and the watch that reports each change to the scheduler."""
 
-from __future__ import annotations
-
 import copy
 from collections import defaultdict
 from collections.abc import Iterator

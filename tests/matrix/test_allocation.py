@@ -1,7 +1,5 @@
 """Columns: a gang is placed whole, and keeps its place when it loses a pod, a node or a ResourceSlice."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.matrix.cluster import Cluster

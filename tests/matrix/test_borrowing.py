@@ -1,7 +1,5 @@
 """A share orders jobs and entitles to reclaim, but is no limit: no GPU idles beside a job that fits."""
 
-from __future__ import annotations
-
 import json
 import random
 from collections import Counter

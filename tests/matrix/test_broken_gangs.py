@@ -1,7 +1,5 @@
 """A gang that has lost a node is whole again, or stands in nobody's way, soon after `complete-within`."""
 
-from __future__ import annotations
-
 from tests.matrix.cluster import Cluster
 from tests.matrix.columns import column
 from tests.matrix.objects import node_of

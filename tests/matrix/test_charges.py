@@ -1,7 +1,5 @@
 """A queue is charged for what its pods take, also where that depends on the node, the partition or other pods."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.matrix.cluster import Cluster

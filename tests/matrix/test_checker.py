@@ -1,7 +1,5 @@
 """The checker accepts a resource that is fully used, and finds each kind that is given twice."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.matrix.checker import GivenTwice, check

@@ -1,7 +1,5 @@
 """The cluster stand-in behaves like a real cluster where the columns rely on it, and runs its checks."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.matrix import writes

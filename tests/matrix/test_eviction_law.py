@@ -6,8 +6,6 @@ placement of the nominated pods. Only the nodes that are reserved for other jobs
 come from the cache.
 """
 
-from __future__ import annotations
-
 import random
 from collections import Counter
 from itertools import combinations, combinations_with_replacement

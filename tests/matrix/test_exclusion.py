@@ -1,7 +1,5 @@
 """Pods that exclude each other beyond one node: by anti-affinity across a zone, or by an exclusive claim."""
 
-from __future__ import annotations
-
 from itertools import count
 
 import pytest

@@ -1,7 +1,5 @@
 """Arrays and elastic jobs reclaim up to their queue's share, as the same pods would as single jobs."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.matrix.test_work_lost import HOUR, RECLAIMING, RECLAIMS, Teams

@@ -1,7 +1,5 @@
 """Holds and the reasons that name them end in time."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

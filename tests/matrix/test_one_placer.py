@@ -1,7 +1,5 @@
 """Admission, evictions and reservations agree with `allocate` on whether a gang fits, and see the same limits."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

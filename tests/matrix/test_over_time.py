@@ -1,7 +1,5 @@
 """Evictions, admission, reservations and `when` lead to a start also where several sessions lie between them."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.matrix.cluster import Cluster

@@ -1,7 +1,5 @@
 """Columns: an urgent gang evicts as few jobs as it needs, and none if it cannot start."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.matrix.columns import column

@@ -1,7 +1,5 @@
 """Columns: the reason of a pending gang, `plan`, `when` and `replay` agree with what the scheduler does."""
 
-from __future__ import annotations
-
 import math
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Columns: limits, shares, reclaim and admission count what a pod takes, however it asks for it."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.matrix.columns import column

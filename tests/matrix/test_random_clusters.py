@@ -3,8 +3,6 @@
 `Cluster.step` checks that nothing is given twice. The other laws are checked here, from API objects alone.
 """
 
-from __future__ import annotations
-
 import random
 from collections import Counter
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Columns: a gang that has waited long reserves nodes, and small jobs do not take what it needs there."""
 
-from __future__ import annotations
-
 from itertools import count
 
 import pytest

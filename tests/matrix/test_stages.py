@@ -1,7 +1,5 @@
 """Columns for a gang whose pods come in stages: the big gang is a JobSet that has only its first pod at first."""
 
-from __future__ import annotations
-
 import copy
 
 import pytest

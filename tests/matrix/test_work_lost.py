@@ -1,7 +1,5 @@
 """Evictions lose as little work as possible, in all four actions and with both plugins that compute shares."""
 
-from __future__ import annotations
-
 import itertools
 import random
 

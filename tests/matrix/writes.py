@@ -3,8 +3,6 @@
 A write of a type that is not listed raises `NotImplementedError`, so that none succeeds without its effect.
 """
 
-from __future__ import annotations
-
 import json
 
 from tests.device_plugins.kubelet import admit

@@ -1,7 +1,5 @@
 """Metrics under Volcano's names (spec 02 §20)."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """The metrics of Go's API client, of requests that a client of ours has sent."""
 
-from __future__ import annotations
-
 from vcsched.kube.http.tally import Tally
 from vcsched.metrics.metrics import Metrics
 

@@ -1,7 +1,5 @@
 """Booleans, integers and durations as users of Kubernetes write them (spec 01 §2.5, §3.2)."""
 
-from __future__ import annotations
-
 import pytest
 
 from vcsched.model.gotext import parse_bool, parse_duration, parse_int

@@ -1,7 +1,5 @@
 """What pods say in annotations, labels, gates and names (spec 01 §2.1, §2.5, §3.2; spec 08 §1.2)."""
 
-from __future__ import annotations
-
 import pytest
 
 from vcsched.kube.keys import (

@@ -1,7 +1,5 @@
 """Quality of service classes, by the rule of Kubernetes."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

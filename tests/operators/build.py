@@ -5,8 +5,6 @@ They are cached outside the tree, beside the control plane's programs. `launch.p
     python -m tests.operators.build      # prints the folders
 """
 
-from __future__ import annotations
-
 import fcntl
 import hashlib
 import json

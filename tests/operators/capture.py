@@ -6,8 +6,6 @@ No scheduler runs. Where an operator waits for pods to run, this module binds th
 vcsched's decisions. A stage has the pods that are new, unbound, and the owners that are new or have changed.
 """
 
-from __future__ import annotations
-
 import sys
 import tempfile
 import time

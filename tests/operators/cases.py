@@ -1,7 +1,5 @@
 """Workloads with which real operators have shown a fault. `test_cases.py` runs them, and `capture.py` records them."""
 
-from __future__ import annotations
-
 from tests.e2e.api import Obj
 from tests.operators import manifests as m
 from tests.operators.manifests import replicated_job, template

@@ -1,7 +1,5 @@
 """One cluster with all operators and vcsched serves the whole run. Each test is a `user` with a new namespace."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator
 from contextlib import closing

@@ -4,8 +4,6 @@ with environment(folder, {"jobset": {}, "kueue": {}}) as worker:
     worker.start_scheduler()
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, closing, contextmanager
 from dataclasses import dataclass

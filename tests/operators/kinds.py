@@ -1,7 +1,5 @@
 """One description for each kind of workload. Every test of `test_kinds.py` runs for each kind that it applies to."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial

@@ -4,8 +4,6 @@ Each process has its own ports and folder, so several control planes can have th
 admin, and their webhooks use the API server's certificate, which is valid for 127.0.0.1.
 """
 
-from __future__ import annotations
-
 import base64
 import json
 import shutil

@@ -1,7 +1,5 @@
 """Manifests of workloads. Each function takes a name, the number of pods, and their template."""
 
-from __future__ import annotations
-
 from tests.e2e.api import Obj
 
 KUEUE = "kueue.x-k8s.io/v1beta2"

@@ -6,8 +6,6 @@ properties that Spark has written for that pod.
     python -m tests.operators.spark     # installs it
 """
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

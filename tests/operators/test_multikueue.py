@@ -1,7 +1,5 @@
 """MultiKueue on top of vcsched: a manager and two workers, set up with the files of docs/tasks/several-clusters.md."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import ExitStack, closing
 from functools import partial

@@ -3,8 +3,6 @@
 Operators name pods after their workload and role, so pods are selected by the beginning of their names.
 """
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Callable

@@ -5,15 +5,10 @@ a tie go the way somebody else's outcome went, if that way is among the permitte
 found without trying all seeds.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Mapping
-from typing import TypeVar
 
 from .statement import Operation
-
-Item = TypeVar("Item")
 
 
 class Choices:
@@ -42,10 +37,10 @@ class Choices:
         guided = [name for name, plan in plans.items() if all(self.guide.get(op.task.key) == op.node for op in plan)]
         return self.one(guided if guided and self.seed % 2 == 0 else list(plans))
 
-    def one(self, items: list[Item]) -> Item:
+    def one[Item](self, items: list[Item]) -> Item:
         return items[0] if self.seed == 0 else self.random.choice(items)
 
-    def shuffle(self, items: list[Item]) -> list[Item]:
+    def shuffle[Item](self, items: list[Item]) -> list[Item]:
         """The items in an order the reference takes from a map."""
         shuffled = list(items)
         if self.seed:

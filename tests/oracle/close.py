@@ -1,7 +1,5 @@
 """Closing a session: the phase of every job (spec 03 §16.1)."""
 
-from __future__ import annotations
-
 from .session import Session
 
 

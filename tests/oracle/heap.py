@@ -3,15 +3,10 @@
 The comparison is asked live: what changes while items wait does not re-order them, as in the reference.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
-from typing import Generic, TypeVar
-
-Item = TypeVar("Item")
 
 
-class Heap(Generic[Item]):
+class Heap[Item]:
     """Push appends and sifts up; pop swaps the first with the last and sifts down."""
 
     def __init__(self, less: Callable[[Item, Item], bool], items: Iterable[Item] = ()) -> None:
@@ -57,7 +52,7 @@ class Heap(Generic[Item]):
         return twin
 
 
-def in_order(items: Iterable[Item], less: Callable[[Item, Item], bool]) -> list[Item]:
+def in_order[Item](items: Iterable[Item], less: Callable[[Item, Item], bool]) -> list[Item]:
     """The items as a heap would give them out."""
     heap = Heap(less, items)
     out = []

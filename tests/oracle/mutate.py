@@ -8,8 +8,6 @@ file, lines to take out (`- `, they occur once) and lines to put there (`+ `). I
 each still applies is.
 """
 
-from __future__ import annotations
-
 import re
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """Extension points: which switch turns each on, how several plugins' answers combine (spec 03 §4, §7)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any
 

@@ -9,8 +9,6 @@
 "some seeds" in the output means that the expectation holds for some free choices only.
 """
 
-from __future__ import annotations
-
 import argparse
 import collections
 import dataclasses

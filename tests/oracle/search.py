@@ -1,7 +1,5 @@
 """Finding feasible nodes and choosing among them (spec 03 §8-9, 04 §2.5-2.6)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """One session: the snapshot of a case's objects and the plugins of its tiers (spec 03 §2)."""
 
-from __future__ import annotations
-
 import datetime
 from collections.abc import Callable, Mapping
 from typing import Any

@@ -1,7 +1,5 @@
 """Statements: decisions that can be taken back until they are committed (spec 03 §12, 04 §2.4)."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """The mutations stay in step with the oracle, and a broken rule is noticed."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.cases.loader import default_folder

@@ -1,7 +1,5 @@
 """The worked tables of spec 07 §13.1 hold for the oracle's rules, and for ours where they are the same question."""
 
-from __future__ import annotations
-
 import pytest
 
 from vcsched.model.rules import numa

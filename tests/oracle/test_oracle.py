@@ -1,7 +1,5 @@
 """The oracle reproduces the recorded cases and shares no code with the product."""
 
-from __future__ import annotations
-
 import ast
 import sys
 from pathlib import Path

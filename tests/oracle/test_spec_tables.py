@@ -1,7 +1,5 @@
 """The specification's own worked tables hold for the oracle's rules (spec 01 §14.1, 05 §7.2)."""
 
-from __future__ import annotations
-
 from fractions import Fraction
 from types import SimpleNamespace
 

@@ -4,8 +4,6 @@
 except for times and the duration of the last session.
 """
 
-from __future__ import annotations
-
 import json
 import random
 import shutil

@@ -1,7 +1,5 @@
 """The page in a real browser: what it shows is what the scheduler says, on every size of screen, for everybody."""
 
-from __future__ import annotations
-
 import csv
 import hashlib
 import itertools

@@ -1,7 +1,5 @@
 """What tests of plugins need: a world with a chosen configuration, and questions to a plugin alone."""
 
-from __future__ import annotations
-
 from tests.harness import SessionWorld
 from vcsched.framework.combining import Explained
 from vcsched.model.task import Task

@@ -6,8 +6,6 @@ stage.move("ns1/a", "n1")
 assert stage.reasons("ns1/b") == stage.expected_reasons("ns1/b")
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 import numpy as np

@@ -1,7 +1,5 @@
 """binpack (spec 06 §4, §10.3)."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.plugins.asking import world_with

@@ -1,7 +1,5 @@
 """cdp: pods just placed are left alone for a while (spec 05 §13, §20.7)."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 from typing import Any
 

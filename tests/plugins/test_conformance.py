@@ -1,7 +1,5 @@
 """Conformance: critical pods are no victims (spec 05 §5, §20.1)."""
 
-from __future__ import annotations
-
 from tests.plugins.asking import tasks, world_with
 from vcsched.framework.points import EvictionContext
 

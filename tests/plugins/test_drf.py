@@ -1,7 +1,5 @@
 """drf, flat: shares, order, victims (spec 05 §6.1)."""
 
-from __future__ import annotations
-
 import itertools
 
 import pytest

@@ -1,7 +1,5 @@
 """Configurable plugins reach only `ssn.cluster` and the sums, so that mypy can check that they change nothing."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

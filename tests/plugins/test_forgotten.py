@@ -1,7 +1,5 @@
 """A cluster that nobody holds leaves memory, whatever a plugin keeps: one process may see many of them."""
 
-from __future__ import annotations
-
 import gc
 import pkgutil
 from weakref import ref

@@ -1,7 +1,5 @@
 """Gangs: valid, ready, starving, victims, and what is recorded at the end (spec 05 §3, §20.1)."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.harness import SessionWorld

@@ -1,7 +1,5 @@
 """drf in a hierarchy: shares of nodes, order of queues, reclaim (spec 05 §6.2, §20.2)."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

@@ -1,7 +1,5 @@
 """drf in a hierarchy: what queues take back from each other with `reclaim`, and that it ends."""
 
-from __future__ import annotations
-
 import math
 import random
 from collections.abc import Mapping

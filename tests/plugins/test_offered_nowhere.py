@@ -1,7 +1,5 @@
 """A resource that no node offers is no matter of queues: whoever refuses a job for it says so."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.harness import SessionWorld

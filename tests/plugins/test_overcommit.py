@@ -1,7 +1,5 @@
 """overcommit: admission up to a little more than the cluster (spec 05 §11.1, §20.7)."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.harness import SessionWorld

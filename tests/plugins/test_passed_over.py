@@ -1,7 +1,5 @@
 """An admitted job that cannot start keeps its phase, and holds no resources from other jobs."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

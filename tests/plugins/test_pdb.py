@@ -1,7 +1,5 @@
 """pdb: evictions keep within disruption budgets (spec 05 §12, §20.7, `pdbStrict`)."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.harness import SessionWorld

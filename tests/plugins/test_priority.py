@@ -1,7 +1,5 @@
 """Priority: order and victims (spec 05 §4, §20.1)."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.harness import SessionWorld

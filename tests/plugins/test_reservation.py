@@ -1,7 +1,5 @@
 """reservation: a gang that has waited too long keeps the nodes that will be free soonest."""
 
-from __future__ import annotations
-
 import datetime
 
 import pytest

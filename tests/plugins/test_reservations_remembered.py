@@ -1,7 +1,5 @@
 """reservation: who waits beside kept nodes is not asked again until it could start, and decisions are the same."""
 
-from __future__ import annotations
-
 import random
 from typing import Any
 

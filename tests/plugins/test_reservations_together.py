@@ -1,7 +1,5 @@
 """reservation: hundreds of reservations are asked at once, and refuse what each of them would."""
 
-from __future__ import annotations
-
 import random
 from itertools import takewhile
 

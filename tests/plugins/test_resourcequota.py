@@ -1,7 +1,5 @@
 """resourcequota: gangs must fit the quotas of their namespace (spec 05 §11.3, §20.7)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import astuple
 

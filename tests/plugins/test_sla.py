@@ -1,7 +1,5 @@
 """sla: who has waited too long goes first (spec 05 §11.2, §20.7)."""
 
-from __future__ import annotations
-
 import logging
 
 import pytest

@@ -15,8 +15,6 @@ older release, and leaves out the kinds that it lacks.
 | program, value | pyproject.toml, and the chart's schema |
 """
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess

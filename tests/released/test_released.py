@@ -1,7 +1,5 @@
 """What earlier releases offered and stored still works. Each folder here is named after a released commit."""
 
-from __future__ import annotations
-
 import json
 import logging
 from pathlib import Path

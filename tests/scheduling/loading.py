@@ -1,7 +1,5 @@
 """Load a file of `cases` into a `LiveWorld`. The first lines of each file state the situation and the right result."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """How long an admitted job keeps its minimum from others, whatever plugins are configured."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.actions.playing import LiveWorld

@@ -1,7 +1,5 @@
 """A gang's history outlives its pod objects, and lost pods are waited for as long as their controller takes."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.actions.playing import LiveWorld

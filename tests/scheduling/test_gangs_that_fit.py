@@ -1,7 +1,5 @@
 """If a gang fits the free resources and no policy holds it back, it starts."""
 
-from __future__ import annotations
-
 import itertools
 import random
 

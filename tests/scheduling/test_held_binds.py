@@ -1,7 +1,5 @@
 """A bind that waits for volumes follows its node and has a time limit. CPUs are free once an agent has counted them."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.scheduling.loading import load

@@ -4,8 +4,6 @@ Random events hit a small cluster, among them pods, nominations and volumes that
 the idle resources shows what is held.
 """
 
-from __future__ import annotations
-
 import random
 import re
 from datetime import UTC, datetime

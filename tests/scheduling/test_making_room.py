@@ -1,7 +1,5 @@
 """Evictions are made when they help, and nothing waits for resources that will not come."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.actions.playing import LiveWorld

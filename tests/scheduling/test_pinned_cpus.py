@@ -1,7 +1,5 @@
 """Victims free their pinned CPUs, and CPUs are pinned for the containers for which the kubelet pins them."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.plugins.numa_aware.worlds import NumaWorld

@@ -1,7 +1,5 @@
 """`resourcequota` refuses what the API server's quota admission would refuse, and nothing else."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.actions.playing import LiveWorld

@@ -1,7 +1,5 @@
 """What autoscalers and users are told about pending jobs is right as a whole, and follows changes of state."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import pytest

@@ -1,7 +1,5 @@
 """Nodes are reserved only for a gang that would start on them, and a reservation is neither lost nor evaded."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 import pytest

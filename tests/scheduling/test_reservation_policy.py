@@ -1,7 +1,5 @@
 """Who reserves, how a reservation follows the free nodes, the order by size and age, and lending."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 import pytest

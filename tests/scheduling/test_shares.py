@@ -1,7 +1,5 @@
 """Shares are computed from capacity that can be used and from demand that can be met."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.actions.playing import LiveWorld

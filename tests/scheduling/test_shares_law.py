@@ -4,8 +4,6 @@ A random cluster is played twice, the second time with idle nodes that no pod ca
 start. Each queue must end up with the same number of pods.
 """
 
-from __future__ import annotations
-
 import random
 
 import pytest

@@ -1,7 +1,5 @@
 """Whether what is kept about shapes is what asking again would give, bit for bit (docs/design.md#caches)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import numpy as np

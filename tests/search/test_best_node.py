@@ -1,7 +1,5 @@
 """The best row, told from what rows that looked the same were worth, is the best when all rows are asked again."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from hypothesis import given

@@ -1,7 +1,5 @@
 """Which of several equally good nodes is taken."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.harness import SessionWorld

@@ -1,7 +1,5 @@
 """Columns kept about shapes equal freshly asked ones, bit for bit, whatever was placed or happened meanwhile."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any

@@ -1,7 +1,5 @@
 """Shapes share what is said of node objects exactly when what is read of their pods agrees."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from tests.harness import SessionWorld

@@ -1,7 +1,5 @@
 """Who waits for room is not tried before there is room for all pods that it lacks."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.plugins.asking import world_with

@@ -108,7 +108,7 @@ def test_resources_freed_outside_of_a_node_set_retry_nobody(monkeypatch):
 
 @pytest.mark.parametrize("keywords", [("hint", "lack"), ("hint", None), (None, None)])
 def test_a_job_is_not_retried_while_no_node_has_free_resources(keywords):
-    world, tried = world_of(*map(Pools, ("pool", "rack"), keywords))
+    world, tried = world_of(*map(Pools, ("pool", "rack"), keywords, strict=False))
     world.node("n", cpu=2)
     runs = world.running("runs", on="n", cpu=2)
     world.gang("waits", cpu=1, queue="a")
@@ -195,7 +195,7 @@ def test_queues_that_a_filter_treats_alike_share_a_reason_but_no_condition():
 def play(seed, keywords, *, retry_all):
     """Let gangs come and go and nodes change at random. Return the binds after each session."""
     chance = random.Random(seed)
-    world, _ = world_of(*map(Pools, ("pool", "rack"), keywords))
+    world, _ = world_of(*map(Pools, ("pool", "rack"), keywords, strict=False))
 
     def labels():
         return {key: chance.choice(["a", "b", "any", "any"]) for key in ("pool", "rack")}

@@ -1,7 +1,5 @@
 """Node sampling: how many nodes a search wants, and which it finds first (spec 03 §8, §20)."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from hypothesis import given

@@ -1,7 +1,5 @@
 """Plugins that weigh nodes by name, and one that has the last word between the best."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.framework.test_isolation import with_plugin

@@ -1,7 +1,5 @@
 """Jobs of many sizes share retry conditions, and start exactly as they would without."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

@@ -25,7 +25,7 @@ def registry() -> Registry:
     return made
 
 
-def refused(code: int) -> "pytest.RaisesExc[ApiError]":
+def refused(code: int) -> pytest.RaisesExc[ApiError]:
     return pytest.raises(ApiError, check=lambda error: error.code == code)
 
 

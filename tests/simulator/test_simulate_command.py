@@ -22,7 +22,7 @@ COMMAND = [sys.executable, "-c", "from vcsched.cli.simulate import simulate; sim
 
 
 @contextmanager
-def running(*words: str) -> Iterator["subprocess.Popen[str]"]:
+def running(*words: str) -> Iterator[subprocess.Popen[str]]:
     process = subprocess.Popen([*COMMAND, *words], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
     try:
         yield process

@@ -4,8 +4,6 @@ It shares no code with the scheduler and does not know what the script did. One 
 everything else that deletes pods: an eviction leaves a pod its own grace period.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import time

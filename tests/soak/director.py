@@ -4,8 +4,6 @@ Pods that were deleted, by whomever, are made again as long as their gang is wan
 removed. Every request is repeated until it is answered: the faults hit the director's as well.
 """
 
-from __future__ import annotations
-
 import threading
 import time
 from typing import Any

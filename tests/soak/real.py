@@ -1,7 +1,5 @@
 """A real kube-apiserver and etcd as the stage of a soak: no faults on demand, but it restarts as well."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """One soak from its seed to its report: the storm, the world left alone, and room for all."""
 
-from __future__ import annotations
-
 import shutil
 import tempfile
 import time

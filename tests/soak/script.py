@@ -4,8 +4,6 @@ What has begun is ended by the script, too: nodes come back, queues open, stoppe
 work that does not end by itself is left, rather more than there is room for.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterator, Sequence
 from typing import Any, NamedTuple

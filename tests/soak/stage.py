@@ -1,7 +1,5 @@
 """The API server and two replicas of the scheduler, which are started again whenever they end."""
 
-from __future__ import annotations
-
 import contextlib
 import signal
 from collections import Counter

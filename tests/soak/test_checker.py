@@ -1,7 +1,5 @@
 """The checker finds what it is there for: each count is made to rise once."""
 
-from __future__ import annotations
-
 import copy
 
 import pytest

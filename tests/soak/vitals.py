@@ -5,8 +5,6 @@ and its descriptors by at most 32 (connections of a burst are kept for a minute)
 replica is judged, as the others did not live for long, and only from its first lists on: a standby holds little.
 """
 
-from __future__ import annotations
-
 import contextlib
 import re
 import time
@@ -72,7 +70,7 @@ class Vitals:
             return
         try:
             found = _SESSIONS.search(self._replica.daemon.metrics(timeout_s=1))
-        except (urllib.error.URLError, OSError):
+        except urllib.error.URLError, OSError:
             return  # it is stopped, or has ended
         now = found.group(1) if found else ""
         if now != count or not now:

@@ -1,7 +1,5 @@
 """What the API server of a story does with a write."""
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Mapping
 from typing import Any

@@ -5,8 +5,6 @@ kinds, and collide. Events are plain tuples, so that a failing story shrinks to 
 each of them does.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from hypothesis import strategies as st

@@ -4,8 +4,6 @@ A story knows which objects the API server has at present and how it would answe
 them and is told to the cache at once.
 """
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Iterable
 from typing import Any

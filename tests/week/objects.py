@@ -1,7 +1,5 @@
 """The Jobs and pods of the week, and the labels, annotations and taints of its objects."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from tests.week.clock import DAY

@@ -1,7 +1,5 @@
 """A world whose scheduler derives gangs."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable
 

@@ -4,8 +4,6 @@ They share no code with the rules under test. An operator is a generator: each `
 when the pods of the stages before run.
 """
 
-from __future__ import annotations
-
 import copy
 import uuid
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Settings that size or place a Spark executor. `tests/operators/test_spark.py` checks each against real Spark."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from tests.workloads.operators import made

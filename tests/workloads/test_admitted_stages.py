@@ -1,7 +1,5 @@
 """Placeholders and `plan` count what admission and operators add to a template."""
 
-from __future__ import annotations
-
 import pytest
 import yaml
 

@@ -4,8 +4,6 @@
 cluster has four nodes of 8 CPUs; n0 and n1 are one rack, n2 and n3 another.
 """
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

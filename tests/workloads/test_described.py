@@ -1,7 +1,5 @@
 """Kinds of owners that an administrator describes."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from unittest import mock

@@ -1,7 +1,5 @@
 """Gangs of `scheduling.k8s.io` and of scheduler-plugins."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.workloads.conftest import WorkloadWorld

@@ -1,7 +1,5 @@
 """Which pods a derived gang cannot do without, and what its PodGroup carries."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 import yaml

@@ -1,7 +1,5 @@
 """A pod starts only in the queue that it names, unless it belongs to a PodGroup, which then decides."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.workloads.conftest import WorkloadWorld

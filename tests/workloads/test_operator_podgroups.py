@@ -1,7 +1,5 @@
 """Operators in their Volcano mode create a PodGroup that knows neither stages nor the owner's topology."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.matrix.configuration import configuration

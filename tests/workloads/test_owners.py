@@ -1,7 +1,5 @@
 """Gangs that are derived from the owners of pods."""
 
-from __future__ import annotations
-
 from functools import partial
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The gang of a Deployment while it has two ReplicaSets. tests/e2e/test_rolling_updates.py has the real controllers."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.workloads.conftest import WorkloadWorld

@@ -1,7 +1,5 @@
 """A Spark driver starts exactly if its executors will, whatever sizes them and however Spark paces them."""
 
-from __future__ import annotations
-
 import pytest
 import yaml
 

@@ -1,7 +1,5 @@
 """Staged workloads of two queues compete on random clusters, with evictions, lost pods and restarts."""
 
-from __future__ import annotations
-
 import logging
 import random
 

@@ -1,7 +1,5 @@
 """Gangs whose operators create the pods in stages."""
 
-from __future__ import annotations
-
 import random
 from functools import partial
 

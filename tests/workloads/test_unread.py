@@ -1,7 +1,5 @@
 """A requirement on an owner is obeyed or reported."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """A vcjob's task with `dependsOn` is a later stage. The objects are those that the controller builds."""
 
-from __future__ import annotations
-
 import gzip
 
 import pytest

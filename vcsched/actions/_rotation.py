@@ -9,8 +9,6 @@ Queues that have reached their share, and all jobs that would borrow, are postpo
 must not depend on which other jobs take part, or blocking a job would change the order of the others.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import TYPE_CHECKING
 

@@ -6,8 +6,6 @@ that fits only on resources that are being released stays pipelined until the se
 blocked until one of its retry conditions is met.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from functools import cmp_to_key
 from typing import TYPE_CHECKING, ClassVar

@@ -4,8 +4,6 @@ Queue limits do not apply to them, but a closed queue places none (`backfillClos
 ready keeps its node only until the session ends.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar
 
 from vcsched.framework import orders

@@ -9,8 +9,6 @@ A rejected job is blocked on the retry conditions that the voters give. When a c
 in job order, but only until admissions have used up what was freed. So a session's cost does not grow with the backlog.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar
 
 from vcsched.actions._rotation import QueueRotation

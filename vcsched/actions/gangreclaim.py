@@ -3,8 +3,6 @@
 It is `reclaim` with the argument `wholeGangs`: `eviction.whole_gangs` chooses the victims for all its pods together.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar
 
 from vcsched.actions.reclaim import Reclaim

@@ -6,8 +6,6 @@ more important pending ones. `eviction.search` finds the victims; this module sa
 between equal costs are broken.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import TYPE_CHECKING, ClassVar
 

@@ -5,8 +5,6 @@ arrays and elastic jobs take the rest of the share.
 `eviction.search.victim_search` finds the victims; this module says which pods they may be, and how ties are broken.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import TYPE_CHECKING, ClassVar
 

@@ -3,8 +3,6 @@
 Critical pods are not evicted, even if a plugin selects them (`victimVeto`).
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar
 
 from vcsched.eviction.victims.candidates import is_critical, is_refused

@@ -1,7 +1,5 @@
 """Admission on a cluster with an autoscaler. A job must be admitted to get the pods that trigger a scale-up."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import TYPE_CHECKING
 

@@ -1,8 +1,6 @@
 """Holds free slots (space for one pod on a node) for a gang while its other nodes boot. An autoscaler knows nothing of
 gangs, and buys only what is missing beyond those slots."""
 
-from __future__ import annotations
-
 from functools import partial
 from itertools import islice
 from math import inf

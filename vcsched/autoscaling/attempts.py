@@ -4,8 +4,6 @@ A job asks, and a gang holds its nodes, while a pool that suits it is growing, a
 that the autoscaler removes the nodes which it cannot use.
 """
 
-from __future__ import annotations
-
 import logging
 from math import floor, inf
 from typing import TYPE_CHECKING, Final

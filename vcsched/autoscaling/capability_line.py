@@ -1,8 +1,6 @@
 """Holds a queue's capability for the jobs that would be running by now if their nodes existed. Otherwise the capability
 that a finished pod frees would always go to a job that fits the pod's node, whatever the job order."""
 
-from __future__ import annotations
-
 from functools import partial
 from itertools import islice
 from math import inf

@@ -1,7 +1,5 @@
 """Decides which jobs compete for the same new nodes, and in which order the jobs get them."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from vcsched.model.rules.node_affinity import rule_of

@@ -4,8 +4,6 @@ The autoscaler's status says which pools grow. Events are rate-limited, and name
 never counted. One says that a job has been heard, which pool was chosen for it, or why it is refused.
 """
 
-from __future__ import annotations
-
 import re
 from math import inf
 from typing import TYPE_CHECKING, Final

@@ -1,7 +1,5 @@
 """Builds request pods, which ask an autoscaler for nodes on behalf of a user's pod and copy only its constraints."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any, Final
 
 from vcsched.cache.autoscaling.request_pods import NodeRequest, label_of

@@ -1,7 +1,5 @@
 """Estimates what an autoscaler's pools can provide before a pod asks. Only Karpenter describes its pools."""
 
-from __future__ import annotations
-
 from collections import Counter
 from contextlib import suppress
 from math import inf

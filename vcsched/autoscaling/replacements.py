@@ -1,7 +1,5 @@
 """Requests new nodes for a gang's pods on nodes that are marked for removal, before replacement pods exist."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from vcsched.autoscaling.shortfall import requests_in_place

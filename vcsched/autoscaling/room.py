@@ -1,7 +1,5 @@
 """Counts how many pods of one form fit the present nodes, by topology domain."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np

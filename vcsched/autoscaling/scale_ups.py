@@ -2,8 +2,6 @@
 
 Jobs are judged when a session closes, so a new job evicts nothing in its first session."""
 
-from __future__ import annotations
-
 from functools import partial
 from math import floor, inf
 from typing import TYPE_CHECKING, Final

@@ -1,7 +1,5 @@
 """Finds the pods of a job that lack nodes, and the queue and topology constraints that an autoscaler cannot see."""
 
-from __future__ import annotations
-
 from itertools import islice
 from math import inf
 from typing import TYPE_CHECKING, Final

@@ -6,8 +6,6 @@ session writes is assumed until the reply or the watch confirms it, and reverts 
 (docs/design.md#one-owner).
 """
 
-from __future__ import annotations
-
 import logging
 import time
 from collections.abc import Callable, Iterable, Iterator

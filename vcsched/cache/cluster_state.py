@@ -5,8 +5,6 @@ session has to look at, so that its cost depends on changes and not on the size 
 (docs/design.md#incremental-sums).
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Collection, Mapping
 from typing import TYPE_CHECKING, Any

@@ -3,8 +3,6 @@
 It is the cluster state itself, typed without what changes it: reading costs nothing, and mypy refuses the rest.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from typing import TYPE_CHECKING, Protocol
 

@@ -4,8 +4,6 @@ This module defines the key of a form: two pods with the same key get the same a
 of volumes and mounts are left out, since a token volume has a random name.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 from vcsched.model.form import DEVICES, VOLUMES, Shape

@@ -1,7 +1,5 @@
 """What the cache is told once at start."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from vcsched.kube.link import Reference

@@ -1,7 +1,5 @@
 """What plugins of 0.3.0 reach as `cache.holdings` and `cache.holds`. vcsched itself uses `usage` and `withheld`."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, NamedTuple
 
 from vcsched.cache.sums.usage import ResourceUsage, ResourceUsers

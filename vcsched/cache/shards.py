@@ -4,8 +4,6 @@ The status is compared with what it should be after every change, and written un
 leaves the shard stays in `nodesInUse` until the binds to it have ended.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from datetime import UTC, datetime
 from typing import TYPE_CHECKING, Any, Final

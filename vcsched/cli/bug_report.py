@@ -1,7 +1,5 @@
 """`vcsched bug-report`: versions, configuration, logs, metrics and a dump of an installation, in one archive."""
 
-from __future__ import annotations
-
 import io
 import json
 import os

@@ -1,7 +1,5 @@
 """`vcsched cancel`: delete jobs of any kind, with their pods."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import cache, partial
 from typing import Any

@@ -4,8 +4,6 @@ It reports everything that loading finds (spec 02 §6.3). It also creates each p
 values of a wrong type and keys that no plugin reads.
 """
 
-from __future__ import annotations
-
 import json
 from typing import IO, Any
 

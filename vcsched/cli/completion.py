@@ -1,7 +1,5 @@
 """`vcsched completion`: completion of commands and options, for shells and for kubectl."""
 
-from __future__ import annotations
-
 import sys
 
 import click

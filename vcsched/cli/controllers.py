@@ -1,7 +1,5 @@
 """`vcsched controllers`: the controllers process. Flags have Volcano's names where they mean the same."""
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """`vcsched evictions`: pause and resume all evictions and force deletions."""
 
-from __future__ import annotations
-
 import time
 from typing import Any
 

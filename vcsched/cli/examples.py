@@ -1,7 +1,5 @@
 """`vcsched examples`: the manifests and plugins that come with the package."""
 
-from __future__ import annotations
-
 from difflib import get_close_matches
 
 import click

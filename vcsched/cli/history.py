@@ -1,7 +1,5 @@
 """`vcsched history`: the process that records job history."""
 
-from __future__ import annotations
-
 import os
 import re
 import sys

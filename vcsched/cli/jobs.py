@@ -1,7 +1,5 @@
 """`vcsched jobs`: running and pending jobs, with queue, position, expected start and reason."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any
 

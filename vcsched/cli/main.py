@@ -3,8 +3,6 @@
 `vcsched explain` needs neither numpy nor an HTTP server, and a command at a prompt should answer at once.
 """
 
-from __future__ import annotations
-
 from difflib import get_close_matches
 from importlib import import_module
 from typing import Any

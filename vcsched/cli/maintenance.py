@@ -1,7 +1,5 @@
 """`vcsched maintenance`: announce, list and clear the planned maintenance of nodes."""
 
-from __future__ import annotations
-
 import time
 from datetime import datetime
 from math import inf
@@ -117,7 +115,7 @@ def _window(start: str, duration: str | None) -> Window:
     now, wait_s = time.time(), 0.0 if start == "now" else distance_s(start)
     try:
         begins = datetime.fromisoformat(start).timestamp() if wait_s is None else now + wait_s
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         raise click.UsageError(f"--at {start!r} is no time; write now, 36h or 2027-01-15T08:00") from None
     if not now - 60 <= begins <= now + _YEAR_S:
         raise click.UsageError(f"--at {start!r} must be between now and a year from now")

@@ -1,7 +1,5 @@
 """`vcsched nodes`: free and used resources by GPU type and domain."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import click

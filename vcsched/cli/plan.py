@@ -3,8 +3,6 @@
 The running scheduler tries it on a copy of what it knows; nothing is written.
 """
 
-from __future__ import annotations
-
 import sys
 from collections import Counter
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """`vcsched queues`: the tree of queues with what each holds, deserves, is guaranteed and may hold."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

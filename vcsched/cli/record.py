@@ -1,7 +1,5 @@
 """`vcsched record`: the scheduler records what happens in its cluster, for `vcsched replay`."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import click

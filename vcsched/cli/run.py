@@ -1,7 +1,5 @@
 """`vc-scheduler` and `vcsched run`: the daemon, with the command line of Volcano's scheduler."""
 
-from __future__ import annotations
-
 import gc
 import os
 import sys

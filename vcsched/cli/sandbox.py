@@ -1,7 +1,5 @@
 """`vcsched sandbox`: a shell on a simulated GPU cluster, in which docs/tasks/tutorial.md is played."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import signal

@@ -1,7 +1,5 @@
 """`vcsched shell`: a terminal by `kubectl exec`, in a running job or in a new one whose pod only sleeps."""
 
-from __future__ import annotations
-
 import shutil
 import signal
 import subprocess

@@ -1,7 +1,5 @@
 """The files that come with the package: the flags and configuration that the chart installs, and the examples."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

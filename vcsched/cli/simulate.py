@@ -3,8 +3,6 @@
 It prints one line when it listens and serves until SIGINT or SIGTERM. Everything is kept in memory.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import signal

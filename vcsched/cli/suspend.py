@@ -1,7 +1,5 @@
 """`vcsched suspend`: suspend jobs of any kind."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any
 

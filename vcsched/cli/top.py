@@ -1,7 +1,5 @@
 """`vcsched top`: the tree of queues, live."""
 
-from __future__ import annotations
-
 import time
 
 import click

@@ -4,8 +4,6 @@ The leader is reached through the API server, as `kubectl port-forward` does, wi
 who may not port-forward gets `page_proxy` instead.
 """
 
-from __future__ import annotations
-
 import contextlib
 import socket
 import socketserver

@@ -1,7 +1,5 @@
 """`vcsched usage`: GPU-hours, CPU-hours, waits and work lost, summed from the job history."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 from typing import Any

@@ -1,7 +1,5 @@
 """`vcsched when`: how long a job will wait, and what the estimate rests on."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """What `Client.jobs` and `Client.explain` return, and how it is read from the answers of scheduler and history."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from vcsched.cli.explain import pod, podgroup, timeline

@@ -1,7 +1,5 @@
 """The class `Client`. Each method enters a command's context, so that the commands' code finds its options."""
 
-from __future__ import annotations
-
 import logging
 import math
 import os
@@ -129,7 +127,7 @@ class Client:
             try:
                 with connected() as cluster:
                     found = same_job(job, find_job(cluster, job.kind, job.namespace, job.name))
-            except (asking.NotFoundError, click.UsageError):
+            except asking.NotFoundError, click.UsageError:
                 return explanation_of(timeline_of(job, self._daemon, self._token))
             return explanation_of(self._about(job_of(found)))
 

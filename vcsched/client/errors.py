@@ -1,7 +1,5 @@
 """The client's exceptions, and which of them stands for an error of a command."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import click

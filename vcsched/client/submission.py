@@ -1,7 +1,5 @@
 """Turns the arguments of `Client.submit` into the words of `vcsched submit`, and creates the job from those."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterable, Mapping
 from pathlib import Path

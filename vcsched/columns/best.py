@@ -5,8 +5,6 @@ updating the list of equal rows takes 0.3 µs. For thousands of equal rows it ta
 find the rows, so it is built when the first row changes.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, insort
 from collections.abc import Callable
 

@@ -4,15 +4,10 @@ It does for jobs and queues what `RowLog` does for the rows of nodes: a cache as
 asked, and updates only that.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
-from typing import Generic, TypeVar
-
-T = TypeVar("T")
 
 
-class ChangeLog(Generic[T]):
+class ChangeLog[T]:
     """The objects that changed in this session and the previous one, in batches. A batch ends when a reader asks.
 
     Writers add to `latest` directly, which costs one dictionary assignment.
@@ -55,7 +50,7 @@ class ChangeLog(Generic[T]):
         self._batches.clear()
 
 
-class Cursor(Generic[T]):
+class Cursor[T]:
     """One reader's position in a `ChangeLog`."""
 
     def __init__(self) -> None:

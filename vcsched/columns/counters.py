@@ -6,8 +6,6 @@ computed when first read, and from then on `add` updates them at 0.2 µs each un
 docs/design.md#caches.
 """
 
-from __future__ import annotations
-
 import numpy as np
 import numpy.typing as npt
 

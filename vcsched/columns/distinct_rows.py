@@ -5,10 +5,7 @@ as much as there are distinct ones, and one gather. They follow the row log: a c
 0.3 µs each.
 """
 
-from __future__ import annotations
-
 from itertools import count
-from typing import Generic, TypeVar
 
 import numpy as np
 import numpy.typing as npt
@@ -16,11 +13,10 @@ import numpy.typing as npt
 from vcsched.columns.rowlog import RowLog
 from vcsched.columns.table import BoolArray, Table, cells
 
-T = TypeVar("T", bound=Table)
 Numbers = npt.NDArray[np.intp]
 
 
-class DistinctRows(Generic[T]):
+class DistinctRows[T: Table]:
     """`samples` is a table with one row, a sample, for all rows of the other table whose cells are equal to it.
 
     A sample that no row is equal to any more keeps its place, and its cells of old, until the next new one takes it.

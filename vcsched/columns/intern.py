@@ -4,20 +4,16 @@ A test of an attribute ("does the label match?", "are the taints tolerated?") ru
 results are gathered onto the rows. A rule over 5,000 nodes then costs one call per distinct value and one `take`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 import numpy as np
 import numpy.typing as npt
 
 from vcsched.columns.table import BoolArray, FloatArray
 
-V = TypeVar("V", bound=Hashable)
 
-
-class InternColumn(Generic[V]):
+class InternColumn[V: Hashable]:
     """`ids[row]` indexes `values`; both only grow. The owner sets the ids; readers use `where` and `map`."""
 
     __slots__ = ("_index", "ids", "values")
@@ -47,7 +43,7 @@ class InternColumn(Generic[V]):
         return InternView(self.values, self.ids[rows])
 
 
-class InternView(Generic[V]):
+class InternView[V: Hashable]:
     """Some rows of an interned column."""
 
     __slots__ = ("ids", "values")

@@ -5,8 +5,6 @@ had, and moves the task back. Sums follow the task, so operations of several ope
 order (docs/design.md#undo-journal).
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any, ClassVar, Final
 

@@ -5,16 +5,12 @@ are not reordered when shares change: they are compared at push and pop, with th
 have changed, `heapq` would pop in another order, so it cannot replace this heap (docs/design.md#ordering).
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, insort
 from collections.abc import Callable, Iterable, Iterator
 from heapq import heappop, heappush
 from itertools import chain
 from operator import itemgetter
-from typing import Any, Generic, Protocol, TypeVar
-
-T = TypeVar("T")
+from typing import Any, Protocol
 
 FEW = 16
 """To sort a line again takes as long as to insert a part of it as small as this: one in so many."""
@@ -23,7 +19,7 @@ FEW = 16
 _KEY = itemgetter(0)  # to compare the pairs would compare each key twice
 
 
-class Waiting(Protocol[T]):
+class Waiting[T](Protocol):
     """The interface of all queues."""
 
     def __len__(self) -> int: ...
@@ -31,7 +27,7 @@ class Waiting(Protocol[T]):
     def pop(self) -> T: ...
 
 
-class LiveQueue(Generic[T]):
+class LiveQueue[T]:
     """`less(a, b)` says whether a goes before b now."""
 
     __slots__ = ("_items", "less")
@@ -84,7 +80,7 @@ class LiveQueue(Generic[T]):
         return twin
 
 
-class KeyedQueue(Generic[T]):
+class KeyedQueue[T]:
     """Pops in the same order at a tenth of the cost, for items whose order does not change while they wait.
 
     `key(item)` is taken at push and must be different for any two items. Items that are pushed before the first pop
@@ -129,7 +125,7 @@ class KeyedQueue(Generic[T]):
         return item
 
 
-class JoinedQueue(Generic[T]):
+class JoinedQueue[T]:
     """A keyed queue that begins with `lines` of items that are in order already, with their keys. Thousands may wait
     there, so a line is looked at no further than items are popped. One that stands in several lines is popped once."""
 
@@ -168,7 +164,7 @@ class JoinedQueue(Generic[T]):
         return item
 
 
-class Line(Generic[T]):
+class Line[T]:
     """Items that wait for long, in an order that is found when somebody first asks for it, and is kept."""
 
     __slots__ = ("_fresh", "_items", "_keys")

@@ -5,8 +5,6 @@ Recomputing one row through numpy costs about 50 µs, on floats about 6 µs; thi
 not use `if`, `~`, `**`, `log` or `exp`, which give different results on arrays and floats.
 """
 
-from __future__ import annotations
-
 import math
 from typing import TYPE_CHECKING, Any
 

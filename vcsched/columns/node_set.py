@@ -1,7 +1,5 @@
 """Node sets: the nodes to which a placement is restricted, as a value that caches can use as a key."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

@@ -6,8 +6,6 @@ are the ones to repair. Appending costs 0.03 µs and finding the one row that th
 many changes: they are brought up to date once for all who ask.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from vcsched.columns.table import IntArray

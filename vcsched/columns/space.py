@@ -6,8 +6,6 @@ are first seen. One that a node has offered keeps it for the life of the process
 (docs/design.md#tables).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable
 from itertools import count
 from typing import Final

@@ -4,8 +4,6 @@ A dict keeps its size when entries are deleted. One that had 87,000 jobs at the 
 on four megabytes, so each look-up misses the processor's caches, and a walk takes as long as ever.
 """
 
-from __future__ import annotations
-
 from sys import getsizeof
 from typing import Any
 

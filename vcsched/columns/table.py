@@ -11,10 +11,8 @@ suits tables that are read as a whole, like that of nodes. With `BY_ROW` the val
 tables that are read row by row.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
-from typing import Any, ClassVar, TypeVar
+from typing import Any, ClassVar
 
 import numpy as np
 import numpy.typing as npt
@@ -34,11 +32,8 @@ def cells(array: Any) -> Any:
 
 Dtype = type[Any] | str
 
-# What a column holds, for the classes that declare columns: each reader of a table puts its own types in their place.
-Amounts = TypeVar("Amounts")  # one float64 per resource
-Number = TypeVar("Number")  # float64
-Count = TypeVar("Count")  # int64
-Flag = TypeVar("Flag")  # bool
+# A class that declares columns names what each holds by a type parameter, and each reader of the table puts its own
+# type in that place. `Amounts` is one float64 per resource, and these are the others.
 _DTYPES: dict[str, Dtype] = {"Number": np.float64, "Count": np.int64, "Flag": np.bool_}
 
 PAD = 8  # rows of a block do not start a power of two apart, or the cells of one table row would share a cache line set
@@ -76,7 +71,7 @@ class Table(Sums):
     def __init_subclass__(cls, columns: type | None = None) -> None:
         super().__init_subclass__()
         if columns is not None:
-            kinds = columns.__annotations__
+            kinds = {name: kind.__name__ for name, kind in columns.__annotations__.items()}
             cls.AMOUNTS = tuple(name for name, kind in kinds.items() if kind == "Amounts")
             cls.NUMBERS = {name: _DTYPES[kind] for name, kind in kinds.items() if kind != "Amounts"}
 

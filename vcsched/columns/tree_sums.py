@@ -3,8 +3,6 @@
 Only rows that have changed are added up again, each along its way to the top.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from math import nan
 

@@ -1,7 +1,5 @@
 """The arguments of the actions, for `check-conf` and the reference page (spec 04 §1)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 

@@ -5,8 +5,6 @@ Two of them refuse the text: proportion and a hierarchical drf in one tier, as i
 nobody knows, since a misspelt `proportion` would take all quotas away.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from itertools import chain
 from typing import TYPE_CHECKING

@@ -8,12 +8,10 @@ and meaning to `check-conf` and to the reference page. A plugin therefore reads 
 also those that the others make irrelevant. `unasked` lists the keys that were not read, which are usually misspelt.
 """
 
-from __future__ import annotations
-
 import logging
 import math
 from collections.abc import Callable, Iterator, Mapping
-from typing import Any, NamedTuple, TypeAlias, TypeVar, get_args, get_origin
+from typing import Any, NamedTuple, get_args, get_origin
 
 import msgspec
 
@@ -21,13 +19,11 @@ from vcsched.conf.duration import parse_duration
 
 log = logging.getLogger(__name__)
 
-T = TypeVar("T")
-
 # The getters below are called `int`, `str`, … so that plugins read well; these are the types themselves.
-_Int: TypeAlias = int
-_Float: TypeAlias = float
-_Bool: TypeAlias = bool
-_Str: TypeAlias = str
+_Int = int
+_Float = float
+_Bool = bool
+_Str = str
 
 _TRUE = frozenset({"1", "t", "T", "TRUE", "true", "True"})
 _FALSE = frozenset({"0", "f", "F", "FALSE", "false", "False"})
@@ -193,7 +189,7 @@ class Arguments(Mapping[str, Any]):
             return seconds
         return parse_duration(self.unusable(key, text, "a duration such as 5m", default), with_days=True)
 
-    def typed(self, key: _Str, shape: type[T], default: T, *, about: _Str = "") -> T:
+    def typed[T](self, key: _Str, shape: type[T], default: T, *, about: _Str = "") -> T:
         """A list, map, struct or number of the given type, converted by structure.
 
         Numbers turn into each other (a float is cut), a struct's field names are matched without regard to
@@ -215,7 +211,7 @@ class Arguments(Mapping[str, Any]):
         if key in self:
             self._report(key, f"{self.owner}: argument {key} has no effect: {instead}")
 
-    def unusable(self, key: _Str, value: Any, wanted: _Str, default: T) -> T:
+    def unusable[T](self, key: _Str, value: Any, wanted: _Str, default: T) -> T:
         """Warn that a value is out of range, where `wanted` says what is allowed (`at least 1.0`), and return the
         default."""
         self._report(key, f"{self.owner}: argument {key} is {value!r}, not {wanted}; the default {default!r} is used")

@@ -6,12 +6,10 @@ switch; its metadata hold the key of the file, Volcano's value and its descripti
 docs/reference/compatibility.md.
 """
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Any, Literal, NamedTuple
+from typing import Any, Literal, NamedTuple, get_args
 
 PROFILES = ("default", "reference")
 Profile = Literal["default", "reference"]
@@ -443,13 +441,8 @@ class CompatibilitySwitch(NamedTuple):
 def _described(field: dataclasses.Field[Any]) -> CompatibilitySwitch:
     default, meta = field.default, field.metadata
     assert isinstance(default, bool | str)
-    values = (False, True) if isinstance(default, bool) else _literals(str(field.type))
+    values = (False, True) if isinstance(default, bool) else get_args(field.type)
     return CompatibilitySwitch(field.name, meta["key"], default, meta["reference"], values, meta["why"])
-
-
-def _literals(annotation: str) -> tuple[str, ...]:
-    inside = annotation.removeprefix("Literal[").removesuffix("]")
-    return tuple(part.strip().strip("\"'") for part in inside.split(","))
 
 
 SWITCHES = tuple(_described(f) for f in dataclasses.fields(Compatibility) if f.name != "profile")

@@ -3,8 +3,6 @@
 `conf.reader` makes them from text.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 

@@ -3,8 +3,6 @@
 Eviction and placement ask what is meant here, not which switch of `compat` it comes from.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 

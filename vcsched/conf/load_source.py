@@ -1,7 +1,5 @@
 """The section `metrics` of a configuration: where the load of nodes is read from (spec 06 §6.7)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from vcsched.conf.duration import parse_duration

@@ -1,7 +1,5 @@
 """The arguments about the health of nodes. Their defaults also apply without the plugin that takes them."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, NamedTuple
 
 from vcsched.conf.arguments import Arguments

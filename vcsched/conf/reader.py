@@ -8,8 +8,6 @@ reference ignores without a message. One key is ours: `compatibility` (see `comp
 `loader` decides which text is in force, and what happens to a bad one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 from types import MappingProxyType
 from typing import TYPE_CHECKING, Any

@@ -4,8 +4,6 @@ Every replica watches and serves the webhook. Only the holder of the lease build
 controller whose CRD is missing waits for it, and the others run meanwhile.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import signal

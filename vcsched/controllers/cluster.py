@@ -1,7 +1,5 @@
 """The controllers' access to the API server: requests whose replies update the stores, and events."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections.abc import AsyncIterator, Callable, Iterable

@@ -3,8 +3,6 @@
 A Command is deleted after its action has been written, so none is lost when the process dies in between.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from vcsched.controllers import kinds

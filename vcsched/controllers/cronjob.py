@@ -1,7 +1,5 @@
 """The CronJob controller: creates vcjobs on a schedule, and deletes old ones (spec 09 §10)."""
 
-from __future__ import annotations
-
 import time
 from dataclasses import dataclass, field
 from datetime import datetime

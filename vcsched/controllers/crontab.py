@@ -4,8 +4,6 @@ The meaning is that of robfig/cron, which Volcano and Kubernetes use. Python's c
 of one value, in the rule for the two day fields, and when the clocks change.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from datetime import UTC, date, datetime, time, timedelta, tzinfo
@@ -38,7 +36,9 @@ class Crontab:
 
     def __init__(self, fields: list[str], zone: tzinfo) -> None:
         self._zone = zone
-        self._minutes, self._hours, self._days, self._months, self._weekdays = map(_values, _FIELDS, fields)
+        self._minutes, self._hours, self._days, self._months, self._weekdays = map(
+            _values, _FIELDS, fields, strict=False
+        )
         self._needs_both_days = _has_wildcard(fields[2]) or _has_wildcard(fields[4])
 
     def after(self, unix_s: float) -> Iterator[int]:

@@ -5,8 +5,6 @@ by pod, so gangs that are resumed together could each get a part of it for ever.
 decides for the whole namespace, from live objects.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 import time

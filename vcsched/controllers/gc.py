@@ -1,7 +1,5 @@
 """The garbage collector: deletes finished vcjobs after `ttlSecondsAfterFinished` (spec 09 §9)."""
 
-from __future__ import annotations
-
 import time
 
 from vcsched.controllers import kinds

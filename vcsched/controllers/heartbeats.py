@@ -4,8 +4,6 @@ A rank can notice a dead peer at once, but Kubernetes marks the node NotReady on
 renews its Lease every ten seconds, so a renewal after the failure answers the question much sooner.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 import time

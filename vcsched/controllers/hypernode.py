@@ -1,7 +1,5 @@
 """The HyperNode controller: discovers the topology from node labels, and counts members (spec 08 §4.1, §4.2)."""
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 import logging

@@ -3,8 +3,6 @@
 The status remembers finished jobs, so a step whose job was deleted afterwards, for example by its TTL, is not repeated.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any
 

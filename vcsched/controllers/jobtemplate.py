@@ -1,7 +1,5 @@
 """The JobTemplate controller: lists the jobs that were created from a template in its status (spec 09 §12)."""
 
-from __future__ import annotations
-
 from vcsched.controllers import kinds
 from vcsched.controllers.cluster import Cluster
 from vcsched.controllers.objects import Obj, annotations_of, labels_of, name_of, namespace_of, without_empty

@@ -1,7 +1,5 @@
 """The API resources that the controllers read and write."""
 
-from __future__ import annotations
-
 from vcsched.kube import objects
 from vcsched.kube.keys import TOPOLOGY_GROUP
 from vcsched.kube.objects.kinds import KINDS, Resource

@@ -1,7 +1,5 @@
 """The metrics of the controllers process. Those that begin with `volcano_` have Volcano's names and labels."""
 
-from __future__ import annotations
-
 from prometheus_client import CollectorRegistry, Counter, Gauge, Histogram, ProcessCollector
 
 from vcsched.metrics.memory import MemoryCollector

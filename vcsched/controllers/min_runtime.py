@@ -1,7 +1,5 @@
 """Keeps the minimum run time of a generated PodGroup equal to that of its owner."""
 
-from __future__ import annotations
-
 from vcsched.controllers.objects import Obj, annotations_of, merge_patch, picked
 from vcsched.kube import keys
 

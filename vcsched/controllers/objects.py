@@ -1,7 +1,5 @@
 """Helpers for API objects in their JSON form. Objects from a store are shared and must not be changed."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from datetime import UTC, datetime

@@ -1,7 +1,5 @@
 """The fields that the controllers read of every pod, and what they say about why a pod ends."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from vcsched.controllers.objects import seconds

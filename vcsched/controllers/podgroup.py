@@ -7,8 +7,6 @@ A pod's bind carries the annotation that names its group (`kube.watch.ungrouped`
 that the scheduler leaves waiting, binds without it, or does not decide on in time.
 """
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import suppress
 from fractions import Fraction

@@ -1,7 +1,5 @@
 """The pod watch. It keeps only a summary of each pod of a vcjob."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Container, Iterable, Mapping
 

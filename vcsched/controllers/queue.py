@@ -1,7 +1,5 @@
 """The queue controller: states, opening and closing with the queues below, and counts of PodGroups (spec 08 §2)."""
 
-from __future__ import annotations
-
 import contextlib
 from collections import Counter
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """What a pod counts against a ResourceQuota, which is the form of a PodGroup's `minResources` (spec 08 §1.4)."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Mapping
 from fractions import Fraction

@@ -1,7 +1,5 @@
 """The schedule of a CronJob: five cron fields, a word such as `@daily`, or `@every <duration>` (spec 09 §10)."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from datetime import UTC, tzinfo
@@ -84,6 +82,6 @@ def _zone(name: str | None) -> tzinfo:
         if name is not None and name.lower() in ("local", "localtime"):
             raise ValueError(name)
         return UTC if name is None else ZoneInfo(name)
-    except (ZoneInfoNotFoundError, ValueError, OSError):
+    except ZoneInfoNotFoundError, ValueError, OSError:
         message = f"spec.timeZone is {name!r}; use an IANA name such as Europe/Berlin"
         raise InvalidSchedule("InvalidTimeZone", message) from None

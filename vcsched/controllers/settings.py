@@ -1,7 +1,5 @@
 """The settings of the controllers process, and the names by which controllers are switched on and off."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from difflib import get_close_matches
 

@@ -5,8 +5,6 @@ its pod has failed, so that the log stays. A notebook is stopped while its pod s
 outlast the user's next start.
 """
 
-from __future__ import annotations
-
 import logging
 from typing import Final
 

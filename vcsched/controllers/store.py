@@ -7,8 +7,6 @@ while. A controller therefore always reads its own writes.
 Objects that have ended are kept compressed, since nobody may ever delete them.
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from collections.abc import Callable, Iterable
 

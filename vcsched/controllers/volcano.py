@@ -4,8 +4,6 @@ Any user can put their label on a pod. Outside the system namespaces a pod there
 may write the status of vcjobs everywhere. Spec 09 §0.
 """
 
-from __future__ import annotations
-
 from vcsched.controllers import kinds
 from vcsched.controllers.cluster import Cluster
 from vcsched.controllers.objects import Obj, at, key_of, namespace_of

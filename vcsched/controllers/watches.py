@@ -1,7 +1,5 @@
 """The watches that fill the stores. They use the reflector of `kube`, which outlasts any answer of the API server."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections.abc import Iterable

@@ -4,8 +4,6 @@ Namespaces take turns. A quarter of the workers serve only namespaces that have 
 reconciliations in one namespace do not hold up the others.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections import Counter, deque

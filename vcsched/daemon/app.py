@@ -4,8 +4,6 @@ The main thread runs a small event loop for signals and HTTP, a second thread ru
 separate process talks to the API server (`kube.process`). `main` runs the process from start to end.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import os

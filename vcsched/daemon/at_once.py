@@ -5,8 +5,6 @@ has a moment to arrive together, and the longer the last session took, the longe
 on an idle cluster does not wait for others.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.model import readiness

@@ -6,8 +6,6 @@ the content differs. `changed` is then called once, in a separate thread; it sho
 that loads the files.
 """
 
-from __future__ import annotations
-
 import hashlib
 import logging
 import threading

@@ -4,8 +4,6 @@ There is no time limit for nodes and pods. Without the others the scheduler star
 and logs which are missing (spec 02 §2 e and g, W9).
 """
 
-from __future__ import annotations
-
 import logging
 import threading
 import time

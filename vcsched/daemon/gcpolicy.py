@@ -5,8 +5,6 @@ cluster state hold no cycles. After the first lists, all objects are frozen, whi
 collections run between sessions, and examine only objects that were created since.
 """
 
-from __future__ import annotations
-
 import gc
 import time
 

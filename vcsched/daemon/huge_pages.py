@@ -4,8 +4,6 @@ A session walks over hundreds of megabytes of small objects. With pages of 4 KiB
 the pages. Linux can move memory that is in use since 6.1; elsewhere nothing happens.
 """
 
-from __future__ import annotations
-
 import ctypes
 import logging
 import time

@@ -4,8 +4,6 @@ It remembers every object that it sent to the session thread, so a full collecti
 cluster state. Reference counting frees its garbage, so collections would only slow down writes.
 """
 
-from __future__ import annotations
-
 import gc
 import sys
 from functools import partial

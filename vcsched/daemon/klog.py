@@ -8,8 +8,6 @@ not exist. A change of level (see `http.log_level`) takes effect at once. With `
 one object with the keys of Kubernetes' components.
 """
 
-from __future__ import annotations
-
 import json
 import logging
 import re

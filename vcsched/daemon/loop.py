@@ -5,8 +5,6 @@ the thread takes in events and answers questions, so that these do not wait for 
 logged and the next one starts as usual: a single bad object does not end the daemon.
 """
 
-from __future__ import annotations
-
 import logging
 import threading
 import time

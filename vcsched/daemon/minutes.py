@@ -3,8 +3,6 @@
 Kept only where there is a page. A ring in memory: longer is the business of Prometheus.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from typing import TYPE_CHECKING, Any, NamedTuple
 

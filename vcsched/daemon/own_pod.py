@@ -1,7 +1,5 @@
 """What the daemon reports on the pod it runs in: the subject of its own events, and the termination message."""
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import socket

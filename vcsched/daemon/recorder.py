@@ -5,8 +5,6 @@ annotations. A recording begins with a header and everything that is there, and 
 is full.
 """
 
-from __future__ import annotations
-
 import gzip
 import logging
 import os

@@ -4,8 +4,6 @@ The watches run in separate threads and only set a flag; `refresh` does the relo
 plugin is invalid, the old one stays in force, and the log, a metric and an event show it.
 """
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import threading

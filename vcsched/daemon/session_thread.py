@@ -6,8 +6,6 @@
 When the lease is lost, the fence is raised first, so that nothing decided here can be written any more.
 """
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import os

@@ -5,8 +5,6 @@ SIGUSR2 ask for a dump. Until the daemon has logged in, a dump signal is ignored
 process. Signals to end are not left to their default, either: the first process of a container would ignore them.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import os

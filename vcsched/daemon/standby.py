@@ -4,8 +4,6 @@ A rolling update ends the old leader as soon as the new pod is Ready. So a stand
 configuration file is valid, and it has opened a watch of each kind that scheduling cannot do without.
 """
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import threading

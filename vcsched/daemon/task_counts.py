@@ -1,7 +1,5 @@
 """Keeps the metric of each queue's pods by status, from the jobs that have changed (spec 12)."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.columns.change_log import Cursor

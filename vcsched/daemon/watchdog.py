@@ -13,8 +13,6 @@ seconds does not count as hanging. One that was stopped for longer than `BLOCKED
 it has lost its lease.
 """
 
-from __future__ import annotations
-
 import faulthandler
 import logging
 import sys

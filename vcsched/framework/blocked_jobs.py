@@ -4,8 +4,6 @@ Jobs with the same need share a condition. When it is met they are tried in orde
 was freed. `model.waiting.blocked` defines conditions and hints.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Hashable, Iterable
 from typing import TYPE_CHECKING, Any

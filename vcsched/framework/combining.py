@@ -1,11 +1,9 @@
 """The ways to combine the answers of several plugins; `points` says which point uses which."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable
 from dataclasses import dataclass
 from functools import partial
-from typing import TYPE_CHECKING, Any, ClassVar, Final, Generic, NamedTuple, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, ClassVar, Final, NamedTuple, Protocol
 
 if TYPE_CHECKING:
     from vcsched.model.waiting.blocked import RetryHint
@@ -16,12 +14,6 @@ PERMIT: Final = 1
 ABSTAIN: Final = 0
 REJECT: Final = -1
 """Votes. One REJECT ends the vote with no; a tier with a PERMIT ends it with yes; otherwise the next tier votes."""
-
-
-T = TypeVar("T")
-
-
-F = TypeVar("F", bound=Callable[..., Any])
 
 
 class Named(Protocol):
@@ -63,7 +55,7 @@ class CurrentPlugin:
         self.faults: FaultLog | None = None
 
 
-class Point(Generic[F]):
+class Point[F: Callable[..., Any]]:
     """Base class of extension points: the registered functions in tier order."""
 
     def __init__(self, turn: CurrentPlugin, *switches: str) -> None:
@@ -194,7 +186,7 @@ class AnyOf(Explained):
         return False
 
 
-class Vote(Point[Callable[[T], int]], Generic[T]):
+class Vote[T](Point[Callable[[T], int]]):
     """An extension point that votes tier by tier: a REJECT means no, else a PERMIT means yes. The default is yes."""
 
     def __init__(self, turn: CurrentPlugin, *switches: str) -> None:
@@ -265,7 +257,7 @@ class Vote(Point[Callable[[T], int]], Generic[T]):
         return True
 
 
-class TierAll(Point[Callable[[T], bool]], Generic[T]):
+class TierAll[T](Point[Callable[[T], bool]]):
     """An extension point that is True if all plugins of its first non-empty tier say so; False without plugins."""
 
     def __call__(self, subject: T) -> bool:
@@ -303,7 +295,7 @@ class FirstLimit(FirstFailure):
         return super().__call__(*args)
 
 
-class FirstFlaw(Point[Callable[[T], Any]], Generic[T]):
+class FirstFlaw[T](Point[Callable[[T], Any]]):
     """An extension point that returns the first answer about a job or task that is not None. Unlike `FirstFailure` it
     takes one argument, because passing `*args` costs more than most plugin functions."""
 

@@ -1,7 +1,5 @@
 """The PodGroup conditions that plugins set during a session. `reporting` writes them when the session closes."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.kube.objects import PodGroupCondition

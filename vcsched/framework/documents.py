@@ -1,8 +1,6 @@
 """Tasks, nodes, jobs and queues as the JSON values that Volcano sends to extenders (spec 06 §8.4). The format is that
 of the cache dump, plus all annotations. API objects have only the fields that the scheduler reads."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import TYPE_CHECKING, Any
 

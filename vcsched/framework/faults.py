@@ -4,8 +4,6 @@ The traceback identifies the plugin, so calls to plugins need no handler each: a
 `Session.guard`. A fault is logged once with its traceback, and then counted once a minute.
 """
 
-from __future__ import annotations
-
 import logging
 import time
 from collections.abc import Callable, Iterable

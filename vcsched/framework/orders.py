@@ -1,13 +1,11 @@
 """Orders of queues, jobs and tasks: plugins first, then the defaults (spec 03 §7.3)."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from functools import cmp_to_key, partial
 from itertools import chain
 from numbers import Real
-from typing import TYPE_CHECKING, Any, Generic, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from vcsched.columns.live import JoinedQueue, KeyedQueue, Line, LiveQueue, Waiting
 from vcsched.framework.combining import CurrentPlugin, Named, Point, Registered
@@ -21,10 +19,8 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
     from vcsched.model.waiting.blocked import RetryCondition
 
-T = TypeVar("T")
 
-
-class Order(Point[Callable[[T, T], int]], Generic[T]):
+class Order[T](Point[Callable[[T, T], int]]):
     """An extension point for an order. `compare(a, b)` is negative if a comes first, and 0 if no plugin has a
     preference.
 
@@ -110,7 +106,7 @@ class Order(Point[Callable[[T, T], int]], Generic[T]):
         return self._key
 
 
-def _one_key(keys: list[Callable[[T], Any]]) -> Callable[[T], tuple[Any, ...]]:
+def _one_key[T](keys: list[Callable[[T], Any]]) -> Callable[[T], tuple[Any, ...]]:
     if len(keys) == 1:  # these three are a third cheaper than the general form
         first = keys[0]
         return lambda item: (first(item),)
@@ -241,7 +237,7 @@ def first_pending(ssn: Session, accepts: Callable[[Job], bool], of: Callable[[Qu
     return first
 
 
-def _while_open(condition: RetryCondition, places: Iterable[T]) -> Iterator[T]:
+def _while_open[T](condition: RetryCondition, places: Iterable[T]) -> Iterator[T]:
     for place in places:
         if condition.measure() < condition.needed:
             return

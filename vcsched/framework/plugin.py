@@ -25,8 +25,6 @@ time. A function that reads the node object and only one part of the form can de
 called once for all forms with that part.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple
 

@@ -47,8 +47,6 @@ plugins. A registration is ignored if the plugin's switch for that point is off.
 | binding | (Task) -> annotations for the bind, or None | Each, merged | none |
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from mypy_extensions import mypyc_attr

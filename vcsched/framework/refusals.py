@@ -4,8 +4,6 @@ Plugins can explain a refusal only while the session is open, so they are asked 
 decides which reason is reported.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 

@@ -8,8 +8,6 @@ callable `New(arguments)` does the same, and replaces entry points too.
 Finding a plugin does not activate it: its name must appear in the tiers of the configuration.
 """
 
-from __future__ import annotations
-
 import importlib
 import logging
 import pkgutil

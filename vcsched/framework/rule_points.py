@@ -1,7 +1,5 @@
 """The extension points at which plugins register more than a function: filters, scores and votes on victims."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
 

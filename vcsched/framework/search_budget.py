@@ -9,8 +9,6 @@ run. Searches that have not failed recently have a second budget, so that a new 
 that has used up the second budget gets a third one until its burst of new jobs is over.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from math import inf
 from typing import TYPE_CHECKING, Final

@@ -4,8 +4,6 @@ Nothing here loops over the cluster: opening only calls the plugins' `open`, and
 events are applied during a session, so no snapshot is needed (docs/design.md#one-owner).
 """
 
-from __future__ import annotations
-
 import random
 import time
 from collections.abc import Callable, Container, Iterable, Mapping

@@ -1,8 +1,6 @@
 """Members of `Session` under the names that earlier releases gave them, so that older plugins keep working. New code
 uses the member that each alias calls."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from types import SimpleNamespace

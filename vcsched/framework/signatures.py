@@ -3,8 +3,6 @@
 What failed for one member of such an equivalence class fails for the others as long as the cluster state is unchanged.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from typing import TYPE_CHECKING
 

@@ -5,8 +5,6 @@ statement may also stay open and hold its resources until the session ends. An u
 so several open statements can be undone in any order.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from vcsched.columns.journal import ALLOCATE, COMMITTED, EVICT, OPEN, PIPELINE, UNDONE, Op, Refused

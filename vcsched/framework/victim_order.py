@@ -5,8 +5,6 @@ each pair of queues is compared once, and the pods of one queue are sorted by ke
 which equal shares can cause, or a plugin gives no key, callers fall back to a heap that compares.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator, Sequence
 from typing import TYPE_CHECKING, Any
 

@@ -1,7 +1,5 @@
 """Who may ask the history. It trusts the namespaces that a request names, so that must be the scheduler alone."""
 
-from __future__ import annotations
-
 import time
 
 import msgspec

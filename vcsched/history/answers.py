@@ -8,8 +8,6 @@ Times are Unix seconds. `since` and `until` bound a period, by default from the 
 namespaces that the caller may see are listed or summed.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 import msgspec

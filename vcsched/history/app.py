@@ -1,7 +1,5 @@
 """The history as a process: servers, signals and exit code."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import signal

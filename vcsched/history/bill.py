@@ -1,7 +1,5 @@
 """An answer to `/history/usage` as CSV, with the part of its period that it covers. `usage` and the page share it."""
 
-from __future__ import annotations
-
 import csv
 import io
 import re

@@ -1,7 +1,5 @@
 """The parts of a period for which sums may be too low. The history and its clients apply the same rule."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from vcsched.history.answers import Gap

@@ -4,8 +4,6 @@ Only shelved jobs are candidates, so all their pods have ended and no job waits 
 two passes: the database says that a job is recorded and when it ended, and the API server that it is still the same.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections.abc import Callable

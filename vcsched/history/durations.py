@@ -1,7 +1,5 @@
 """Durations as the history's tables and timelines write them."""
 
-from __future__ import annotations
-
 _UNITS_S = {"d": 86400, "h": 3600, "m": 60, "s": 1}
 
 

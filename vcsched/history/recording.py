@@ -4,15 +4,12 @@ A transaction has the changes together with the time up to which the cluster was
 at that time.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import time
 from collections.abc import Callable
 from contextlib import aclosing, suppress
 from functools import partial
-from typing import TypeVar
 
 from sqlalchemy import Engine
 from sqlalchemy.exc import SQLAlchemyError
@@ -35,7 +32,6 @@ from vcsched.kube.watch.ended_jobs import EndedJobs
 
 log = logging.getLogger(__name__)
 
-T = TypeVar("T")
 
 PERIOD_S = 0.5
 _LISTING_PERIOD_S = 0.02  # the objects of ended jobs are large until they are taken in
@@ -143,7 +139,7 @@ class Recording:
     def _ended_jobs(self) -> EndedJobs | None:
         return self._intake.ended_jobs if self._intake is not None and not self._intake.unchecked else None
 
-    async def _read(self, work: Callable[[Engine], T]) -> T:
+    async def _read[T](self, work: Callable[[Engine], T]) -> T:
         """Run a query in a thread until it succeeds. The writer reports an outage."""
         while True:
             with suppress(SQLAlchemyError):
@@ -165,7 +161,7 @@ class Recording:
                 if batch.seen is not None:
                     metrics.RECORDED.set(batch.seen)
 
-    async def _retried(self, work: Callable[[Engine], T]) -> T:
+    async def _retried[T](self, work: Callable[[Engine], T]) -> T:
         """Run a transaction in a thread until it succeeds."""
         while True:
             began = self._busy_since = time.time()

@@ -1,7 +1,5 @@
 """What the collector hands to the store. A record has the fields of one row, and writing it twice changes nothing."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import msgspec

@@ -1,7 +1,5 @@
 """Answers the scheduler, which posts a caller's parameters together with the namespaces that the caller may see."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import time

@@ -1,7 +1,5 @@
 """The flags of `vcsched history`, as plain values."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 Address = tuple[str, int]

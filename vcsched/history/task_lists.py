@@ -1,7 +1,5 @@
 """How the history and the commands list ranks and the failed tasks of an array."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from itertools import groupby
 

@@ -12,8 +12,6 @@ In the Lease `holderIdentity` is the number, `acquireTime` the birth of the pod 
 once it is in force.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import time
@@ -148,5 +146,5 @@ def _number(raw: dict[str, Any]) -> tuple[int, datetime]:
     spec = raw.get("spec") or {}
     try:
         return int(spec["holderIdentity"]), datetime.fromisoformat(spec["acquireTime"])
-    except (KeyError, TypeError, ValueError):
+    except KeyError, TypeError, ValueError:
         return 0, _UNSAID

@@ -5,8 +5,6 @@ rights, and writes their own identity into its audiences. The chart's admission 
 anybody else. The scheduler then asks RBAC about that identity, exactly as it would about the owner of a login token.
 """
 
-from __future__ import annotations
-
 import base64
 from collections.abc import Iterable, Mapping
 from typing import Any
@@ -40,7 +38,7 @@ def claims_of(token: str) -> Claims:
     try:
         _, payload, _ = token.split(".")
         return msgspec.json.decode(base64.urlsafe_b64decode(payload + "=="), type=Claims)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return Claims()
 
 

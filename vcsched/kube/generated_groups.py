@@ -1,7 +1,5 @@
 """The name of a PodGroup that a PodGroup controller generates, ours or Volcano's."""
 
-from __future__ import annotations
-
 from vcsched.kube.objects import ObjectMeta
 
 _PREFIX = "podgroup-"

@@ -6,14 +6,12 @@ process of its own (`process`). The methods here are called from outside the loo
 queues, election, follow, and stop.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import threading
 from collections.abc import Awaitable, Callable, Collection, Coroutine, Iterable, Mapping
 from contextlib import suppress
-from typing import Any, TypeVar
+from typing import Any
 
 import uvloop
 
@@ -42,7 +40,6 @@ from vcsched.kube.write.writer import Writer
 
 log = logging.getLogger(__name__)
 
-T = TypeVar("T")
 
 _VITAL = (Node, Pod)
 _LOOK_S = 0.05  # how often a wait looks whether it is stopped
@@ -100,7 +97,7 @@ class IO:
         self._thread.start()
         return self.call(self._open())
 
-    def call(self, work: Coroutine[Any, Any, T], timeout_s: float | None = None) -> T:
+    def call[T](self, work: Coroutine[Any, Any, T], timeout_s: float | None = None) -> T:
         """Run a coroutine on the I/O loop and wait for its result."""
         return asyncio.run_coroutine_threadsafe(work, self.loop).result(timeout_s)
 

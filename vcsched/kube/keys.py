@@ -5,8 +5,6 @@ has Volcano's catalogue, and spec 08 §9 its conditions. `tests/kube/test_keys.p
 elsewhere, and that each is used.
 """
 
-from __future__ import annotations
-
 # ---------------------------------------------------------------- API groups
 
 SCHEDULING_GROUP = "scheduling.volcano.sh"

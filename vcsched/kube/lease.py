@@ -7,8 +7,6 @@ none of its decisions are written any more. On a clean stop the Lease is release
 wait. Spec 02 §3, W36.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import math

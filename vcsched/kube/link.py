@@ -8,19 +8,15 @@ Inbound (`Inbound`) are API events, write results and questions; outbound (`Outb
 and unnumbered events. `drain` and `send` never block.
 """
 
-from __future__ import annotations
-
 import threading
 from collections import deque
 from collections.abc import Callable, Iterable
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
 
 from vcsched.kube.objects import Taint, scheduling
 from vcsched.kube.objects.base import Quantities
-
-M = TypeVar("M")
 
 # ---------------------------------------------------------------- to the session thread
 
@@ -415,7 +411,7 @@ class Link:
         return _taken(self._out)
 
 
-def _taken(queue: deque[M]) -> list[M]:
+def _taken[M](queue: deque[M]) -> list[M]:
     """Empty a queue that other threads fill."""
     taken: list[M] = []
     pop = queue.popleft

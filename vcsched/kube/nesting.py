@@ -3,15 +3,11 @@
 The API server stores all that in a field without a schema. One such object must not end the watch of its kind.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
-
-T = TypeVar("T")
 
 KEPT_LEVELS = 100
 _TOKEN = re.compile(rb'"(?:[^"\\]++|\\.)*+"|(?P<open>[\[{])|(?P<close>[\]}])')
@@ -19,19 +15,19 @@ _ESCAPE = re.compile(rb"(\\\\|\\ud[89ab]\w\w\\ud[c-f]\w\w)|\\ud[89a-f]\w\w", re.
 """A backslash or a surrogate pair, in group 1; or a lone surrogate."""
 
 
-def read_nested(read: Callable[[bytes | msgspec.Raw], T], raw: bytes | msgspec.Raw) -> T:
+def read_nested[T](read: Callable[[bytes | msgspec.Raw], T], raw: bytes | msgspec.Raw) -> T:
     """Return `read(raw)`. If that runs out of stack, read again with null for all that lies below `KEPT_LEVELS`.
     Invalid characters are replaced, as Go's decoder does."""
     try:
         return _read_pruned(read, raw)
-    except (msgspec.DecodeError, UnicodeDecodeError):
+    except msgspec.DecodeError, UnicodeDecodeError:
         valid = _ESCAPE.sub(lambda found: found[1] or rb"\ufffd", bytes(raw)).decode(errors="replace").encode()
         if valid == bytes(raw):
             raise
         return _read_pruned(read, valid)
 
 
-def _read_pruned(read: Callable[[bytes | msgspec.Raw], T], raw: bytes | msgspec.Raw) -> T:
+def _read_pruned[T](read: Callable[[bytes | msgspec.Raw], T], raw: bytes | msgspec.Raw) -> T:
     try:
         return read(raw)
     except RecursionError:

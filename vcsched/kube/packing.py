@@ -1,7 +1,5 @@
 """Compresses the JSON of objects that have to be kept, but are rarely read."""
 
-from __future__ import annotations
-
 import zlib
 
 _WINDOW_BITS = -13  # 8 KiB, without header and checksum; a larger window takes longer to set up than to use

@@ -5,8 +5,6 @@ the log, an escape sequence would move the cursor of whoever reads the events in
 not be sent at all. Each way out of the scheduler (log, conditions, events, command line) passes text through here.
 """
 
-from __future__ import annotations
-
 import re
 
 _UNSAFE = re.compile(r"[\x00-\x08\x0a-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u2069\ud800-\udfff]")

@@ -3,8 +3,6 @@
 An administrator learns of them at the start, and the writer sends no patch that is known to be forbidden.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterable
 from contextlib import aclosing

@@ -1,7 +1,5 @@
 """The wire format of protocol buffers, for the few messages that are read or written without their schemas."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

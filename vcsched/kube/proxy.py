@@ -4,8 +4,6 @@ libcurl, aiohttp and urllib each read the environment in their own way, so none 
 asks this module and is given the result.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Mapping
 from ipaddress import IPv4Address, IPv6Address, ip_address, ip_network

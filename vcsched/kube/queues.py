@@ -3,8 +3,6 @@
 They are made before the first session, and made again when somebody deletes them: their jobs would wait for ever.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 

@@ -4,8 +4,6 @@ A TokenReview says who it is, a SubjectAccessReview what they may do. Whoever ma
 also hear why one of them waits.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection
 from typing import Any

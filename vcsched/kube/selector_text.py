@@ -1,7 +1,5 @@
 """Label selectors as kubectl's `-l` takes them."""
 
-from __future__ import annotations
-
 import re
 
 from vcsched.kube.objects import LabelSelector, LabelSelectorRequirement

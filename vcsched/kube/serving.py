@@ -1,7 +1,5 @@
 """What the TLS ports of the scheduler, the controllers and the history share: the certificate, and who may scrape."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import os

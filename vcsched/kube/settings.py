@@ -4,8 +4,6 @@ This module imports nothing else, so that the daemon's own process, which does n
 load the HTTP and kubeconfig libraries.
 """
 
-from __future__ import annotations
-
 import logging
 import socket
 import uuid

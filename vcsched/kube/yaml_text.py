@@ -1,7 +1,5 @@
 """PyYAML's safe loaders for texts that users write, with a `yaml.YAMLError` for every text that cannot be read."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 
@@ -15,7 +13,7 @@ class _Constructor(yaml.constructor.SafeConstructor):
     def construct_object(self, node: yaml.Node, deep: bool = False) -> Any:
         try:
             return super().construct_object(node, deep)
-        except (LookupError, AttributeError, ValueError):  # PyYAML does not check `!!bool x` or `2026-13-01`
+        except LookupError, AttributeError, ValueError:  # PyYAML does not check `!!bool x` or `2026-13-01`
             problem = f"{str(node.value)[:40]!r} is not a valid {node.tag.rpartition(':')[2]}"
             raise yaml.MarkedYAMLError(problem=problem, problem_mark=node.start_mark) from None
 

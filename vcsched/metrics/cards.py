@@ -1,7 +1,5 @@
 """Metrics of vGPU cards, which the deviceshare plugin writes (spec 07 §8.7)."""
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 from vcsched.metrics.series import PlainSeries

@@ -4,8 +4,6 @@ The library's own takes two locks for each value and compares all buckets in tur
 session. Ours are written by the session thread alone, and take many values at once.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Iterable, Mapping
 from itertools import accumulate

@@ -7,8 +7,6 @@ Two families distinguish jobs by name only. Volcano lets same-named jobs of two 
 each other there; here `unschedule_task_count` is their sum and `job_retry_counts` counts both.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 

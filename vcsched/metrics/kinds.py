@@ -4,18 +4,13 @@
 two counters of Volcano do not have (spec 02 §20).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
-from typing import Generic, TypeVar
 
 from prometheus_client import CollectorRegistry, Counter, Gauge, generate_latest
 from prometheus_client.samples import Sample
 
-Kind = TypeVar("Kind", Counter, Gauge)
 
-
-class Family(Generic[Kind]):
+class Family[Kind: (Counter, Gauge)]:
     """A metric with labels; children are kept by their label values."""
 
     __slots__ = ("_children", "_metric")

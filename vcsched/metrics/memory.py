@@ -1,7 +1,5 @@
 """The memory of a container's processes beside its limit, so that an alert needs no metrics of the kubelet."""
 
-from __future__ import annotations
-
 import math
 import mmap
 import os

@@ -6,8 +6,6 @@ say; a negative duration (clocks differ) counts as 0. Jobs and queues have class
 are removed when they are deleted.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Mapping
 from itertools import chain

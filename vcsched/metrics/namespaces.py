@@ -1,7 +1,5 @@
 """Metrics of namespaces, which the fairshare plugin writes (spec 02 §20, 11 A8)."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from vcsched.metrics.series import PlainSeries

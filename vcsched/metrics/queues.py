@@ -6,8 +6,6 @@ update does not name it, so that dashboards show no outdated amount.
 The gauges are written when somebody scrapes, in the thread that serves it: a session leaves what it takes for that.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Mapping
 from threading import Lock

@@ -1,7 +1,5 @@
 """The metrics of Go's API client, `rest_client_*`, from what the I/O process has counted."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import accumulate
 

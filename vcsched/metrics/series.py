@@ -4,8 +4,6 @@
 during which sessions are slow.
 """
 
-from __future__ import annotations
-
 import re
 
 from prometheus_client.utils import floatToGoString

@@ -1,7 +1,5 @@
 """Gangs that wait, by queue and reason, and for how long: so that a queue in which nothing starts can be an alert."""
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import dataclass
 

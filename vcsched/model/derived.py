@@ -1,7 +1,5 @@
 """What a job knows about the objects that its PodGroup is derived from (spec 10). `cache.derived` maintains it."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:

@@ -4,8 +4,6 @@ It is an annotation on the Queue `root`, which always exists, belongs to no Helm
 replicas and shards. `Evictor` enforces it in the scheduler, and `Cluster.evict` in the controllers.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from vcsched.kube.keys import EVICTIONS_PAUSED

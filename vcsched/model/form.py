@@ -5,10 +5,8 @@ since every pod of a job controller has a unique index label; which of the selec
 part of a shape (docs/design.md#shapes). The third is what its claims need, since each pod may have claims of its own.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final
 
 from mypy_extensions import mypyc_attr
 
@@ -22,7 +20,6 @@ if TYPE_CHECKING:
     from vcsched.model.rules.volumes.needs import Need
     from vcsched.model.task import Request
 
-T = TypeVar("T")
 
 VOLUMES: Final = "volumes"
 DEVICES: Final = "devices"
@@ -55,7 +52,7 @@ class Form:
         """Return the form whose request has only the amounts of the pod's spec."""
         return self if self.asked is None else self.asked
 
-    def compiled(self, make: Callable[[Form], T]) -> T:
+    def compiled[T](self, make: Callable[[Form], T]) -> T:
         """`make(self)`, called once per form; `make` is a module-level function."""
         try:
             found: T = self._compiled[make]

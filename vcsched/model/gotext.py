@@ -3,8 +3,6 @@
 Each function returns None for a text that cannot be read, and the caller decides what that means. Spec 01 §2.5, §3.2.
 """
 
-from __future__ import annotations
-
 import re
 
 from vcsched.conf import duration

@@ -1,7 +1,5 @@
 """The health of a node that Kubernetes has in service, and what of it matters to a pod. `cache.health` derives both."""
 
-from __future__ import annotations
-
 from math import inf
 from typing import Final, NamedTuple
 

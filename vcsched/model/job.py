@@ -5,8 +5,6 @@ means that it has a PodGroup (or is the group of pods without one) and that its 
 attached only to be charged. Counts and flags are changed by `cache.accounting` only.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from math import inf
 from typing import TYPE_CHECKING, NamedTuple

@@ -1,7 +1,5 @@
 """The name by which users know a job, which is that of the object that they made, and the name of its user."""
 
-from __future__ import annotations
-
 from itertools import islice
 from typing import TYPE_CHECKING
 

@@ -7,8 +7,6 @@ Nothing enforces an estimate, so a namespace whose pod outruns one loses its cre
 can count as known for pods of the same form.
 """
 
-from __future__ import annotations
-
 import math
 from bisect import bisect_right
 from collections import OrderedDict, deque

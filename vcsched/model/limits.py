@@ -4,8 +4,6 @@ The API server bounds only the size of a whole object, and a session's cost grow
 object beyond a limit is refused with a reason before anything is computed from it.
 """
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from vcsched.kube.objects import Pod, PodGroup

@@ -1,7 +1,5 @@
 """The measured load of a node, as a source of metrics reports it (spec 02 §18)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, NamedTuple
 

@@ -1,7 +1,5 @@
 """Planned maintenance of a node, as the annotation `vcsched.io/maintenance` states it."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 from math import inf
 from typing import Final, NamedTuple

@@ -5,8 +5,6 @@ or digit at both ends. The API server checks this in its own objects, but not in
 Spec 01 §1.3, spec 06 §2.9.
 """
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 

@@ -3,8 +3,6 @@
 In the cluster state a NamespaceQueue is a queue named `<its namespace>/<name>`, which no cluster Queue can be.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Final, NamedTuple
 

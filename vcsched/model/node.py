@@ -1,7 +1,5 @@
 """A node: its API object, its row, and the tasks on it (spec 01 §5). Sums are columns of the node table."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.model.health import HEALTHY

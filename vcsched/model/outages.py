@@ -1,7 +1,5 @@
 """Whether a node is out of service."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from vcsched.kube.keys import POD_READY, TAINT_NOT_READY, TAINT_UNREACHABLE, TAINTS_OF_DOWN_NODES

@@ -5,8 +5,6 @@ must not stop others. Functions named `group_…` read a PodGroup, the others a 
 03 §11, spec 08 §1.2.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from vcsched.kube.generated_groups import generated_name

@@ -1,7 +1,5 @@
 """The protections from eviction that have no end, and the pods that they cover. `work` has the minimum run time."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import TYPE_CHECKING, Final
 

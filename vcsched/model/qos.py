@@ -1,7 +1,5 @@
 """The quality of service class of a pod, by the rule of Kubernetes, from its requests and limits."""
 
-from __future__ import annotations
-
 from enum import IntEnum
 
 from vcsched.kube.keys import CPU, MEMORY

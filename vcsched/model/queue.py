@@ -1,7 +1,5 @@
 """A queue: a share of the cluster that jobs are charged to (spec 01 §6)."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from itertools import chain
 from typing import TYPE_CHECKING

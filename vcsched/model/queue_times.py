@@ -3,8 +3,6 @@
 A child can only lower the maximum. Of the other settings, the nearest counts, and `0` turns an inherited one off.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from math import inf
 from typing import Final, NamedTuple

@@ -3,8 +3,6 @@
 All functions take `counts`: tasks per status, and in the last place the pending tasks whose request is empty.
 """
 
-from __future__ import annotations
-
 from vcsched.model.status import (
     ALLOCATED,
     BINDING,

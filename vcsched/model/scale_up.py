@@ -1,7 +1,5 @@
 """What a job has asked of a node autoscaler, and what came of it. `autoscaling` decides on it."""
 
-from __future__ import annotations
-
 from enum import Enum
 from math import ceil, inf
 from typing import TYPE_CHECKING, Final

@@ -4,8 +4,6 @@ Statuses are small integers, so that they index lists of counts; `DUMP_CODE` has
 reference's dump. A `Fit` says why one task does not fit one node.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 if TYPE_CHECKING:

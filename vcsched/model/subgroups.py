@@ -3,8 +3,6 @@
 The first policy whose selector and keys fit decides; a pod that fits none is in the default sub-job.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import lru_cache
 from typing import TYPE_CHECKING

@@ -4,8 +4,6 @@ A job without `subGroupPolicy` has one, the default one, whose key is the job's 
 the job's. Tasks that match no policy belong to the default sub-job too.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.model import readiness

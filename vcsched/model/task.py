@@ -3,8 +3,6 @@
 Status, node and flags are changed by `cache.accounting` only, because every sum depends on them.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, NamedTuple
 

@@ -1,7 +1,5 @@
 """What users are told about the time limits of queues."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from vcsched.conf.duration import short_duration

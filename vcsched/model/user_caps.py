@@ -1,7 +1,5 @@
 """The caps on each user that a Queue states in annotations. `queues.user_caps` applies them."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from typing import Final

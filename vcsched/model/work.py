@@ -4,8 +4,6 @@ A pod loses what it has done since its start or its last checkpoint. Victims are
 pods which have just started cost the same.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from datetime import UTC, datetime
 from functools import lru_cache

@@ -9,8 +9,6 @@
 A controller of an `UNKNOWN` kind may run a training or a database, so each rule takes the cautious side for its pods.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from vcsched.kube import keys

@@ -9,8 +9,6 @@ gang to a zone that is too small. Two searches follow such a failure:
 Both stop when the session's budget of trial placements is used up.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import TYPE_CHECKING, Final
 

@@ -1,7 +1,5 @@
 """The log line at verbosity 5 for a placement: the chosen node, its score, and the number of candidates."""
 
-from __future__ import annotations
-
 import logging
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """The pending pods of one part of a job, compared with the free slots of the domains."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """The order in which domains are tried for one part of a job (docs/concepts/topology.md, spec 07 §5.3)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """Packing: the pods of a gang fill as few of the narrowest domains as possible, in the order of their ranks."""
 
-from __future__ import annotations
-
 from itertools import groupby
 from typing import TYPE_CHECKING
 

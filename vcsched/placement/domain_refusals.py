@@ -1,7 +1,5 @@
 """What is said of a job that the domain search could not place: the reason, and when to try it again."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import TYPE_CHECKING
 

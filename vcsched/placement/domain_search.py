@@ -8,8 +8,6 @@ For a part with a constraint:
 4. Keep the first domain in which the pods start now. If there is none, keep the first in which they are pipelined.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Hashable
 from functools import cmp_to_key

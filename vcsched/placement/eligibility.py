@@ -4,8 +4,6 @@ If actions disagreed, one could evict pods for a job that another one then refus
 resources are not checked here: they depend on the task, and evictions can change them.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from vcsched.model.waiting.codes import TOPOLOGY

@@ -1,8 +1,6 @@
 """Checks whether a task fits one node: free resources, the queue's limits and all filters, also as they will be once
 the node's terminating pods are gone."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
 

@@ -5,8 +5,6 @@ pods on that node count as gone, so that no further pod is evicted for it (spec 
 long that lasts.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from functools import cmp_to_key
 from math import inf

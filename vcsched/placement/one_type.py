@@ -1,7 +1,5 @@
 """Gives a gang that accepts several GPU types a single one where one fits, because its slowest GPU sets its pace."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import TYPE_CHECKING
 

@@ -4,8 +4,6 @@ A job is a layout of parts. `domain_search` finds a domain for each part with a 
 a part their nodes, and `backtracking` revises its choices. A plain gang is one part without a constraint.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from typing import TYPE_CHECKING, NamedTuple
 

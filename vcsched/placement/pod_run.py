@@ -4,8 +4,6 @@ The result is a statement if the sub-job is ready or pipelined; otherwise everyt
 refused, the reason and a retry condition are added to `Reasons`.
 """
 
-from __future__ import annotations
-
 import logging
 from collections import deque
 from typing import TYPE_CHECKING, Final, NamedTuple

@@ -1,7 +1,5 @@
 """What the placer found against a gang. It changes neither job nor tasks; the caller may `record` it, or drop it."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:

@@ -6,8 +6,6 @@ domains to try (gradients). Without such a plugin the root is the only one. It i
 with a custom plugin that lists domains.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from typing import TYPE_CHECKING, NamedTuple
 

@@ -1,8 +1,6 @@
 """Volcano's predicate error cache: a node that refused one pod of a role is closed to the role's other pods, even if
 their requests differ (spec 03 §8.5). Used only with the `roleSkip` compatibility switch."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import numpy as np

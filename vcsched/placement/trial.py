@@ -4,8 +4,6 @@ A trial changes the cluster state itself, as the dry run of an eviction does, so
 All of it is undone before the session goes on.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from typing import TYPE_CHECKING
 

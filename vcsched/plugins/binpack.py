@@ -4,8 +4,6 @@ It uses the scheduler's own amounts, including oversubscription, without room th
 requested resource with a weight lowers the score of nodes that do not have it.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 from vcsched.framework.plugin import Plugin

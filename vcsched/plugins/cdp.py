@@ -4,8 +4,6 @@ The time is a label of the pod, or an annotation. It counts from the moment the 
 running pods only. It also applies to the gang actions (`gangVictimScope`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 

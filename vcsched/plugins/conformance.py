@@ -1,7 +1,5 @@
 """conformance: pods that the cluster itself needs are never victims (spec 05 §5)."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 

@@ -6,8 +6,6 @@ closes, the plugin records what gangs lack. Roles and sub-groups have minima too
 recorded condition consider only the number of pods.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 

@@ -5,8 +5,6 @@ term closes every domain of that tier in which such a group has a pod, and a pre
 binds only the group that states it.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 import numpy as np

@@ -9,8 +9,6 @@ would admit its whole backlog, part by part. Idle resources of cordoned, unhealt
 part of the enlargement. A job that exceeds its user's cap does not count at all.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import partial
 from typing import TYPE_CHECKING

@@ -6,8 +6,6 @@ are considered. With `pdbStrict` each vote has the whole budget, pods without la
 selector matches no pod, and the plugin offers shuffle every pod that a budget allows to evict.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from itertools import islice

@@ -4,8 +4,6 @@ A job has the priority of its PodGroup's class, a task that of its pod; a sub-jo
 tasks. Reclaim works between queues and ignores priority.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 

@@ -11,8 +11,6 @@ With `quotaAsWritten`, the whole minimum is asked, names are compared as written
 admissions of the same session count, and an earlier tier can overrule the plugin.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Final, NamedTuple

@@ -6,8 +6,6 @@ admitted job that has waited too long keeps its minimum from jobs that ask for a
 could ever take it.
 """
 
-from __future__ import annotations
-
 import math
 from typing import TYPE_CHECKING
 

@@ -4,12 +4,10 @@ Before admission a job demands its `minResources`, because its pods may not exis
 pods that it lacks for its minimum. GPUs count once under their resource, and once under the types that they must have.
 """
 
-from __future__ import annotations
-
 from copy import copy
 from dataclasses import dataclass, field
 from itertools import islice
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from vcsched.columns.space import PODS
 from vcsched.kube import keys
@@ -28,8 +26,6 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
     from vcsched.model.task import Task
-
-T = TypeVar("T")
 
 
 @dataclass(slots=True)
@@ -187,7 +183,7 @@ def request_of(amounts: Mapping[int, float]) -> Request:
     return Request(tuple(amounts.items()), {}, False, 0.0, 0.0)
 
 
-def ask_with(request: Request, question: Callable[[Queue, Task], T], queue: Queue, task: Task) -> T:
+def ask_with[T](request: Request, question: Callable[[Queue, Task], T], queue: Queue, task: Task) -> T:
     """Return the answer to a question about a task, as if the task had another request. Extension points take a task,
     and plugins may tell tasks apart by identity, so the request is replaced for the time of the call."""
     own, task.request = task.request, request

@@ -1,7 +1,5 @@
 """Which entries of a capability limit devices under `capacity` (spec 05 §10). `proportion` applies all of them."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.model.amounts.gpu_types import is_typed

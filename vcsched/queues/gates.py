@@ -1,7 +1,5 @@
 """Which pods wait behind the scheduling gate that is removed once their queue can hold them (spec 02 §16.6)."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.kube.keys import QUEUE_ALLOCATION_GATE

@@ -5,8 +5,6 @@ A capability applies to the jobs of its queue and, in a hierarchy, of the queues
 `pod-limit` enforces the columns that they leave out. A new kind of limit is a `Capability` that `Limits.over` returns.
 """
 
-from __future__ import annotations
-
 from math import inf
 from typing import TYPE_CHECKING, Final, Protocol
 

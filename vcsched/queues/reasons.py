@@ -1,7 +1,5 @@
 """The reasons that queues give, so that all plugins use the same words for the same obstacle."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING
 

@@ -4,8 +4,6 @@ A share is no limit: a queue may borrow beyond it. It decides which job goes fir
 resource column and queue row.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Protocol
 
 import numpy as np

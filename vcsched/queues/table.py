@@ -1,16 +1,13 @@
 """The table of queues: what each one holds, requests and states in its spec (docs/design.md#tables)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
-from typing import Generic
 
 import numpy as np
 
-from vcsched.columns.table import Amounts, BoolArray, Cells, Count, Flag, FloatArray, IntArray, Number, Sums, Table
+from vcsched.columns.table import BoolArray, Cells, FloatArray, IntArray, Sums, Table
 
 
-class QueueColumns(Generic[Amounts, Number, Count, Flag]):
+class QueueColumns[Amounts, Number, Count, Flag]:
     """Every column of the queue table; sums over the jobs attached to a queue (not to its children)."""
 
     alloc: Amounts

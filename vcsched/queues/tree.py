@@ -5,8 +5,6 @@ own ancestor, is faulty, and so are its descendants. Each faulty queue has a sen
 tree works as usual unless `queueFaultBlocksAll` is on. The tree holds no amounts.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import NamedTuple
 

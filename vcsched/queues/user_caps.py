@@ -4,8 +4,6 @@ The rules are in docs/reference/queues.md. Usage follows the log of changed jobs
 a session. It is brought up to date when it is read, so a cluster without caps does no work here.
 """
 
-from __future__ import annotations
-
 from itertools import islice
 from math import inf
 from typing import TYPE_CHECKING, NamedTuple, Protocol

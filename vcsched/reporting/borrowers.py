@@ -1,7 +1,5 @@
 """Builds notes that tell a pending job which queues borrowed its queue's share, or that it would have to borrow."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from vcsched.columns.space import PODS

@@ -1,7 +1,5 @@
 """Checks whether a job would exceed a queue's capability, and whether raising the capability would start the job."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import numpy as np

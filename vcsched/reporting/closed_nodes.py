@@ -1,7 +1,5 @@
 """Builds notes on the nodes that a job cannot use because they are set aside or due for maintenance."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.model.waiting import messages

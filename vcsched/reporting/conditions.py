@@ -5,8 +5,6 @@ Of the conditions `Scheduled` and `Unschedulable`, one is True and is the newest
 writers are sent as the watch last showed them, because a write in flight may be older.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.cache.writes.status_writer import joined

@@ -1,7 +1,5 @@
 """Recounts how many pods fit each topology domain, for a gang that fitted no domain at its last attempt."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import TYPE_CHECKING
 

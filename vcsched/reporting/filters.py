@@ -1,7 +1,5 @@
 """Summarizes why filters refused nodes at a job's last scheduling attempt."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.model import readiness

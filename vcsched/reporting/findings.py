@@ -1,7 +1,5 @@
 """Compares what a job needs with what the nodes have. Identical pending jobs share one cached shortage."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from typing import TYPE_CHECKING, Final
 

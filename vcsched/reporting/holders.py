@@ -1,7 +1,5 @@
 """Finds the hold that keeps a job from using idle resources, and names the holder in the job's reason."""
 
-from __future__ import annotations
-
 from math import inf
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """Explains why a job would not fit the nodes even if they were empty."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from vcsched.cache.autoscaling.autoscaler import REMOVAL_TAINTS

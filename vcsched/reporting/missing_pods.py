@@ -1,7 +1,5 @@
 """Explains why a gang has fewer pods than its minimum."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.cache.gangs.job_states import needed_pods

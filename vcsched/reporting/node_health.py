@@ -1,7 +1,5 @@
 """Updates the health of nodes before a session, and reports changes in events and metrics."""
 
-from __future__ import annotations
-
 import logging
 from typing import TYPE_CHECKING
 

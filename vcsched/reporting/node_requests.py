@@ -5,8 +5,6 @@ capability, the pods of all its jobs together get that reason only up to the unu
 get the reason `QueueLimit` until more of it is unused.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np

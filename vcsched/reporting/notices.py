@@ -5,8 +5,6 @@ reason change all the time, so new numbers alone are reported rarely, and on the
 what counts as the same obstacle. A change in whether pods ask for nodes is never delayed: autoscalers act in seconds.
 """
 
-from __future__ import annotations
-
 from heapq import heappop, heappush
 from itertools import count
 from typing import TYPE_CHECKING

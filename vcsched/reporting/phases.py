@@ -1,7 +1,5 @@
 """Derives the phase of a PodGroup from its pods (spec 03 §16.1)."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.model import podflags, readiness

@@ -1,7 +1,5 @@
 """Finds the reasons for waiting that do not depend on resources: a job's objects, its gates and its queue's state."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.kube.keys import GROUP_NAME

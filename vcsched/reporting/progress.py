@@ -1,7 +1,5 @@
 """Explains what a job still waits for when its nodes are already reserved, nominated or assigned."""
 
-from __future__ import annotations
-
 from math import inf
 from typing import TYPE_CHECKING
 

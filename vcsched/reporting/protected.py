@@ -1,7 +1,5 @@
 """Explains which eviction protection keeps a job from reclaiming its queue's share from borrowers."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from vcsched.model.protection import SYSTEM_NAMESPACE, protected_units, stated_protection

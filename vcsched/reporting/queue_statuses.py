@@ -7,8 +7,6 @@ written at most every `REST_S` seconds.
 A scheduler that sees only a part of the cluster writes no status, because its sums would be read as the whole.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any

@@ -8,8 +8,6 @@ free resources and holds are judged again from the current state, for the whole 
     3. a pod that no node could take          6. what a plugin or filter said at the last attempt
 """
 
-from __future__ import annotations
-
 from math import inf
 from typing import TYPE_CHECKING, Final
 

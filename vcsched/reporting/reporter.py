@@ -1,7 +1,5 @@
 """The entry point through which a session reports its results. Keeps the reporting state between sessions."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.reporting.node_requests import NodeRequests

@@ -5,8 +5,6 @@ are diagnosed again, one of each group of similar jobs in turn. If one has a new
 as all jobs do when a node changes. The rates bound both the CPU time and the writes that follow.
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from collections.abc import Hashable
 from itertools import chain, islice

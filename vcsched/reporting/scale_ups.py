@@ -1,7 +1,5 @@
 """Adds the state of a job's request to an autoscaler to the job's diagnosis."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from vcsched.model.scale_up import Phase

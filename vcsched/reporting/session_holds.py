@@ -1,8 +1,6 @@
 """Records the resources that a session holds for unbound pods: pipelined pods and the rest of their gangs, replacements
 of lost pods, pods of a later stage, and binds that wait for volumes or devices."""
 
-from __future__ import annotations
-
 from functools import partial
 from math import inf
 from typing import TYPE_CHECKING, NamedTuple

@@ -1,7 +1,5 @@
 """Explains why a job does not fit the free resources of its usable nodes, with numbers that a user can check."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import numpy as np

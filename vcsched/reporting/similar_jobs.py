@@ -1,8 +1,6 @@
 """Groups the waiting jobs whose reasons are likely to change together. The groups decide only how soon a job is
 diagnosed again, never which reason is reported."""
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from collections.abc import Hashable, Mapping
 from math import inf

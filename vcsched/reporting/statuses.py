@@ -3,8 +3,6 @@
 Only jobs that changed are examined, and only new information is written: an idle session writes nothing.
 """
 
-from __future__ import annotations
-
 from itertools import islice
 from typing import TYPE_CHECKING
 

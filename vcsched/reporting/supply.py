@@ -1,7 +1,5 @@
 """Finds the nodes that a job could use, and their total and free resources. Resources under a hold count as free."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final, NamedTuple
 from weakref import WeakSet
 

@@ -1,7 +1,5 @@
 """Builds notes with the numbers of the limits that keep a job off some of the GPU types that it accepts."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.model.amounts.gpu_types import split_name

@@ -1,7 +1,5 @@
 """Records waiting jobs in the metrics and the log. The metrics use the code of the reason last reported for a job."""
 
-from __future__ import annotations
-
 import logging
 from typing import TYPE_CHECKING
 

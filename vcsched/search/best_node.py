@@ -5,10 +5,8 @@ value depends on a few cells of the row, so it is cached with those cells as the
 filters read, such as the number of pods, key a separate cache: they decide whether a row has a value, not which.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING, Any, Final, NamedTuple, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, Final, NamedTuple, Protocol
 
 import numpy as np
 
@@ -24,7 +22,6 @@ if TYPE_CHECKING:
     from vcsched.search.memo import Footprint
     from vcsched.search.rules import Ask
 
-T = TypeVar("T")
 
 UNKNOWN = -1
 _OF_THE_NODE = ("alloc", "view_alloc")  # change with the node object only
@@ -188,7 +185,7 @@ class TopRows:
         return number
 
 
-def _keep(answers: dict[tuple[float, ...], T], key: tuple[float, ...], answer: T) -> T:
+def _keep[T](answers: dict[tuple[float, ...], T], key: tuple[float, ...], answer: T) -> T:
     if len(answers) >= _LIMIT:
         answers.clear()
     answers[key] = answer

@@ -4,8 +4,6 @@ Only cells of the node table can be read this way. A rule that reads more, such 
 row, gets `NeedsRows` and is then called for all rows.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any, NoReturn
 
 from vcsched.search.nodes import Nodes

@@ -1,7 +1,5 @@
 """Upper bounds on how many equal pods fit each topology domain, so that a domain that is too small needs no trial."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import numpy as np

@@ -4,8 +4,6 @@ A node is counted under the first plugin that refuses it, with that plugin's rea
 cannot resolve (spec 03 §7.6).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 from itertools import groupby

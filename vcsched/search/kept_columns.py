@@ -5,8 +5,6 @@ which is a node, room or live part, decides when. A column with `by_sample` set 
 nodes (`distinct_nodes`) until `lay_out` expands it to rows.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Any
 

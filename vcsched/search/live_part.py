@@ -4,8 +4,6 @@ Such a filter is recomputed for all rows unless its version is unchanged, and su
 of each search. A job filter reads one node at a time, so a single row of it can be recomputed.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.columns.table import BoolArray

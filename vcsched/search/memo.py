@@ -6,8 +6,6 @@ of pods, so most updates of a row are hits. A rule that reads more than cells, s
 every time.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any
 

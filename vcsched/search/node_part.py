@@ -4,8 +4,6 @@ They do not depend on a pod's request. Shapes therefore share one node part if t
 (see `rules.shared_by`), and a new shape that differs only in its request reuses it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from typing import TYPE_CHECKING
 from weakref import WeakValueDictionary

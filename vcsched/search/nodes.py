@@ -1,7 +1,5 @@
 """Nodes as filters and scores see them: many rows as arrays, or one row as floats, with the same attributes."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 import numpy as np

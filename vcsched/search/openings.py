@@ -8,8 +8,6 @@ A bound ignores filters with `reads="job"`, because it is shared by all jobs. Su
 job with a retry hint.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Mapping
 from functools import partial
 from math import inf

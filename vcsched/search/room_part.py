@@ -4,8 +4,6 @@ A placement changes one row, which is recomputed with plain floats. Results are 
 (`memo`). Filters and scores have separate caches, because filters read fewer and other cells.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import numpy as np

@@ -3,11 +3,9 @@
 What a rule reads decides how long its result is cached; `framework.plugin` explains that for plugin authors.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Literal, NamedTuple, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, Literal, NamedTuple, Protocol
 
 import numpy as np
 
@@ -22,10 +20,8 @@ if TYPE_CHECKING:
 
 Reads = Literal["node", "room", "pods", "storage", "job", "candidates", "any"]
 
-F = TypeVar("F", bound=Callable[..., Any])
 
-
-def shared_by(part: Callable[[Form], Hashable]) -> Callable[[F], F]:
+def shared_by[F: Callable[..., Any]](part: Callable[[Form], Hashable]) -> Callable[[F], F]:
     """Declare that a rule with `reads="node"` reads only this part of the form. Forms with equal parts then share its
     cached result. `part` must be a module-level function."""
 

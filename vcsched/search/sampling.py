@@ -5,8 +5,6 @@ with Volcano's rules in clusters of more than 100 nodes. Each search starts afte
 one, so that all nodes are used.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 import numpy as np

@@ -4,8 +4,6 @@ They are converted to vector functions that loop over the rows. The loop takes a
 `reads` determines how long the result is cached (docs/design.md#formulas).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any
 

@@ -5,8 +5,6 @@ whose resources are being released. Then the highest total score wins, and among
 if the configuration asks for Volcano's behaviour (spec 04 §2.5-2.6, 03 §9).
 """
 
-from __future__ import annotations
-
 import random
 from collections import OrderedDict
 from collections.abc import Callable, Hashable, Iterable

@@ -9,8 +9,6 @@ After a full computation, columns are "by sample": they have one value for each 
 (`distinct_nodes`). They are expanded to one value a row when a row is first read or updated.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 

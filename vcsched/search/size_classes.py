@@ -1,8 +1,6 @@
 """Size classes: requests that are rounded down, so that jobs of thousands of similar sizes share few retry
 conditions. No pod fits while its class does not."""
 
-from __future__ import annotations
-
 from math import floor, frexp, ldexp
 from typing import TYPE_CHECKING, Final
 

@@ -1,7 +1,5 @@
 """How many pods with one request fit given amounts of nodes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 import numpy as np

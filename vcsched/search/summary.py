@@ -3,8 +3,6 @@
 Arrays have one value a node, or one for each group of equal nodes (`distinct_nodes`).
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import numpy as np

@@ -4,8 +4,6 @@ A job is passed over, and its minimum is no longer reserved, if its pods are not
 back-off. This applies to every plugin that counts admitted minima, whichever of them are configured.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import TYPE_CHECKING, Final, NamedTuple
 

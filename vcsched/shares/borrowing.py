@@ -1,7 +1,5 @@
 """Whether a job would borrow, that is, take its queue beyond its share."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.model.amounts.algebra import tolerance

@@ -3,8 +3,6 @@
 It must not count for shares or admission, or the backlog of one user would take both from jobs that could start.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np

@@ -4,8 +4,6 @@ The queue's own check uses the least that a pending pod can be charged. The actu
 example if the pod asks for all devices of a node or a percentage of a card.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any, Final
 
 import numpy as np

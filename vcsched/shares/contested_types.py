@@ -1,7 +1,5 @@
 """Decides which GPU types or devices a queue must hold in excess of its share before reclaim may evict its pods."""
 
-from __future__ import annotations
-
 from math import inf
 from typing import TYPE_CHECKING
 

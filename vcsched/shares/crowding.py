@@ -5,8 +5,6 @@ job without devices selects. The queues that use a pool divide it by weight. A r
 both CPUs and memory, so that this rule cannot evict it in turn.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 import numpy as np

@@ -1,8 +1,6 @@
 """Reserves part of a queue's limit for charges, such as a shared claim, that it splits with pods of other queues. If
 those pods end first, the queue is charged in full and must still be within its limit."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.model.amounts.resources import human

@@ -4,8 +4,6 @@ Each plugin that divides the cluster among queues keeps one `QueueGauges`. A ses
 and limits. The gauges are computed from them at the next scrape, in the HTTP thread, and only changed series are set.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, NamedTuple
 

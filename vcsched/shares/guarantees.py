@@ -5,8 +5,6 @@ take the idle resources of a guarantee. If borrowers already hold part of a guar
 that part: the guaranteed queue reclaims it when it has a job.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from math import inf
 from typing import TYPE_CHECKING, NamedTuple

@@ -1,8 +1,6 @@
 """Computes how the `nodegroup` plugin limits the demand of queues. It reads the configuration instead of asking that
 plugin, because the plugins that compute shares may open first."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import numpy as np

@@ -4,8 +4,6 @@ The answers are upper bounds: other filters may still refuse a node. They do not
 hold until a node changes.
 """
 
-from __future__ import annotations
-
 from math import inf
 from typing import TYPE_CHECKING, Final, NamedTuple
 from weakref import WeakKeyDictionary

@@ -1,8 +1,6 @@
 """The recent peak of each queue's requests. While its pods are being recreated a queue briefly requests less, and
 other queues must not evict for a share that they would lose again."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import numpy as np

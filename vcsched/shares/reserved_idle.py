@@ -1,8 +1,6 @@
 """Sums the idle resources on reserved nodes that the reserving jobs need. If these counted as a free guarantee, small
 jobs would fill all other nodes, and the guarantee would refuse the reserving jobs for ever."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 

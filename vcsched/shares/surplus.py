@@ -1,8 +1,6 @@
 """The reclaim rules of fair shares: a queue reclaims up to what it deserves, from queues that hold more than they
 deserve (spec 05 §7)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Sequence
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """The amount to divide among the queues, and how much of its part each queue holds."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Keeps jobs and pods off the GPU types of which their queue may take no more."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any, Final
 
 import numpy as np

@@ -8,8 +8,6 @@ Pending pods are classified when their job changes, and all of them when a node 
 taints or limits on pods, whose pods all fit somewhere, nothing is stored.
 """
 
-from __future__ import annotations
-
 import math
 from typing import TYPE_CHECKING, Final, NamedTuple
 

@@ -4,8 +4,6 @@ world.vgpus(world.node("n"), 2, memory=16_000)
 world.gang("serve", pods=3, requests={"volcano.sh/vgpu-number": 1, "volcano.sh/vgpu-memory": 8_000})
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping, Sequence
 

@@ -8,8 +8,6 @@
 `process.ApiServerProcess` is the same in a process of its own. `serve` is what that and `vcsched simulate` run.
 """
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import threading
@@ -18,7 +16,7 @@ from concurrent.futures import Future
 from dataclasses import dataclass, field
 from pathlib import Path
 from types import TracebackType
-from typing import Any, Self, TypeVar
+from typing import Any, Self
 
 import uvloop
 import yaml
@@ -36,7 +34,6 @@ from vcsched.simulator.workers.resource_claims import ResourceClaims
 from vcsched.simulator.workers.unserved import Unserved
 from vcsched.simulator.workers.volumes import Volumes
 
-T = TypeVar("T")
 START_TIMEOUT_S = 30
 _LARGEST_BODY = 3 * 1024 * 1024  # the real server's limit
 
@@ -192,7 +189,7 @@ class ApiServer(Address):
     ) -> None:
         self.stop()
 
-    def call(self, function: Callable[[Simulation], T]) -> T:
+    def call[T](self, function: Callable[[Simulation], T]) -> T:
         """Run a function of the simulation on the server's loop and return its result."""
 
         async def run() -> T:

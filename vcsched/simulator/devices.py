@@ -8,8 +8,6 @@ world.resource_claim("common")
 world.gang("serve", pods=2, cpu=1, devices=["common"])      # one claim for both
 """
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Mapping, Sequence
 from typing import TypedDict, Unpack

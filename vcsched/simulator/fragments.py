@@ -5,8 +5,6 @@ readable: `cpu=0.5`, `"gpu=only:NoSchedule"`, `spread="topology.kubernetes.io/zo
 accepted too. Nothing is validated here; the API server does that.
 """
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Iterable, Mapping, Sequence
 from decimal import Decimal

@@ -1,7 +1,5 @@
 """What may be said about a gang in a World: its roles, and the PodGroup that follows from them."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Literal, Unpack

@@ -4,8 +4,6 @@ The same sequence of calls gives the same uids and times on every machine, so a 
 wherever it runs. An object that replaces a removed one of the same name gets another uid, as in a real cluster.
 """
 
-from __future__ import annotations
-
 import datetime
 import hashlib
 from collections.abc import Mapping

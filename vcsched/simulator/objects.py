@@ -1,7 +1,5 @@
 """The objects of a World except its pods: nodes, queues, priority classes, budgets, and any raw object."""
 
-from __future__ import annotations
-
 import datetime
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Unpack

@@ -1,7 +1,5 @@
 """The simulator in a process of its own, for benchmarks and the demo, so that it does not slow down the scheduler."""
 
-from __future__ import annotations
-
 import asyncio
 import multiprocessing
 import signal

@@ -7,8 +7,6 @@ world.pod("reader", cpu=1, claims=["data", "old"])
 world.gang("train", pods=4, cpu=1, claims={"scratch": {"storage_class": "fast"}})  # a claim for each pod
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Unpack
 

@@ -15,8 +15,6 @@ per builder call, so objects that are created first are older. A namespace other
 first used. The options of pods and nodes are in `fragments.PodOptions` and `fragments.NodeOptions`.
 """
 
-from __future__ import annotations
-
 import datetime
 from collections.abc import Mapping, Sequence
 from typing import Literal, Unpack

@@ -1,7 +1,5 @@
 """Builds the layout of a job from its annotations or from affinity to its own pods (docs/concepts/topology.md)."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from typing import TYPE_CHECKING
 

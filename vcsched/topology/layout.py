@@ -4,8 +4,6 @@ Every way to ask for a topology ends in the same value. The whole gang is a `Gan
 of Kueue's pod sets, and these of segments. Each part may have a `Constraint`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator
 from typing import TYPE_CHECKING, Final
 

@@ -1,7 +1,5 @@
 """`ssn.topology`: the trees of domains, and the layout of each job that asks for a topology."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Final
 

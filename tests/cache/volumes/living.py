@@ -3,8 +3,6 @@
 Volume controllers and provisioners answer when `store` is called, so a pod waits for its volumes over several sessions.
 """
 
-from __future__ import annotations
-
 import itertools
 import random
 from typing import Any

@@ -3,8 +3,6 @@
 Objects are the dicts of the API. What `reasons` says, the columns of the scheduler must say of the same node.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from vcsched.kube import keys

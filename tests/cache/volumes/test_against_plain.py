@@ -1,7 +1,5 @@
 """Random storage: what the columns say of every node is what the plain algorithm says, and so are the volumes taken."""
 
-from __future__ import annotations
-
 import random
 from typing import Any
 

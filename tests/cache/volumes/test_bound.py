@@ -1,8 +1,6 @@
 """Pods whose claims have volumes run where these can be reached; a claim that is no use keeps its pods, and no others
 (spec 06 §2.14-2.15)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

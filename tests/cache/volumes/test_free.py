@@ -1,7 +1,5 @@
 """Free volumes: who gets which (spec 06 §2.15, "Static match")."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

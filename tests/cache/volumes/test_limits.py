@@ -1,7 +1,5 @@
 """A node takes no more volumes of a driver than its CSINode says (spec 06 §2.13)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

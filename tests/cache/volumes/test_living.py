@@ -1,7 +1,5 @@
 """Whatever happens to pods, claims and volumes: nothing is lost, promised twice or bound where it cannot be reached."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.cache.volumes.living import StorageLife

@@ -1,7 +1,5 @@
 """What a pod that waits is told about its claims."""
 
-from __future__ import annotations
-
 from tests.cache.volumes.test_waiting import StorageWorld
 from vcsched.kube import keys
 

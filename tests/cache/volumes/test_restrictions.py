@@ -1,7 +1,5 @@
 """What only one pod may use at a time (upstream's VolumeRestrictions)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

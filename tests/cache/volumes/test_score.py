@@ -1,7 +1,5 @@
 """With the gate StorageCapacityScoring pods go where most storage is left (spec 06 §2.15)."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.harness import SessionWorld

@@ -1,7 +1,5 @@
 """Flags and arguments about volumes have an effect; arguments from each load of `scheduler.conf` on."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

@@ -4,8 +4,6 @@ and no pod is bound before its volumes are there.
 `SessionWorld.session` recomputes everything after each session.
 """
 
-from __future__ import annotations
-
 import random
 from collections import Counter
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Claims that wait for their first pod: volumes are chosen with the gang, written, and waited for before the bind."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

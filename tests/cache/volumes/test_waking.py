@@ -1,7 +1,5 @@
 """Who waits for storage is tried again when that changes, and for nothing else; nobody is evicted for it in vain."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

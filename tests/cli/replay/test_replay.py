@@ -1,7 +1,5 @@
 """A history runs again: the scheduler decides, the clock jumps, the report says what came of it."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A replay leaves out what changes no decision: sessions with nobody to decide about, and saying why jobs wait."""
 
-from __future__ import annotations
-
 import random
 from collections import Counter
 from dataclasses import replace

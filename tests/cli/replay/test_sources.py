@@ -1,7 +1,5 @@
 """Histories in each format become the same kind of workload."""
 
-from __future__ import annotations
-
 import lzma
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Who answers questions, and what the others say."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """Clients that connect and say nothing, or half a request, cost a line in the log and no probe its answer."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from functools import partial

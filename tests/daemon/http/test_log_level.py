@@ -1,7 +1,5 @@
 """The socket that changes the verbosity of the log for a while (spec 02 §5)."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import socket

@@ -1,7 +1,5 @@
 """The HTTP servers: metrics, profiles, health, readiness, TLS (spec 02 §4)."""
 
-from __future__ import annotations
-
 import asyncio
 import gzip
 import ssl

@@ -1,7 +1,5 @@
 """How often open pages make the session thread fork, on a simulated clock."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

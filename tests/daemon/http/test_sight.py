@@ -1,7 +1,5 @@
 """Who asks over the network hears of the jobs whose PodGroups they may list; others count, without a name."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Collection, Mapping

@@ -1,7 +1,5 @@
 """The command line of the daemon (spec 02 §1)."""
 
-from __future__ import annotations
-
 import dataclasses
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The environment that divides a cluster among several schedulers."""
 
-from __future__ import annotations
-
 import pytest
 
 from vcsched.daemon.options.flags import parse_options

@@ -1,7 +1,5 @@
 """What flags and gates mean: kinds followed, nodes served, the lease."""
 
-from __future__ import annotations
-
 import pytest
 
 from vcsched.daemon.options.flags import parse_options

@@ -1,7 +1,5 @@
 """The tree of queues, as `vcsched queues` shows it."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 

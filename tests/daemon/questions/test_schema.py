@@ -1,7 +1,5 @@
 """What is answered is what docs/reference/answers.schema.json promises."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import msgspec

@@ -1,7 +1,5 @@
 """The states of jobs that are suspended or have failed, and what they leave to others."""
 
-from __future__ import annotations
-
 import asyncio
 from functools import partial
 from typing import Any

@@ -1,7 +1,5 @@
 """Everything that waits, one line each."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 

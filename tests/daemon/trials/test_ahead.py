@@ -1,7 +1,5 @@
 """Who comes before a waiting job is told in the order in which the next session takes them."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import pytest

@@ -1,7 +1,5 @@
 """A copy of the process says what it found, and leaves nothing behind."""
 
-from __future__ import annotations
-
 import os
 import time
 from concurrent.futures import ThreadPoolExecutor

@@ -1,7 +1,5 @@
 """What would let a waiting job start, each change tried by real sessions."""
 
-from __future__ import annotations
-
 import re
 from functools import partial
 from unittest.mock import patch

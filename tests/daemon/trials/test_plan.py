@@ -1,7 +1,5 @@
 """Plans: a job that is not there yet, other rules, other shares."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any
 

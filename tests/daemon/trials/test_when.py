@@ -1,7 +1,5 @@
 """When a waiting job will start."""
 
-from __future__ import annotations
-
 import json
 import signal
 from datetime import UTC, datetime

@@ -4,8 +4,6 @@ Drawn are node-local, partitionable, shareable, tainted and network devices; inc
 existing allocations; and requests with selectors, alternatives, constraints, capacities, tolerations and admin access.
 """
 
-from __future__ import annotations
-
 import random
 
 from tests.e2e.volumes.situations import Situation

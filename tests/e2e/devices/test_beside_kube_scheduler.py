@@ -3,8 +3,6 @@
 A failure names seeds, pods and nodes; `situations` says what is drawn.
 """
 
-from __future__ import annotations
-
 import time
 from collections import Counter
 

@@ -1,7 +1,5 @@
 """Pods with resource claims, from the claim to its deallocation: the rows of spec 08 §10.9, and failures."""
 
-from __future__ import annotations
-
 import json
 from contextlib import suppress
 

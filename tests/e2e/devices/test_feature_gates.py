@@ -1,7 +1,5 @@
 """A real API server with other feature gates: it serves DeviceTaintRules, and drops the claim of extended resources."""
 
-from __future__ import annotations
-
 import time
 from contextlib import closing
 

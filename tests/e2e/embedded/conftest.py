@@ -4,8 +4,6 @@
 `server` is the API server itself, for faults and for what was asked of it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path

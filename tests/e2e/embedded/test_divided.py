@@ -1,7 +1,5 @@
 """Several schedulers divide a cluster by a hash: every pod is bound, no node is in two hands."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.e2e.cluster import SYSTEM, Cluster

@@ -1,7 +1,5 @@
 """Evictions on the embedded API server: the same tests, with pods that take a while to stop."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

@@ -4,8 +4,6 @@ One scheduler lives through all of it. Each fault of `simulator.http.faults` hit
 streams of everybody, the test's too. The controllers do not run, because their requests would use up the faults.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """Pods that take all of their grace period to stop, or that the API server does not let go."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

@@ -1,7 +1,5 @@
 """CPUs side by side, from the agent's report to what `vcsched explain` says: the example of `examples/`."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

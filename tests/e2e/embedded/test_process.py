@@ -1,7 +1,5 @@
 """The daemon as a process among others: quiet when idle, talkative when asked."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """What holds on a real control plane holds here: the same tests, on the embedded API server."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.e2e.test_scheduling import (

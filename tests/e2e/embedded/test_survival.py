@@ -1,7 +1,5 @@
 """A scheduler that dies, hands over, loses its lease or is told to end leaves no partially bound gang."""
 
-from __future__ import annotations
-
 import signal
 from pathlib import Path
 

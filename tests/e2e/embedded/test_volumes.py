@@ -1,7 +1,5 @@
 """What holds of claims on a real control plane holds here: the same tests, on the embedded API server."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.e2e.volumes.test_claims import (

@@ -1,7 +1,5 @@
 """The daemon with the kinds of operators and of other Kubernetes releases, which the embedded server serves as CRDs."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

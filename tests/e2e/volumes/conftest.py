@@ -1,7 +1,5 @@
 """A control plane that binds claims and makes volumes, as the embedded one does by itself."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

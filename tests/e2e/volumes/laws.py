@@ -1,7 +1,5 @@
 """What holds of every cluster with storage, whatever the scheduler did."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.e2e.cluster import Cluster

@@ -1,7 +1,5 @@
 """vcsched on objects as a real API server returned them: where it puts a pod, and what it says of each node."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any
 

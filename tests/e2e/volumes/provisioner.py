@@ -3,8 +3,6 @@
 It does what the one of the embedded API server does, by the same parameters of a class: `seconds` and `refuses`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Iterator

@@ -4,16 +4,13 @@ Everything is small and crowded, so that most pods fit some nodes and not others
 drawn, and nothing of what `docs/reference/differences.md` says is decided otherwise than by kube-scheduler.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Sequence
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from vcsched.kube import keys
 
 Obj = dict[str, Any]
-T = TypeVar("T")
 
 EBS = "ebs.csi.aws.com"
 ZONES = ("a", "b")
@@ -67,7 +64,7 @@ class _Drawing:
 
     # ---------------------------------------------------------------- chance
 
-    def _one_of(self, items: Sequence[T]) -> T:
+    def _one_of[T](self, items: Sequence[T]) -> T:
         return self._random.choice(items)
 
     def _once_in(self, times: int) -> bool:

@@ -1,7 +1,5 @@
 """Puts a situation on a real API server and takes it away again, so that the next one is alone."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any

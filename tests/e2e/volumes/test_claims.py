@@ -1,7 +1,5 @@
 """Pods with claims, from the claim to the running pod; `storage` is whoever binds claims and makes volumes."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Pods with volumes as Volcano's own suite has them (spec 08 §10.3), as far as nothing must be mounted."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -4,8 +4,6 @@ It runs under a role that lets it read everything and write nothing but what it 
 fails to write the claims or the binding, and the cluster stays as it was for the next question.
 """
 
-from __future__ import annotations
-
 import copy
 import functools
 import itertools

@@ -1,7 +1,5 @@
 """What may happen to a cluster. After each move there is a session, except where somebody is in haste."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from hypothesis import strategies as st

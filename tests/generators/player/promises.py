@@ -1,7 +1,5 @@
 """What must hold whatever happens to a cluster, read from its API objects and from what a session binds."""
 
-from __future__ import annotations
-
 import copy
 import logging
 import sys

@@ -1,7 +1,5 @@
 """Whatever happens to a cluster, the promises are kept."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import HealthCheck, seed, settings
 from hypothesis.stateful import run_state_machine_as_test

@@ -1,7 +1,5 @@
 """A TLS server that says who called it, a proxy, and the certificates and kubeconfigs for both."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import contextlib

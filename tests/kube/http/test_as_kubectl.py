@@ -1,7 +1,5 @@
 """One table of kubeconfigs: the server sees the same caller from both HTTP stacks as from kubectl, or from none."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os
@@ -94,7 +92,7 @@ async def by_us(paths: str, stack: Any, refusal: type[Exception] = ApiError) -> 
     try:
         async with secure.client_of(paths) as client:
             return await stack(client)
-    except (refusal, LoginError):
+    except refusal, LoginError:
         return None
 
 

@@ -1,7 +1,5 @@
 """What the client asks of the connections under its watches."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import socket

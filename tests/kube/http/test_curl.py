@@ -1,7 +1,5 @@
 """Single requests: answered, cancelled, timed out, ended — and libcurl is left alone when none is under way."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 

@@ -1,7 +1,5 @@
 """Login: refusals in one line, and credentials that expire and rotate. `test_as_kubectl` has the kubeconfigs."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import json

@@ -1,7 +1,5 @@
 """The port-forward, against a server that frames its messages as a kubelet does. `test_as_kubectl` has the logins."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The link's values as bytes: what goes in comes out, cut anywhere; what cannot go in is refused by name."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 from typing import Any
 

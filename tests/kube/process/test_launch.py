@@ -1,7 +1,5 @@
 """The daemon's I/O process behaves the same as a fork and as a new interpreter."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 

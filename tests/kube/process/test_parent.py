@@ -1,7 +1,5 @@
 """The I/O process and the daemon live and die together, and neither waits for the other."""
 
-from __future__ import annotations
-
 import os
 import signal
 import socket

@@ -1,7 +1,5 @@
 """The session side's end of the link between two processes."""
 
-from __future__ import annotations
-
 import contextlib
 import socket
 import threading

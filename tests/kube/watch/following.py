@@ -1,7 +1,5 @@
 """A reflector that runs, and what it tells."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import AsyncIterator

@@ -1,7 +1,5 @@
 """Several schedulers divide nodes, pods and PodGroups by a hash, each thing to exactly one."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Lists and watches: whatever the server and the network do, no event is lost and none invented."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from typing import Any

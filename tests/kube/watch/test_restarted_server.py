@@ -1,7 +1,5 @@
 """A server that restarts says strange things for a moment; what was watched is watched again, and nothing is lost."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

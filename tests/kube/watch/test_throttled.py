@@ -1,7 +1,5 @@
 """A server that answers 429 costs a pause, and no new list."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Uids are kept in half the room, and come out as the API server wrote them."""
 
-from __future__ import annotations
-
 import pytest
 
 from vcsched.kube.watch.uids import shortened, written_out

@@ -1,7 +1,5 @@
 """Beside a PodGroup controller, a new pod reaches the scheduler only with its PodGroup."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import msgspec

@@ -1,7 +1,5 @@
 """Binds and evictions: each ends in one truthful result, whatever the server answers or fails to answer."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 

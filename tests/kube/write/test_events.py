@@ -1,7 +1,5 @@
 """Events: repeats are counted, floods combined, spam dropped, and the rest arrives behind everything else."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.kube.stage import Stage, until

@@ -1,7 +1,5 @@
 """The I/O loop rests between turns only while many writes are under way, and shortly against their answers."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

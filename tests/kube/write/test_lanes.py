@@ -1,7 +1,5 @@
 """Whatever is sent, held, merged and repeated: every number ends once, one write an object at a time."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The requests that take and release the lock of a node (spec 07 §6.6)."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.kube.stage import Stage

@@ -1,7 +1,5 @@
 """The writer falls back from patch to PUT only on evidence, and reports the writes that fail."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import msgspec

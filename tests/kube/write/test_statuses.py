@@ -1,7 +1,5 @@
 """Status writes: ours only, newest wins, and they work under a role without patch as well as with it."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from typing import Any

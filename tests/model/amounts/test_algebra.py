@@ -1,7 +1,5 @@
 """The arithmetic of amounts against the worked tables of spec 01 §14.1; `s1` and `hp` are two scalars."""
 
-from __future__ import annotations
-
 from vcsched.model.amounts.algebra import add, add_into, is_empty, set_max
 from vcsched.model.amounts.resources import Amounts
 

@@ -1,7 +1,5 @@
 """Limits: what does not fit, and how people are told (spec 05 §1.1, §17.2)."""
 
-from __future__ import annotations
-
 from vcsched.model.amounts.limits import Excess, excesses, listed
 
 NONE: dict[str, float] = {}

@@ -1,7 +1,5 @@
 """Quantities against worked examples and exact fractions (spec 01 §1.2, §1.6)."""
 
-from __future__ import annotations
-
 from fractions import Fraction
 
 import pytest

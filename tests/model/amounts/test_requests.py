@@ -1,7 +1,5 @@
 """Pod requests against the worked tables of spec 01 §14.2 and a naive re-computation."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 import pytest

@@ -1,7 +1,5 @@
 """What admitted jobs reserve (spec 05 §1.2, §20.7)."""
 
-from __future__ import annotations
-
 from vcsched.model.amounts.reserve import ungate
 
 

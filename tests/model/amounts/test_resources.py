@@ -1,7 +1,5 @@
 """Resource names, units, and resource lists as amounts (spec 01 §1.3, §1.6, §14.1)."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """Image locality (spec 06 §3.8)."""
 
-from __future__ import annotations
-
 import pytest
 
 from vcsched.kube.objects import Container, PodSpec

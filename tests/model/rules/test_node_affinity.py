@@ -1,7 +1,5 @@
 """Node selector and node affinity (spec 06 §2.9, §3.5)."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from hypothesis import given

@@ -1,7 +1,5 @@
 """Pod affinity terms as values (spec 06 §2.12, §3.6)."""
 
-from __future__ import annotations
-
 from vcsched.kube.objects import (
     Affinity,
     LabelSelector,

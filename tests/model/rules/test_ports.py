@@ -1,7 +1,5 @@
 """Host ports (spec 06 §2.11)."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """Label selectors (spec 01 §4, §14.3; spec 06 §2.12)."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

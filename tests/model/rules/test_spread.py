@@ -1,7 +1,5 @@
 """Topology spread constraints and formulas (spec 06 §2.16, §3.7)."""
 
-from __future__ import annotations
-
 import math
 from fractions import Fraction
 

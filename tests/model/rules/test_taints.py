@@ -1,7 +1,5 @@
 """Taints and tolerations (spec 06 §2.8, §2.10, §3.5)."""
 
-from __future__ import annotations
-
 import pytest
 
 from vcsched.kube.objects import Taint, Toleration

@@ -1,7 +1,5 @@
 """What the user of a cluster that scales does and sees: besides pods, the nodes that are paid for."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Callable

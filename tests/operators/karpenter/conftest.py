@@ -1,7 +1,5 @@
 """Every test runs with and without team sharing."""
 
-from __future__ import annotations
-
 import fcntl
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack

@@ -1,7 +1,5 @@
 """A cluster with the real Karpenter, one fixed CPU node, and vcsched as the chart renders it."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 from collections.abc import Iterable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """A stand-in for the node side of kubelets and for the node lifecycle controller. `tests.e2e.kubelet` runs the pods."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Instance types, node pools and GPU workloads. By default a pod fills a node."""
 
-from __future__ import annotations
-
 from tests.e2e.api import Obj
 from tests.operators import manifests as m
 

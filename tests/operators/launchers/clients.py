@@ -3,8 +3,6 @@
 python -m tests.operators.launchers.clients     # installs them
 """
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """One cluster with the scheduler, the controllers and the history. Each test is a `team` with a new namespace."""
 
-from __future__ import annotations
-
 import itertools
 import json
 import os

@@ -1,7 +1,5 @@
 """allocate: place the tasks of admitted jobs, gang by gang (spec 04 §4)."""
 
-from __future__ import annotations
-
 from tests.oracle.heap import Heap
 from tests.oracle.model.job import Job
 from tests.oracle.model.queue import Queue

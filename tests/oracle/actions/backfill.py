@@ -1,7 +1,5 @@
 """backfill: place tasks that ask for nothing (spec 04 §5)."""
 
-from __future__ import annotations
-
 from tests.oracle.heap import in_order
 from tests.oracle.model.task import Task
 from tests.oracle.search import (

@@ -1,7 +1,5 @@
 """Bundles: what a gang action may evict of a job at once, safely or as a whole (spec 04 §9.3-9.4)."""
 
-from __future__ import annotations
-
 import functools
 from dataclasses import dataclass
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """The topology path of allocate: trials of domains for the job, within them for sub-jobs (spec 04 §4.5)."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from tests.oracle.choices import best

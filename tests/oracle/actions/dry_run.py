@@ -1,7 +1,5 @@
 """Topology-aware preemption: simulate the victims of each node, give back what is not needed (04 §6.6)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from tests.oracle.model.node import Node

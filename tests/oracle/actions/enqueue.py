@@ -1,7 +1,5 @@
 """enqueue: admit jobs, one queue and one job at a time (spec 04 §3)."""
 
-from __future__ import annotations
-
 from tests.oracle.heap import Heap
 from tests.oracle.model.job import Job
 from tests.oracle.model.queue import Queue

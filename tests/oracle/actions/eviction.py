@@ -1,7 +1,5 @@
 """What preempt, reclaim and the gang actions share."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from tests.oracle.heap import Heap

@@ -1,7 +1,5 @@
 """gangpreempt and gangreclaim: evict whole bundles so that a whole gang fits in a domain (spec 04 §9)."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from tests.oracle.heap import Heap, in_order

@@ -1,7 +1,5 @@
 """The placement run: the tasks of one sub-job on one set of nodes (spec 04 §4.4)."""
 
-from __future__ import annotations
-
 from tests.oracle.heap import Heap
 from tests.oracle.model.job import Job, SubJob
 from tests.oracle.model.resources import fits

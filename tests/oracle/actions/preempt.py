@@ -1,7 +1,5 @@
 """preempt: make room inside a queue by evicting lesser jobs, then lesser tasks of the own job (04 §6)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from tests.oracle.heap import Heap

@@ -1,7 +1,5 @@
 """reclaim: take back from other queues what the own one deserves (spec 04 §7)."""
 
-from __future__ import annotations
-
 from tests.oracle.heap import Heap
 from tests.oracle.model.job import Job
 from tests.oracle.model.queue import Queue

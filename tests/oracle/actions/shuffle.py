@@ -1,7 +1,5 @@
 """shuffle: evict what the first tier with victims names (spec 04 §8)."""
 
-from __future__ import annotations
-
 from tests.oracle.model.task import Task
 from tests.oracle.session import Session
 from tests.oracle.statement import Statement

@@ -1,7 +1,5 @@
 """The work list of a job: its sub-jobs in order and the pending tasks of each (spec 04 §4.1)."""
 
-from __future__ import annotations
-
 from tests.oracle.heap import Heap
 from tests.oracle.model.job import Job, SubJob
 from tests.oracle.model.task import QUEUE_GATE, Task

@@ -1,7 +1,5 @@
 """HyperNodes: the tree, topology demands of jobs, allocated HyperNodes (spec 03 §2.1-2.3, 07 §3-4)."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING

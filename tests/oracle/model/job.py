@@ -1,7 +1,5 @@
 """Jobs (a PodGroup with its pods) and sub-jobs (spec 01 §3, §4; 05 §1.2)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any

@@ -1,7 +1,5 @@
 """A node and its amounts (spec 01 §5)."""
 
-from __future__ import annotations
-
 from .resources import Resources, from_list, plus
 from .selectors import Object, annotation, labels_of
 from .task import Task

@@ -1,7 +1,5 @@
 """CPUs and NUMA nodes: hints, how they are merged, and which CPUs are taken (spec 07 §1.6-1.7)."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Collection, Hashable
 from typing import Any, NamedTuple

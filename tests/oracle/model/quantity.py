@@ -1,7 +1,5 @@
 """Kubernetes quantities and durations, read exactly (spec 01 §1.2)."""
 
-from __future__ import annotations
-
 import math
 import re
 from fractions import Fraction

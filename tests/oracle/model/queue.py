@@ -1,7 +1,5 @@
 """A queue (spec 01 §6)."""
 
-from __future__ import annotations
-
 from .resources import from_list
 from .selectors import Object, annotation, created
 

@@ -5,8 +5,6 @@ scalar map may be absent altogether (`None`), which several rules tell apart fro
 names of spec 05 §1.1 (LE, FIT, POS …) are given in the docstrings.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 
 from .quantity import milli, whole

@@ -1,7 +1,5 @@
 """Label selectors and selector expressions (spec 06 §2.9, §2.12), and small readers of object metadata."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

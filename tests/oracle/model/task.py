@@ -1,7 +1,5 @@
 """A task: one pod as the scheduler sees it (spec 01 §2)."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 from .quantity import boolean, integer, milli, whole

@@ -1,7 +1,5 @@
 """Kubernetes' own placement rules, as upstream filters and scorers share them (spec 06 §2.8-2.16)."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from .node import Node

@@ -1,7 +1,5 @@
 """A plugin of the oracle: made each session from its entry in the tiers, opened, asked, closed."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 from tests.oracle.model.quantity import boolean

@@ -1,7 +1,5 @@
 """binpack: fuller nodes first (spec 06 §4)."""
 
-from __future__ import annotations
-
 from tests.oracle.model.node import Node
 from tests.oracle.model.task import Task
 

@@ -1,7 +1,5 @@
 """capacity: queues have a capability, a deserved and a guaranteed amount, flat or in a tree (05 §8, §9)."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from tests.oracle.model.job import Job

@@ -1,7 +1,5 @@
 """cdp: a pod is safe for a while after it was scheduled (spec 05 §13)."""
 
-from __future__ import annotations
-
 import datetime
 
 from tests.oracle.model.quantity import duration

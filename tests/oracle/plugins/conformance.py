@@ -1,7 +1,5 @@
 """conformance: system pods are no victims (spec 05 §5)."""
 
-from __future__ import annotations
-
 from tests.oracle.model.task import Task
 from tests.oracle.points import PERMIT, Vote
 

@@ -1,7 +1,5 @@
 """drf: the job with the smallest dominant share first, flat or along a queue hierarchy (spec 05 §6)."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from tests.oracle.model.job import Job
@@ -85,7 +83,7 @@ class DominantResourceFairness(Plugin):
             if name not in branch.children:
                 try:
                     weight = float(weights[depth])
-                except (ValueError, IndexError):
+                except ValueError, IndexError:
                     weight = 1.0
                 branch.children[name] = Branch(max(weight, 1.0))
             branch = branch.children[name]

@@ -1,7 +1,5 @@
 """gang: all or nothing (spec 05 §3)."""
 
-from __future__ import annotations
-
 from tests.oracle.model.job import Job, SubJob
 from tests.oracle.model.task import READY, VALID, Task
 from tests.oracle.points import PERMIT, REJECT, Vote

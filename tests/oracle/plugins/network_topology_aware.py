@@ -1,7 +1,5 @@
 """network-topology-aware: keep a job's tasks under one HyperNode, and near each other (spec 07 §5)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from tests.oracle.model.hypernodes import HyperNode

@@ -1,7 +1,5 @@
 """nodegroup: queues are bound to groups of nodes (spec 06 §5)."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import dataclass
 
@@ -136,5 +134,5 @@ class NodeGroup(Plugin):
 def read_limits(text: str) -> dict[str, Resources] | None:
     try:
         return {group: from_list(amounts) for group, amounts in json.loads(text).items()}
-    except (ValueError, AttributeError, TypeError):
+    except ValueError, AttributeError, TypeError:
         return None

@@ -1,7 +1,5 @@
 """nodeorder: Kubernetes' scorers (spec 06 §3). Image locality is left out."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 

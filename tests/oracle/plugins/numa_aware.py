@@ -3,8 +3,6 @@
 CPUs chosen for pods that are bound already are read off their annotations. Those of pods that have ended are free.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable
 from typing import Any

@@ -1,7 +1,5 @@
 """overcommit: admit jobs up to a factor of the cluster (spec 05 §11.1)."""
 
-from __future__ import annotations
-
 from tests.oracle.model.job import Job
 from tests.oracle.model.resources import Resources, over_limit, plus
 from tests.oracle.points import PERMIT, REJECT, Vote

@@ -1,7 +1,5 @@
 """pdb: disruption budgets, counted anew for every question (spec 05 §12)."""
 
-from __future__ import annotations
-
 from tests.oracle.model.selectors import Object, has_requirements, selects
 from tests.oracle.model.task import Task
 from tests.oracle.points import PERMIT, Vote

@@ -1,7 +1,5 @@
 """predicates: Kubernetes' filters, and the pods they see on each node (spec 06 §2)."""
 
-from __future__ import annotations
-
 import copy
 from typing import Any
 

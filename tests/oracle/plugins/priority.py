@@ -1,7 +1,5 @@
 """priority: the higher one first (spec 05 §4)."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from tests.oracle.model.job import Job, SubJob

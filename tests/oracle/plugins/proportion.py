@@ -1,7 +1,5 @@
 """proportion: queues share by weight what they ask for (spec 05 §7)."""
 
-from __future__ import annotations
-
 from tests.oracle.model.job import Job
 from tests.oracle.model.queue import Queue
 from tests.oracle.model.resources import (

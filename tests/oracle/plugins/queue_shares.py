@@ -1,7 +1,5 @@
 """What proportion and capacity share: the account of each queue (spec 05 §1.2, §7.1, §10)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from tests.oracle.model.job import Job

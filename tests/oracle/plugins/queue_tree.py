@@ -1,7 +1,5 @@
 """Queues in a tree: who is above whom, and what each may have and deserves at most (spec 05 §9.1-9.3)."""
 
-from __future__ import annotations
-
 from tests.oracle.model.resources import (
     LARGEST_FLOAT,
     LARGEST_INT,

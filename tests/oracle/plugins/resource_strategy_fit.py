@@ -1,7 +1,5 @@
 """resource-strategy-fit: least or most allocated per resource, scarce resources kept free (spec 06 §7)."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from typing import Any

@@ -1,7 +1,5 @@
 """resourcequota: a job is admitted only if its minimum fits the namespace's quotas (spec 05 §11.3)."""
 
-from __future__ import annotations
-
 from fractions import Fraction
 
 from tests.oracle.model.job import Job

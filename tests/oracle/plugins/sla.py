@@ -1,7 +1,5 @@
 """sla: a job that waited long enough is let through (spec 05 §11.2)."""
 
-from __future__ import annotations
-
 import datetime
 
 from tests.oracle.model.job import Job

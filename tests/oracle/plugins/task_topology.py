@@ -1,7 +1,5 @@
 """task-topology: roles of a job that want to be together or apart (spec 07 §2)."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from tests.oracle.model.job import Job

@@ -1,7 +1,5 @@
 """tdm: revocable nodes that may be used during a time window (spec 05 §14, §15)."""
 
-from __future__ import annotations
-
 import datetime
 import math
 import re

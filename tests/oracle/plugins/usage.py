@@ -1,7 +1,5 @@
 """usage: keep away from nodes with high measured load (spec 06 §6)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.oracle.model.node import Node

@@ -1,7 +1,5 @@
 """capacity, queues alone: order, limits, admission, reclaim (spec 05 §8, §20.4)."""
 
-from __future__ import annotations
-
 from dataclasses import astuple
 
 import pytest

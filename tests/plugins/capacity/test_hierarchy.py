@@ -1,7 +1,5 @@
 """capacity in a tree: limits of ancestors, order, relatives, ancestorReclaimLevel (spec 05 §9, §20.5)."""
 
-from __future__ import annotations
-
 import random
 
 import numpy as np

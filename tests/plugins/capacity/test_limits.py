@@ -1,7 +1,5 @@
 """What queues may have and deserve (spec 05 §8.1, §9.3)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 import numpy as np

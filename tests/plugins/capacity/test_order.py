@@ -1,7 +1,5 @@
 """The turns of queues in a tree: at each branching the child that holds least of what it deserves now."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import TYPE_CHECKING, Any
 

@@ -1,7 +1,5 @@
 """The tree of queues and what may be wrong with it (spec 05 §9.1, `queueFaultBlocksAll`)."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from tests.plugins.capacity.worlds import world_of

@@ -1,7 +1,5 @@
 """Worlds with the capacity plugin, and the words in which the specification tells its stories."""
 
-from __future__ import annotations
-
 from tests.harness import SessionWorld
 
 GPU = "nvidia.com/a100"

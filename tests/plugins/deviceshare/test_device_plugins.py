@@ -3,8 +3,6 @@
 `CardWorld` admits the pods that are bound together in reverse order, as a kubelet may.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

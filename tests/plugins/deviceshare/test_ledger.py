@@ -1,7 +1,5 @@
 """The ledger of cards is exact through failures, evictions and restarts (spec 07 §14.5)."""
 
-from __future__ import annotations
-
 import json
 import random
 from collections import Counter

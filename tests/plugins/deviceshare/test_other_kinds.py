@@ -1,7 +1,5 @@
 """gpu-share, and Ascend through HAMi and MindCluster (spec 07 §7, §10, §11)."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

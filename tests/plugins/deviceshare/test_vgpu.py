@@ -1,7 +1,5 @@
 """vGPU: which card a pod gets, and what its device plugin reads (spec 07 §8, §9, §13.6)."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.harness import SessionWorld

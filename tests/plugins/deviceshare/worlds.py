@@ -1,7 +1,5 @@
 """A SessionWorld with the plugin deviceshare, whose API server has ConfigMaps and whose nodes have device plugins."""
 
-from __future__ import annotations
-
 import copy
 import json
 from dataclasses import replace

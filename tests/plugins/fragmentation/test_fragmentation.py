@@ -1,7 +1,5 @@
 """Where pods go so that what they leave behind is of use, and when nodes are valued again."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.harness import SessionWorld

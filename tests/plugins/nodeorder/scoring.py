@@ -1,7 +1,5 @@
 """Scores asked directly: a cluster state filled by hand, one request, and both number worlds."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """nodeorder as a plugin: which scores there are, and those that read the node object (spec 06 §3, §10.2)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The two scorers that count pods: preferred pod affinity and soft topology spread (spec 06 §3.6, §3.7, §10.2)."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.plugins.stage import AFFINITY_WEIGHT, SPREAD_WEIGHT, Stage, affinity, node, pod, spread, term

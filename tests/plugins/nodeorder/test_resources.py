@@ -1,7 +1,5 @@
 """LeastAllocated, MostAllocated and BalancedAllocation (spec 06 §3.3-3.4, §10.2)."""
 
-from __future__ import annotations
-
 import math
 
 import pytest

@@ -1,8 +1,6 @@
 """Every formula that a placement changes gives the same bits on arrays and on plain numbers
 (docs/design.md#formulas)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Pods whose CPUs are pinned go where the kubelet will find them side by side."""
 
-from __future__ import annotations
-
 import json
 
 import msgspec

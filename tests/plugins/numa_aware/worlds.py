@@ -1,7 +1,5 @@
 """Worlds with nodes whose kubelets pin CPUs."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.harness import SessionWorld

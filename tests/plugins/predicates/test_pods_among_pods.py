@@ -1,7 +1,5 @@
 """Pods that want others near or far, or are spread (spec 06 §2.12, §2.16, §10.1)."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.plugins.stage import Obj, Stage, affinity, node, pod, spread, term

@@ -1,7 +1,5 @@
 """Filters and counting scorers hold to the plain algorithm, whatever the cluster and however it came about."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Situations of spec 06 §2 and §10.1, filter by filter."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

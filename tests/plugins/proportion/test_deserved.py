@@ -1,7 +1,5 @@
 """What queues deserve (spec 05 §7.2): the tables of the specification, and the plain algorithm."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from types import MappingProxyType, SimpleNamespace
 from typing import Any, NamedTuple

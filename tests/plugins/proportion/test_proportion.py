@@ -1,7 +1,5 @@
 """proportion: order, limits, admission, victims (spec 05 §7.3, §20.3)."""
 
-from __future__ import annotations
-
 from dataclasses import astuple
 
 import pytest

@@ -1,7 +1,5 @@
 """rescheduling: pods leave busy nodes (spec 05 §16)."""
 
-from __future__ import annotations
-
 import logging
 from typing import Any
 

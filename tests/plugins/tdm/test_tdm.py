@@ -1,7 +1,5 @@
 """tdm: revocable nodes and their hours (spec 05 §14-15, §20.7)."""
 
-from __future__ import annotations
-
 import logging
 import time
 from typing import Any

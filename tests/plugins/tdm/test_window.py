@@ -1,7 +1,5 @@
 """The hours of a zone (spec 05 §15, §20.7)."""
 
-from __future__ import annotations
-
 import time
 
 import pytest

@@ -135,7 +135,7 @@ def _check_part(now, job, part, shown):
         return [Verdict(name or "note", fact, UNCHECKED) for fact in shown or ["claim"]]
     try:
         expected = CHECKS[name](now, job, facts)
-    except (LookupError, ValueError):  # a fact names something that does not exist, or lacks its number
+    except LookupError, ValueError:  # a fact names something that does not exist, or lacks its number
         return [Verdict(name, "claim", WRONG)]
     results = {fact: _compared(facts[fact], expected.get(fact)) for fact in shown}
     return _verdicts(name, results | {fact: expected[fact] for fact in expected.keys() & {"claim"}})

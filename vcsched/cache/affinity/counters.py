@@ -7,8 +7,6 @@ follow allocations, evictions and their undoing at once; Volcano's are partly fr
 (spec 06 §2.12 rule 4, §11 no. 1, 2).
 """
 
-from __future__ import annotations
-
 import math
 from itertools import count
 from typing import TYPE_CHECKING

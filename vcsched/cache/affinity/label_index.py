@@ -5,20 +5,16 @@ labels only. In the other direction, pods are indexed by namespace and by each l
 See docs/design.md#caches.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
-from typing import Any, Generic, Protocol, TypeVar
+from typing import Any, Protocol
 
 from vcsched.model.rules.selectors import LabelRule, Labels, Selector
 
-T = TypeVar("T")
-
-_Drawer = dict[T, LabelRule | None]
+type _Drawer[T] = dict[T, LabelRule | None]
 """The entries under one label pair, with the remaining requirements of their selectors; None: no more requirements."""
 
 
-class SelectorIndex(Generic[T]):
+class SelectorIndex[T]:
     """Entries with a selector each; `find` returns those whose selector matches a pod."""
 
     def __init__(self) -> None:
@@ -66,7 +62,7 @@ class SelectorIndex(Generic[T]):
         return found
 
 
-def _take(found: list[T], labels: Labels, drawer: _Drawer[T] | None) -> None:
+def _take[T](found: list[T], labels: Labels, drawer: _Drawer[T] | None) -> None:
     if drawer:
         found += [thing for thing, rest in drawer.items() if rest is None or rest.matches(labels)]
 
@@ -82,10 +78,7 @@ class Labelled(Protocol):
     def labels(self) -> Labels: ...
 
 
-L = TypeVar("L", bound=Labelled)
-
-
-class PodIndex(Generic[L]):
+class PodIndex[L: Labelled]:
     """Pods by uid, and by namespace and label; a label key is indexed when it is first used."""
 
     def __init__(self) -> None:

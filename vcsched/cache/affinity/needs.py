@@ -5,8 +5,6 @@ its own terms the pod matches itself. The first three are compiled once, so each
 §2.12, §2.16, §3.7.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING, NamedTuple, Protocol
 

@@ -4,8 +4,6 @@ Kept until a node is added, removed or changes its labels or taints, then comput
 §2.12, §2.16 rule 3, §3.7 rule 4.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np

@@ -7,8 +7,6 @@ needs, so pods with equal matches get the same answers whatever their other labe
 §3.7.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from vcsched.cache.affinity.partitions import Inclusion

@@ -4,8 +4,6 @@ Services are indexed by namespace; a namespace is indexed again after one of its
 up by name. Spec 06 §3.7 rule 1.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.cache.affinity.label_index import SelectorIndex

@@ -1,7 +1,5 @@
 """Whether the cluster has a node autoscaler, which resources it adds, and what it has answered."""
 
-from __future__ import annotations
-
 import logging
 import re
 from collections import Counter

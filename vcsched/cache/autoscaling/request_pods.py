@@ -4,8 +4,6 @@ Their names follow from their job and spec. After a restart, those that are stil
 deleted. The scheduler's pod owns them, so they also go when it is uninstalled.
 """
 
-from __future__ import annotations
-
 import hashlib
 import logging
 from collections import Counter

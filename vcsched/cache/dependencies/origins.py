@@ -1,7 +1,5 @@
 """Reads from the objects of a job what it waits for, and by which names others can wait for it."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.kube.keys import AFTER

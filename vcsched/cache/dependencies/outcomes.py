@@ -4,8 +4,6 @@ A workload's own status decides, because its pods may fail or be evicted and the
 pods are judged by the pods.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 import msgspec

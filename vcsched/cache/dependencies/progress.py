@@ -4,8 +4,6 @@ It is written where the scheduler may write anyway: in an annotation of the job'
 set aside, which outlasts the pods. A job without any has it in a condition of some pods.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 import msgspec

@@ -5,8 +5,6 @@ just seen that job go, and both have the same namespace, name and minimum. The g
 which users cannot write. The two jobs' events may arrive in any order.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from vcsched.cache.dependencies.origins import Origin

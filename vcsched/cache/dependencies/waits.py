@@ -4,8 +4,6 @@ A job is judged when a session begins, if it or an object with the name of one o
 is done for a namespace until one of its objects has the annotation.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Sequence
 from graphlib import CycleError, TopologicalSorter

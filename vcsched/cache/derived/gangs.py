@@ -4,8 +4,6 @@ Handlers only note what changed. `settle` runs when all events of a batch are in
 derived once and not a thousand times.
 """
 
-from __future__ import annotations
-
 import logging
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """The known workloads, and which gang they make of a pod (spec 10 §3, §8)."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from sys import intern
 from zlib import crc32

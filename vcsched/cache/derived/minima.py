@@ -1,7 +1,5 @@
 """The minimum of each role of an owner's gang, at its present stage."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

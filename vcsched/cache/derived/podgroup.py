@@ -1,7 +1,5 @@
 """Computes the PodGroup of a derived gang from its workloads and its pods (spec 10 §4, §6, §8)."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from typing import TYPE_CHECKING
 

@@ -3,8 +3,6 @@
 The PodGroup that KubeRay creates in its Volcano mode says neither, so the cache keeps a completed copy of it.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

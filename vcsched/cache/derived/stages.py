@@ -1,7 +1,5 @@
 """Follows an owner's gang through its stages, whether its PodGroup is derived or made by its operator."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import TYPE_CHECKING
 

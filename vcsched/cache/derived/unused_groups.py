@@ -5,8 +5,6 @@ several gangs, as that of a Workflow, and one gang several PodGroups, as a JobSe
 written: the owner and the pods have them.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Follows a vcjob whose minimum includes tasks with `dependsOn`. These are its later stages."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import msgspec

@@ -6,8 +6,6 @@ on such devices, but is never bound to them: they are free only once the claim's
 takes no new pod: the replacement of a victim would keep it allocated, and be evicted in turn.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence

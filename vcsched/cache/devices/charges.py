@@ -4,8 +4,6 @@ An allocated claim takes the weights of its devices. An open one has bounds, whi
 classes, whatever its selectors are. The pods that share a claim divide its charge, so that it counts once.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import TYPE_CHECKING
 from weakref import WeakKeyDictionary

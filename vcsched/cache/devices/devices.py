@@ -4,8 +4,6 @@ It belongs to the cluster state, and `cache.handlers.devices` feeds it. A cluste
 and no task has `devices`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING
 from weakref import WeakKeyDictionary

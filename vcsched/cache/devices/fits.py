@@ -1,7 +1,5 @@
 """The allocator's answer for one need on every node, recomputed for the nodes whose devices changed."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import TYPE_CHECKING
 

@@ -3,8 +3,6 @@
 Events mark pools and nodes as outdated, and `settle` reads them once. `offers` turns the devices into resources.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import numpy as np

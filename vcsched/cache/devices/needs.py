@@ -1,7 +1,5 @@
 """Needs: what the claims of a pod require of a node, and what keeps the pod from every node (spec 06 §2.17)."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from functools import lru_cache
 from typing import TYPE_CHECKING

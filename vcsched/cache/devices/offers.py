@@ -5,8 +5,6 @@ A capacity is the resource `<capacity>.deviceclass/<class>` if devices are share
 are upper bounds, and the allocator decides.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import TYPE_CHECKING, NamedTuple
 

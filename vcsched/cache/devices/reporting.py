@@ -1,7 +1,5 @@
 """Sentences about the claims of a pod that fits no node: which claim, class and selector, and how many devices."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import TYPE_CHECKING
 

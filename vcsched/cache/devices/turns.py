@@ -1,7 +1,5 @@
 """Limits the effort for the claims of one namespace in a session, so that many hard claims do not delay other pods."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Final
 

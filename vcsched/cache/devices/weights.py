@@ -7,8 +7,6 @@ also counts in the classes of the other devices that it competes with, so partit
 The weights of the devices that can be allocated at the same time never exceed the offer.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from typing import TYPE_CHECKING

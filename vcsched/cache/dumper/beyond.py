@@ -1,7 +1,5 @@
 """The seventh document of the dump: what Volcano's six do not show, and the reasons of decisions."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 from vcsched.cache.dumper.devices import device_objects

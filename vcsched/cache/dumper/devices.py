@@ -1,7 +1,5 @@
 """The objects of dynamic resource allocation in dumps and recordings."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 

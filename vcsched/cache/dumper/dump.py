@@ -7,8 +7,6 @@ cluster state has no environment variables of containers, and of annotations onl
 Only its owner may read the file, which is written to a temporary name and then renamed.
 """
 
-from __future__ import annotations
-
 import logging
 import os
 import tempfile

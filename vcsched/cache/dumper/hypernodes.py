@@ -1,7 +1,5 @@
 """The HyperNodes in a dump: four of Volcano's six documents, and lines for the log (spec 02 §19)."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 from vcsched.cache.dumper.values import wire

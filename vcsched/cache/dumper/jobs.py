@@ -1,7 +1,5 @@
 """Jobs in the dump (spec 02 §19, 01 §3). Tasks stand in `Tasks` whole; `TaskStatusIndex` has their uids."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 from vcsched.cache.dumper.nodes import task_document

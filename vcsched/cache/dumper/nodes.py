@@ -1,7 +1,5 @@
 """Nodes and tasks in the dump (spec 02 §19, 01 §2 and §5)."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import TYPE_CHECKING, Any
 

@@ -1,7 +1,5 @@
 """The CPUs of nodes in the dump: as their agents report them, and as pods on their way leave them (spec 01 §9)."""
 
-from __future__ import annotations
-
 import json
 from typing import TYPE_CHECKING, Any
 
@@ -28,7 +26,7 @@ def decision_of(pod: Pod) -> Any:
     """How many CPUs of which NUMA node stand on a pod; None if nothing does that can be read."""
     try:
         return json.loads(pod.metadata.annotations.get(TOPOLOGY_DECISION, ""))["numa"]
-    except (ValueError, LookupError, TypeError):
+    except ValueError, LookupError, TypeError:
         return None
 
 

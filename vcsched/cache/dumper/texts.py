@@ -1,7 +1,5 @@
 """The dump in the log: one text a node and a job, and a few numbers (spec 02 §19, last paragraphs)."""
 
-from __future__ import annotations
-
 import gc
 import resource
 from typing import TYPE_CHECKING

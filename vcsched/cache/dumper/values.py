@@ -3,8 +3,6 @@
 Keys are sorted, `<`, `>` and `&` escaped, sets are objects with empty objects as values (spec 02 §19).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 

@@ -4,8 +4,6 @@ The API server sees only the classes of pods, but jobs are ordered by that of th
 a job is charged here as if its pods had its class. If a quota does not cover that, it has the priority of those pods.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import TYPE_CHECKING, NamedTuple
 

@@ -1,7 +1,5 @@
 """Finds invalid eviction annotations, so that an object's owner is warned before an eviction depends on them."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.model.work import flaw_of_terms

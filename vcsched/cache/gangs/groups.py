@@ -4,8 +4,6 @@ A job exists from its first pod or PodGroup until both are gone. Its derived val
 (PodGroup, PriorityClass, queue, pods), and this module updates them when one of these changes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from sys import intern
 from typing import TYPE_CHECKING

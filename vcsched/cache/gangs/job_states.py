@@ -1,7 +1,5 @@
 """The state of a job as its user sees it, derived from its workload and pods, for answers, metrics and dependencies."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.kube.generated_groups import generated_name

@@ -4,8 +4,6 @@ The resources of a terminating pod count as about to be freed, and other pods ar
 limit. Afterwards the pod counts as occupying its node, and a job that waited for it looks elsewhere.
 """
 
-from __future__ import annotations
-
 from heapq import heappop, heappush
 from typing import TYPE_CHECKING, Final
 

@@ -1,7 +1,5 @@
 """Reads the kind and the annotations of a pod's owners, which decide whether the pod may be deleted."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from vcsched.kube.workloads import kinds

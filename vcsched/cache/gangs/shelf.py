@@ -1,7 +1,5 @@
 """Keeps ended jobs out of the cluster state, once the daemon has switched that on (docs/design.md#ended-jobs)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from vcsched.kube.link import Deleted, Inbound

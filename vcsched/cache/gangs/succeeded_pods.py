@@ -6,8 +6,6 @@ pod arrives from another owner or with the name of a counted pod, or a whole min
 number is read from the PodGroup's `status.succeeded`, or from the Job's, which includes pods that ended meanwhile.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import TYPE_CHECKING, Final
 

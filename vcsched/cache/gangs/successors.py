@@ -11,8 +11,6 @@ borrower would start before each retry, and be evicted again. The same holds for
 replaces, as in the rolling update of a LeaderWorkerSet: each new pod is created only when the old one is gone.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from itertools import count

@@ -3,8 +3,6 @@
 A vcjob's annotations arrive on its PodGroup. Those of other owners are reported by `cache.derived`.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from vcsched.cache.gangs.pod_owners import controller_ref

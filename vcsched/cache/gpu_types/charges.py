@@ -5,8 +5,6 @@ demand in every column that it could use. This is no kind of held resource, beca
 plain requests, so the node search costs the same as without types.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final, NamedTuple
 from weakref import WeakValueDictionary
 

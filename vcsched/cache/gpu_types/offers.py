@@ -1,7 +1,5 @@
 """The types of a node's GPUs. Its label says it, or else its DRA devices, which may be of several types."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.kube.keys import GPU_PRODUCT

@@ -5,8 +5,6 @@ capability of 0. A cordon or an outage does not, so a scope changes rarely. With
 types that no node has at present.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np

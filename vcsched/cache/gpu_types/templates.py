@@ -1,7 +1,5 @@
 """Where the pods of a PodGroup will be allowed to run, for the time before admission when they do not exist yet."""
 
-from __future__ import annotations
-
 from functools import lru_cache
 
 import msgspec
@@ -16,6 +14,6 @@ def constraints_in(text: str) -> tuple[NodeRule, tuple[Toleration, ...]] | None:
     """Return the node rule and the tolerations in the annotation `GPU_NODES`; None if it cannot be read."""
     try:
         spec = msgspec.json.decode(text, type=PodSpec)
-    except (msgspec.DecodeError, RecursionError):
+    except msgspec.DecodeError, RecursionError:
         return None
     return None if pod_excess(Pod(spec=spec)) else (node_rule(spec), spec.tolerations)

@@ -4,8 +4,6 @@ Each has `upsert(cache, obj)`, which gives what is wrong with the object if anyt
 `delete(cache, key, uid)`; `HANDLERS` says which kind goes where. The kinds of held resources add their own.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any

@@ -3,8 +3,6 @@
 The handlers only record what arrived. `settle` then brings nodes and pods up to date, once for all events of a drain.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.cache.handlers import nodes, pods

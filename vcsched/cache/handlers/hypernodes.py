@@ -1,7 +1,5 @@
 """HyperNodes: the domains of the network (spec 02 §10.11)."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:

@@ -1,7 +1,5 @@
 """Measured loads of nodes. A node that a report leaves out keeps its last load until that is stale (spec 02 §18)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 

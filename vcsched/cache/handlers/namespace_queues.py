@@ -1,7 +1,5 @@
 """NamespaceQueues; `cache.queues.namespace_queues` makes queues of them before the next session (spec 12)."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.kube.objects import NamespaceQueue, key_of

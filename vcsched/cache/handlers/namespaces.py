@@ -1,7 +1,5 @@
 """Namespaces: their labels decide which pods an affinity term with a namespaceSelector means (spec 06 §2.12)."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.kube.keys import QUEUE_NAME

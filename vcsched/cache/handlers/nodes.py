@@ -4,8 +4,6 @@ Row order is first-seen order; a node that is added again gets a new last row, a
 tasks.
 """
 
-from __future__ import annotations
-
 import math
 from typing import TYPE_CHECKING
 

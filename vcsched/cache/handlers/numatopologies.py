@@ -1,7 +1,5 @@
 """Numatopologies: what agents report about the CPUs of their nodes (spec 02 §10.10, 07 §1.2-1.3)."""
 
-from __future__ import annotations
-
 import math
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """PodGroups: the minimum, queue and policies of jobs (spec 02 §10.6, 01 §3.2-3.3)."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

@@ -4,8 +4,6 @@ A pod is kept if it names one of our schedulers or is on a node. A bind or evict
 confirmed yet is not undone by an older event.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable
 from contextlib import suppress
 from typing import TYPE_CHECKING

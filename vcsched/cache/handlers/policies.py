@@ -1,7 +1,5 @@
 """Small objects that rules read: priority classes, quotas, disruption budgets (spec 02 §10.8-10.9)."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:

@@ -1,7 +1,5 @@
 """Queues: rows of the queue table, and the jobs that waited for their queue (spec 02 §10.7, 01 §6)."""
 
-from __future__ import annotations
-
 import math
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """NodeShards; `cache.shards` works out what follows from them (spec 02 §21.2)."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:

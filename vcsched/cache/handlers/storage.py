@@ -1,8 +1,6 @@
 """Claims, volumes and what is known of storage. A change is news for the pods whose claims it is about, and for no
 others."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 

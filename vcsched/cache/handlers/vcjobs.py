@@ -1,7 +1,5 @@
 """vcjobs: how long each says it will run (spec 09 §1.1), and what dependencies read."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

@@ -1,8 +1,6 @@
 """Services and workload controllers: their selectors are what default spreading counts by (spec 06 §3.7).
 Gangs are derived from `Workload`s (spec 10). LimitRanges and RuntimeClasses complete their placeholders."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 

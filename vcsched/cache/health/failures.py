@@ -5,8 +5,6 @@ NUMA alignment. Those only count as failures, and say something about a node onl
 paused only for rejections that point to the node.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from vcsched.model.job_names import called

@@ -1,7 +1,5 @@
 """Devices that a node has lost. Kubernetes leaves their pods running, so the jobs there are warned."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from typing import TYPE_CHECKING
 

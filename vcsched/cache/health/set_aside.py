@@ -1,7 +1,5 @@
 """Which of the nodes with a fault are set aside. The limit keeps a false alarm from stopping the cluster."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection
 from math import ceil

@@ -5,8 +5,6 @@ measured from this scheduler's own first sight of an outage, so neither a restar
 writer reads the node again before it deletes a pod.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import partial
 from math import inf

@@ -1,7 +1,5 @@
 """Keeps `Node.health` current, and gives each pod its `Exposure`. In a healthy cluster it stores nothing."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from math import inf
 from typing import TYPE_CHECKING, Final

@@ -1,7 +1,5 @@
 """Parts of shared cards as a held resource. `cache.sharing` is their allocator."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.cache.held.kind import HeldResource

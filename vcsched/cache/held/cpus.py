@@ -1,7 +1,5 @@
 """Pinned CPUs as a held resource. `cache.held.numa` is their allocator."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar
 
 from vcsched.cache.handlers import Handler, numatopologies

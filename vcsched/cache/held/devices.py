@@ -1,7 +1,5 @@
 """DRA devices as a held resource. `cache.devices` is their allocator, and `ClaimWrites` their step before the bind."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar
 
 from msgspec.structs import replace

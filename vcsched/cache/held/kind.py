@@ -4,8 +4,6 @@ A kind connects its allocator with the rest of the scheduler, which names no kin
 nothing. Methods about a pod are called only if `applies` was true for it, so a pod that holds nothing costs nothing.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar
 
 if TYPE_CHECKING:

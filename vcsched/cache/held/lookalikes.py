@@ -1,7 +1,5 @@
 """Finds the objects of lost pods by name: controllers number them, as in `data-train-0` and `data-train-1`."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 

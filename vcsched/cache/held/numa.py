@@ -9,8 +9,6 @@ hardware, policies and free CPUs share a number, so a search evaluates them once
 node's next number, are cached by number and by what the pod wants.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from typing import TYPE_CHECKING, Literal
 from weakref import WeakValueDictionary

@@ -5,8 +5,6 @@ A preemptor waits for these leftovers, so that no further pod is evicted for the
 keep it waiting for ever. Only nodes on which a pod has counted on leftovers are followed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Hashable
 
 

@@ -1,7 +1,5 @@
 """Host ports as a held resource. `cache.affinity.counters` counts them with the other relations between pods."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.cache.held.kind import HeldResource

@@ -1,7 +1,5 @@
 """The kinds of held resources. A new kind is a module in this package and an entry here."""
 
-from __future__ import annotations
-
 from vcsched.cache.held.cards import HeldCards
 from vcsched.cache.held.cpus import HeldCpus
 from vcsched.cache.held.devices import HeldDevices

@@ -5,8 +5,6 @@ queues sum up requests, so limits, shares, reclaim and reservations all count th
 is the least that it can take, which no node filter may overstate; `Request.most` is the most.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.cache.sums.status_sums import CHARGED

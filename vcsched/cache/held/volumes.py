@@ -1,7 +1,5 @@
 """Volumes as a held resource. `cache.volumes` is their allocator, and `VolumeBinds` writes their claims."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar
 
 from msgspec.structs import replace

@@ -5,8 +5,6 @@ affect a Queue that has not authorised it. If it was ready before, it stays belo
 its running pods still count.
 """
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 from typing import TYPE_CHECKING, Any, Final
 

@@ -5,8 +5,6 @@ one then gets a flaw, so it waits with that reason and the job's other pods are 
 its pods, because an edit of it moves the job.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.kube.keys import QUEUE_NAME

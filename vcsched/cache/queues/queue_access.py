@@ -9,8 +9,6 @@ tell a narrowed list from a forbidden move, and the history books by it. Jobs ar
 order of events does not matter. While no Queue has a list, nothing is judged or written.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 

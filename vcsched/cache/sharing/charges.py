@@ -1,7 +1,5 @@
 """What pods take of the memory and cores of shared cards, whether they ask for an amount, a percentage or all of it."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import TYPE_CHECKING
 

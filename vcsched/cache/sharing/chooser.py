@@ -1,7 +1,5 @@
 """Which cards a pod would get on nodes in a given state."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, NamedTuple
 
 from vcsched.cache.sharing.states import BoardUse
@@ -174,7 +172,9 @@ class Chooser:
         for ids, within in cpus.layout.localities(with_sockets=cpus.policy != SINGLE):
             near = {UNKNOWN, *ids}
             far = [frozenset(at for at, card in enumerate(board.cards) if card.numa not in near) for board, _ in state]
-            found = self.outcome(need, number, tuple(map(frozenset.union, far, barred)) if barred else tuple(far))
+            found = self.outcome(
+                need, number, tuple(map(frozenset.union, far, barred, strict=False)) if barred else tuple(far)
+            )
             if found.refusal is None and (given := self._numa.given_within(numa_number, wanted, within)):
                 return found._replace(cpus=given)
         if cpus.policy == SINGLE:

@@ -5,8 +5,6 @@ behind. A pod holds what a session chose for it until its annotations say what i
 terminates. Only a pod that is hidden from the filters, as a victim is, does not count. Spec 07 §6.3, §14.5.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Container
 from functools import partial
 from typing import TYPE_CHECKING

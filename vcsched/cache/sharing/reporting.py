@@ -1,7 +1,5 @@
 """What users are told about shared devices: why a pod gets no card, and the use of a node's cards."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, NamedTuple
 
 if TYPE_CHECKING:

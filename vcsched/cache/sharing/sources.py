@@ -1,7 +1,5 @@
 """The ConfigMaps that describe shared devices. They are polled, so that the scheduler needs no right to list any."""
 
-from __future__ import annotations
-
 import logging
 import math
 from collections.abc import Callable, Iterable

@@ -3,8 +3,6 @@
 Nodes with equal cards in equal use have the same number, so filters and scores are computed once for all of them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, NamedTuple
 

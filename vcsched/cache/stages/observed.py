@@ -3,8 +3,6 @@
 In doubt a placeholder fits too many nodes: one that fits too few would keep its gang waiting for ever.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

@@ -5,8 +5,6 @@ placed, reserved for and evicted as a whole. Only nothing is written about it: i
 the real pod inherits its node as a nomination or the time is up.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict, deque
 from dataclasses import dataclass, field
 from math import inf

@@ -5,8 +5,6 @@ ready. So no revision has the gang's minimum by itself. The running pods of the 
 there are none, placeholders stand for the pods that the newest revision still gets.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

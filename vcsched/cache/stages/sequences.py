@@ -1,8 +1,6 @@
 """Stages of a JobSet that wait for others to complete. Their placeholders take only what they need beyond the earlier
 pods, so that a sequence counts by its largest stage."""
 
-from __future__ import annotations
-
 import heapq
 from collections import defaultdict
 from itertools import accumulate

@@ -1,7 +1,5 @@
 """The pods of a staged gang that its operator has yet to create, and the placeholder for each."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from typing import TYPE_CHECKING
 

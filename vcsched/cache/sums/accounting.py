@@ -5,8 +5,6 @@ away and adds the new one, so undoing a move is the move back, in whatever order
 Everything a sum depends on is changed here and nowhere else; `cache.verify` recomputes it all from the objects.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING
 

@@ -5,8 +5,6 @@ deleted nodes would soon outnumber the others. Code that keeps row numbers over 
 `cluster_state.epoch` (docs/design.md#tables).
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import numpy as np

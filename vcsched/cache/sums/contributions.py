@@ -6,8 +6,6 @@ holds. They are sums of one contribution per job, which is computed again before
 themselves (spec 05 §1.2, §11.1, docs/design.md#incremental-sums).
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.model import readiness

@@ -5,8 +5,6 @@ placement; adding one vector per row costs half a microsecond (`columns.table`).
 exact.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 

@@ -4,8 +4,6 @@ Those columns are limited in number (`columns.space`), and deleted jobs must not
 only when they run out, so a cluster whose users name existing resources never pays for the search.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.columns.space import MOST_UNOFFERED, NO_COLUMN

@@ -3,8 +3,6 @@
 `accounting` adds them up as tasks change their status, `verify` recomputes them from the objects.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.model.status import (

@@ -5,21 +5,19 @@ view (`view_*`) says what filters and scorers of Kubernetes would see: status al
 and the pods on the node without those evicted in this session.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
-from typing import TYPE_CHECKING, Any, Generic, Protocol
+from typing import TYPE_CHECKING, Any, Protocol
 
 from vcsched.columns.intern import InternColumn
 from vcsched.columns.space import Space
-from vcsched.columns.table import Amounts, BoolArray, Cells, Flag, FloatArray, Number, Sums, Table
+from vcsched.columns.table import BoolArray, Cells, FloatArray, Sums, Table
 
 if TYPE_CHECKING:
     from vcsched.kube.objects import Namespace
     from vcsched.model.node import Node
 
 
-class NodeColumns(Generic[Amounts, Number, Flag]):
+class NodeColumns[Amounts, Number, Flag]:
     """Every column of the node table, declared here and nowhere else.
 
     The table has them as arrays and its `cells` as memoryviews; `search.nodes` shows them to filters and scores, many
@@ -55,7 +53,7 @@ class NodeTable(Table, NodeSums, columns=NodeColumns):
         super().__init__(space, capacity=256, ordered=True)
 
 
-class JobColumns(Generic[Amounts]):
+class JobColumns[Amounts]:
     """Every column of the job table."""
 
     alloc: Amounts  # of tasks that hold resources: Allocated, Binding, Bound, Running

@@ -4,8 +4,6 @@ The reasons of thousands of pending pods may quote these figures at the close of
 tables on first use, and cached until the free resources of a node change.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np

@@ -3,8 +3,6 @@
 Each mechanism enforces its own holds, and reports them here. Only reasons and answers read the list.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Callable
 from math import inf

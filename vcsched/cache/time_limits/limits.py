@@ -4,8 +4,6 @@ A session sees only `Task.limit_s`, as a declared run time. A run is warned, the
 start. Simulations only count: they end pods by `Task.limit_s` themselves.
 """
 
-from __future__ import annotations
-
 from math import inf
 from typing import TYPE_CHECKING, Final
 

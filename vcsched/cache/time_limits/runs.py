@@ -4,8 +4,6 @@ The clock advances while any of its pods is on a node. One pod carries its state
 users cannot write, so that the next scheduler goes on counting.
 """
 
-from __future__ import annotations
-
 import re
 from math import inf
 from typing import TYPE_CHECKING, Final, NamedTuple

@@ -4,8 +4,6 @@ The controller `stop` gives such a pod a deadline that has passed, so that its l
 do so, and deletes the pod if the controller does not act.
 """
 
-from __future__ import annotations
-
 import logging
 from typing import TYPE_CHECKING, Final, NamedTuple
 

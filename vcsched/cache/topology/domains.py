@@ -1,7 +1,5 @@
 """The HyperNodes of the cluster, and the trees of domains that jobs have asked for."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from vcsched.cache.topology.hypernodes import Members, hypernode_tree

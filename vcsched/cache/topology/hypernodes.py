@@ -4,8 +4,6 @@ A fault affects only the HyperNodes that have it. A member that is missing or ca
 HyperNode is smaller. A HyperNode that two others list belongs to the first by name. Those on a cycle are left out.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """Domains from node labels: the nodes with one value of a label are one domain (docs/concepts/topology.md)."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import TYPE_CHECKING
 

@@ -4,8 +4,6 @@ Run after every session in every test, between sessions; it costs as much as bui
 `inside_session` it may also be run while statements are open. See docs/design.md#invariants.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.cache.verify.devices import verify_devices

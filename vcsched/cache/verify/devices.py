@@ -1,7 +1,5 @@
 """Devices: the usage of pools and the users of claims, recomputed from claims and tasks."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.cache.verify.differences import same

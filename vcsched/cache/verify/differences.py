@@ -4,8 +4,6 @@ Amounts are whole numbers within the range where floats are exact, so sums are c
 the order in which they were made.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Jobs: counts, tallies, sub-jobs, index sets and sums, from their tasks and PodGroups (docs/design.md#invariants)."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """Nodes: rows, sums of both accountings, and attribute columns, from the objects (docs/design.md#invariants)."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import TYPE_CHECKING
 

@@ -1,8 +1,6 @@
 """Queues: limits from their objects, sums and reservations from the jobs attached to them
 (docs/design.md#invariants)."""
 
-from __future__ import annotations
-
 import math
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """Storage: who uses which claim, which volumes are free, and what was chosen, from the objects and tasks."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.cache.verify.differences import same

@@ -1,8 +1,6 @@
 """Tasks: each is listed at its node and job, and outside sessions no tentative state is left
 (docs/design.md#invariants)."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.cache.handlers import pods

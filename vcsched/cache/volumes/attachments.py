@@ -5,8 +5,6 @@ still though no pod there has them. A claim without a volume counts as one of it
 Kubernetes view of the node table, as a resource for each driver that has a limit somewhere: a filter reads two cells.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from functools import lru_cache
 from typing import TYPE_CHECKING

@@ -4,8 +4,6 @@ A free volume that was chosen is free for nobody else, and a claim that several 
 them. Taking a choice back is the exact inverse, in whatever order (docs/design.md#undo-journal).
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import TYPE_CHECKING
 

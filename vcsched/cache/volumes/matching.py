@@ -4,8 +4,6 @@ For most rows the numbers of volumes decide. Only where the wishes of a pod coul
 dealt out one by one, smallest wish first.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING
 

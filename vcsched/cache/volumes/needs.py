@@ -1,7 +1,5 @@
 """Needs: what the claims of a pod come to, and what keeps it from every node (spec 06 §2.15, first table)."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from typing import TYPE_CHECKING
 from weakref import WeakValueDictionary

@@ -4,8 +4,6 @@ A driver reports what is left in each part of the cluster, again after every vol
 node may do than before, so such a report wakes nobody in vain (spec 06 §2.15, "Provisioning").
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, NamedTuple
 
 from vcsched.kube.keys import NO_PROVISIONER

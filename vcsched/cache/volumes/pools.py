@@ -4,8 +4,6 @@ Volumes that are reached from the same nodes and have the same traits lie on one
 difference. Taking one and putting it back are exact inverses (spec 06 §2.15, "Static match").
 """
 
-from __future__ import annotations
-
 from bisect import insort
 from operator import attrgetter
 from typing import TYPE_CHECKING

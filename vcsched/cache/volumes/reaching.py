@@ -1,7 +1,5 @@
 """Which rows reach a volume: worked out once for all volumes of one reach, until labels of nodes change."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 from weakref import WeakKeyDictionary
 

@@ -1,7 +1,5 @@
 """Reading: what is kept of the objects of claims and volumes. What many have alike is interned."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable
 from sys import intern
 from typing import TYPE_CHECKING

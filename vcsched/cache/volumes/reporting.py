@@ -1,7 +1,5 @@
 """What is told of the claims of a pod that waits: where their volumes are, what they lack, and what would help."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import numpy as np

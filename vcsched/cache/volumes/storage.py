@@ -4,8 +4,6 @@ It belongs to the cluster state. `cache.handlers.storage` tells it of every obje
 something changed. A cluster without claims has nothing here, and no pod asks (spec 06 §2.14-2.15).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 

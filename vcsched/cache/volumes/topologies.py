@@ -5,8 +5,6 @@ of these labels will reach it. So the pods of a gang that share a claim without 
 driver that does otherwise is found out before the bind.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import TYPE_CHECKING
 

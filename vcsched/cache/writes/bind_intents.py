@@ -9,8 +9,6 @@ The owner of a node writes intents too, or a borrower could not know of its bind
 case their writer has crashed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import lru_cache
 from typing import TYPE_CHECKING, Final

@@ -8,8 +8,6 @@ pods of the gang may be bound already. Such a gang is marked as torn and complet
 the room it holds is of no use until then. This also applies to gangs that an earlier scheduler left partly bound.
 """
 
-from __future__ import annotations
-
 import logging
 import math
 from typing import TYPE_CHECKING

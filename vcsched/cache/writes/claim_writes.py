@@ -6,8 +6,6 @@ failed bind, or by a scheduler that stopped between the write and the bind. Such
 that it has. If it is still pending after `STRANDED_S`, the claim is deallocated (spec 07 §12.2).
 """
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Any

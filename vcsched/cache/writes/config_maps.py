@@ -1,7 +1,5 @@
 """ConfigMaps in which plugins keep their state. No session waits: results arrive between sessions."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 

@@ -6,8 +6,6 @@ then after 2, 4, … seconds, at most a minute. Until then the pod is not chosen
 memory only and the oldest entries are dropped first, which costs one more attempt at worst.
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict, deque
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, NamedTuple

@@ -10,8 +10,6 @@ Every eviction and force deletion of the scheduler leaves through this class, wh
 paused (`model.eviction_pause`). A feature that ends pods therefore commits a statement, or calls `force_delete`.
 """
 
-from __future__ import annotations
-
 import logging
 from typing import TYPE_CHECKING
 

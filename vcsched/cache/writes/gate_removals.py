@@ -1,7 +1,5 @@
 """Removes queue allocation gates from pods, a limited number at a time (spec 02 §16.6)."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Final

@@ -6,8 +6,6 @@ the earlier pods. This happens between sessions, when the gang has its nodes and
 here when its bind fails, or its pod is admitted or gone.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from datetime import UTC, datetime

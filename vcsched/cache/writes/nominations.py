@@ -1,7 +1,5 @@
 """Nominations: the node that a pending pod was promised (spec 04 §10)."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:

@@ -1,14 +1,10 @@
 """The outbox: numbered messages to the I/O side, and the functions that get their results."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
-from typing import Any, TypeVar
+from typing import Any
 
 from vcsched.columns.sparse import shrink
 from vcsched.kube.link import Link, Outbound, Wrote
-
-T = TypeVar("T")
 
 _MANY = 64  # messages that are handed over while a session is running
 
@@ -22,7 +18,7 @@ class Outbox:
         self._waiting: dict[int, tuple[Callable[[Any, Wrote], None], Any]] = {}
         self._last_no = 0
 
-    def number(self, when_done: Callable[[T, Wrote], None], about: T) -> int:
+    def number[T](self, when_done: Callable[[T, Wrote], None], about: T) -> int:
         """A number for a write; `when_done` is called in a later drain, with what the write is `about` and its
         result."""
         self._last_no += 1

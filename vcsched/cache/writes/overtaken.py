@@ -4,8 +4,6 @@ Other schedulers need not honour our nominations. Evicting again at once would c
 job pauses its evictions, twice as long each time. It still starts wherever resources are free.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from vcsched.cache.writes.nominations import nominated_node_name

@@ -5,8 +5,6 @@ makes a new one after the last pod. If all go in one moment, the controller stil
 none: the job stays in Restarting for ever (spec 09 §3). So it is given time to see the first one go.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING, NamedTuple
 

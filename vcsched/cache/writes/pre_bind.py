@@ -1,7 +1,5 @@
 """The interface of work that has to be done at the API server between the choice of a pod's node and its bind."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Final
 

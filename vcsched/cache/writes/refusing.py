@@ -5,8 +5,6 @@ would lose pods to them. The cause may lie with a job as well, so a node is pass
 on it, and by all others only once it has refused two jobs without taking any.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from vcsched.model.waiting.pause import NO_PAUSE, BackOff, Pause

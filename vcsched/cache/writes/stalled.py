@@ -4,8 +4,6 @@ Their claims keep the selected node, so the provisioner can still answer. The pa
 are bound or have lost that node. It also ends when the job gets other pods.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from vcsched.model.status import BINDING

@@ -4,8 +4,6 @@ What was written is remembered until the API shows it, so a session with the sam
 docs/design.md#writes).
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

@@ -6,8 +6,6 @@ them wait again, with the reason. A volume that was made or kept stays with its 
 restart of the daemon, starts from there (spec 06 §2.15, "PreBind"; spec 02 §14).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, NamedTuple
 

@@ -1,7 +1,5 @@
 """Shared by the commands that query the running scheduler: their options, the HTTP request, and printing."""
 
-from __future__ import annotations
-
 import base64
 import http.client
 import json

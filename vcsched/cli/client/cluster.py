@@ -1,7 +1,5 @@
 """The API server of the user's kubeconfig, for commands that send a few requests one after the other."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Repeats a question while no scheduler leads, so that a failover or an upgrade only delays a command."""
 
-from __future__ import annotations
-
 import math
 import os
 import time

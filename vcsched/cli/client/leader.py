@@ -4,8 +4,6 @@ A user who may port-forward to the scheduler's pods is an administrator, and see
 `service_proxy`, and see the namespaces in which they may list PodGroups.
 """
 
-from __future__ import annotations
-
 import http.client
 from functools import partial
 from typing import Any

@@ -1,19 +1,15 @@
 """An event loop for synchronous code, also in a thread that runs one already, as that of a notebook does."""
 
-from __future__ import annotations
-
 import asyncio
 import threading
 from collections.abc import Coroutine, Iterator
 from concurrent.futures import Future
 from contextlib import contextmanager
-from typing import Any, Protocol, TypeVar
-
-T = TypeVar("T")
+from typing import Any, Protocol
 
 
 class Runner(Protocol):
-    def run(self, coro: Coroutine[Any, Any, T], /) -> T:
+    def run[T](self, coro: Coroutine[Any, Any, T], /) -> T:
         """Run a coroutine with the caller's context variables, and return its result. An interrupt cancels it."""
 
 
@@ -46,7 +42,7 @@ class _OtherThread:
         self._loop = started.result()
         return self
 
-    def run(self, coro: Coroutine[Any, Any, T], /) -> T:
+    def run[T](self, coro: Coroutine[Any, Any, T], /) -> T:
         future = asyncio.run_coroutine_threadsafe(coro, self._loop)
         try:
             return future.result()

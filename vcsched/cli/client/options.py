@@ -1,7 +1,5 @@
 """The options that commands share with kubectl. Importing this module is cheap; `cluster` uses their values."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from typing import Any

@@ -1,7 +1,5 @@
 """Serves the web page by passing on each request of the browser in the user's name."""
 
-from __future__ import annotations
-
 import mimetypes
 import re
 from collections.abc import Callable

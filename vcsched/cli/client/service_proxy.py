@@ -5,8 +5,6 @@ who gets none, as on an installation of release 0.4.0, sends their login token t
 warning. Where the chart has closed those, the token never reaches the scheduler.
 """
 
-from __future__ import annotations
-
 import time
 from dataclasses import replace
 

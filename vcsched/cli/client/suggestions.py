@@ -1,7 +1,5 @@
 """Shell completion of names from the cluster. A lookup that fails or is slow silently offers nothing."""
 
-from __future__ import annotations
-
 import re
 import threading
 from collections.abc import Callable

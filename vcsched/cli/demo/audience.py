@@ -3,8 +3,6 @@
 It watches pods and PodGroups with the reflectors of `kube.watch`, and does not ask the scheduler.
 """
 
-from __future__ import annotations
-
 import time
 from collections import Counter, defaultdict
 from dataclasses import dataclass

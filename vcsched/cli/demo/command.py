@@ -1,7 +1,5 @@
 """The command: starts the processes, submits the objects, waits for the expected result, and prints a summary."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import shlex

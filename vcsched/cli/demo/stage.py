@@ -4,8 +4,6 @@ Both programs run with the flags and the configuration of the chart. Only addres
 differ, and they listen on the loopback interface alone.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os

@@ -10,8 +10,6 @@ The pods of a vcjob are created only after its admission, when the others may ha
 therefore has a guarantee.
 """
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 from datetime import UTC, datetime

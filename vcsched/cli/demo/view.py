@@ -3,8 +3,6 @@
 All of it fits 80 columns. The reasons are sentences, so they stand below the table and not in a column of it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from types import TracebackType
 from typing import Protocol, Self

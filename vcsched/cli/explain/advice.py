@@ -1,7 +1,5 @@
 """The `helps` lines of `explain`, printed as the scheduler finds them."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 from typing import Any

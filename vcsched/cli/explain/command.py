@@ -1,7 +1,5 @@
 """The command: what is asked about."""
 
-from __future__ import annotations
-
 import os
 from contextlib import suppress
 from functools import partial

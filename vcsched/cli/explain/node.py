@@ -1,7 +1,5 @@
 """`vcsched explain node`: whether it takes pods, what is free, who is there."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from vcsched.cli.explain import words

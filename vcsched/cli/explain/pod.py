@@ -1,7 +1,5 @@
 """`vcsched explain pod`: where the pod is or why it waits, and how its gang and queue stand."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from vcsched.cli.explain import words

@@ -1,7 +1,5 @@
 """`vcsched explain podgroup`: the gang, the one reason, what stands against it on the nodes, its queue."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from vcsched.cli.explain import words

@@ -1,7 +1,5 @@
 """`vcsched explain queue`: what the queue holds and may hold, and what waits in it."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from vcsched.cli.explain import waiting, words

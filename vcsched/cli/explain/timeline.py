@@ -1,7 +1,5 @@
 """`vcsched explain` of a job that has ended: its timeline."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import suppress
 from typing import Any
@@ -29,7 +27,7 @@ def find_timeline(about: Target | None, own_namespace: str, daemon: str, token: 
     query = {"namespace": namespace, "name": name, "kind": about.owner or about.kind}
     try:
         return ask(daemon, token, "/history/job", query)
-    except (NotFoundError, NotAllowedError):
+    except NotFoundError, NotAllowedError:
         own_namespace = namespace_or_default(own_namespace, daemon)
         other_readings = {
             "job": {"kind": ""},  # as for a live job, the kind is only preferred

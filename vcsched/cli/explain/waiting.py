@@ -1,7 +1,5 @@
 """`vcsched explain` alone: everything that waits, one line each, the oldest first."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from vcsched.cli.explain import words
@@ -20,7 +18,7 @@ def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
     if not wide:
         cells = [(*each[:-2], each[-1]) for each in cells]
     widths = [max(map(len, column)) for column in zip(*cells, strict=True)][:-1]
-    shown = ["  ".join([*map(str.ljust, each, widths), each[-1]]) for each in cells]
+    shown = ["  ".join([*map(str.ljust, each, widths, strict=False), each[-1]]) for each in cells]
     more = answer["count"] - len(answer["first"])
     return shown + ([f"and {more:,} more, younger or in namespaces that you may not see"] if more else []) + footer
 

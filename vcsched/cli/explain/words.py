@@ -1,7 +1,5 @@
 """How parts that several answers have are written."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Sequence
 from typing import Any

@@ -1,7 +1,5 @@
 """Finds a job by what its pods say, for a user who may not read its object or gives no kind."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Iterator

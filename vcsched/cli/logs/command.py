@@ -1,7 +1,5 @@
 """`vcsched logs`: the logs of all pods of a job. It needs the API server only, and not the scheduler."""
 
-from __future__ import annotations
-
 import click
 
 from vcsched.cli.client import suggestions

@@ -1,7 +1,5 @@
 """Says which logs of a job `logs` has not printed, and where they may be."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Iterator
 from datetime import datetime

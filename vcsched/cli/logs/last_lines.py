@@ -3,8 +3,6 @@
 The scheduler and the history read no logs, which can tell who failed first, so their answers are restated from here.
 """
 
-from __future__ import annotations
-
 from contextlib import suppress
 
 import click

@@ -1,7 +1,5 @@
 """Finds nodes that die while their logs are followed. The streams stay open, and Kubernetes needs about 50 s."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 import time

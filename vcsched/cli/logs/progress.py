@@ -1,7 +1,5 @@
 """The pods of a job, why they wait, and how the job ended, as the API server reports them."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

@@ -1,7 +1,5 @@
 """Prints the logs of a job's containers, each line with a prefix."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections.abc import Callable

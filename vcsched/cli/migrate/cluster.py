@@ -1,7 +1,5 @@
 """Reads the objects of the four systems from a cluster. It sends GET requests only."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Collection

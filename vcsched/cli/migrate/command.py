@@ -1,7 +1,5 @@
 """The command: chooses the system, prints the differences and writes the files."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from textwrap import indent

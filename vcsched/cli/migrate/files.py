@@ -1,7 +1,5 @@
 """Reads objects from manifests: YAML or JSON, several documents or a List, in files, folders or standard input."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterable, Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Which GPU type each of Kueue's ResourceFlavors stands for."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from vcsched.cli.migrate.model import Migration, Quantity, Source, amount

@@ -1,7 +1,5 @@
 """KAI Scheduler (scheduling.run.ai/v2): a queue's quota becomes `deserved`, its limit `capability`."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from fractions import Fraction
 from math import floor

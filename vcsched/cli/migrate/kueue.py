@@ -1,7 +1,5 @@
 """Kueue (v1beta1, v1beta2): a ClusterQueue becomes a queue, its cohort the parent, and a flavor a GPU type."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from fractions import Fraction
 from typing import NamedTuple

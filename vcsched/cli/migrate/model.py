@@ -1,13 +1,11 @@
 """What every translation reads and produces."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import dataclass, field
 from difflib import get_close_matches
 from fractions import Fraction
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 import click
 import msgspec
@@ -15,7 +13,6 @@ import msgspec
 from vcsched.kube.nesting import without_nulls
 from vcsched.model.amounts.quantity import QuantityError, exact
 
-T = TypeVar("T")
 Obj = dict[str, Any]
 Quantity = str | int | float
 Amounts = dict[str, Fraction]
@@ -39,7 +36,7 @@ class Source(NamedTuple):
     def __str__(self) -> str:
         return f"{self.kind} {self.namespace}/{self.name}" if self.namespace else f"{self.kind} {self.name}"
 
-    def read(self, shape: type[T], *path: str) -> T:
+    def read[T](self, shape: type[T], *path: str) -> T:
         """Return the part of the object at `path` as a `shape`. Raises `InputError` naming the field."""
         return convert(self.at(*path) or {}, shape, f"{self}: {'.'.join(path)}")
 
@@ -99,7 +96,7 @@ class Migration:
             self.note(", ".join(f"{n:,} {kind}{'s' * (n > 1)}" for kind, n in sorted(counts.items())), text)
 
 
-def convert(value: Any, shape: type[T], where: str) -> T:
+def convert[T](value: Any, shape: type[T], where: str) -> T:
     """Return plain data as a `shape`; nulls count as absent. Raises `InputError`."""
     try:
         return msgspec.convert(without_nulls(value), shape, strict=False)

@@ -1,7 +1,5 @@
 """Finds the values of Volcano's or YuniKorn's chart inside a parent chart's values, or in what installs a release."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from contextlib import suppress
@@ -42,7 +40,7 @@ def unwrapped(text: str, where: str) -> str:
     """Return the nested values in a text, or else the text. Raises `InputError` unless the choice is clear."""
     try:
         documents = [each for each in yaml_text.documents(text) if isinstance(each, dict)]
-    except (yaml.YAMLError, ValueError):
+    except yaml.YAMLError, ValueError:
         return text  # the reader of configurations says what is wrong
     if any("actions" in each or "tiers" in each for each in documents):
         return text

@@ -5,8 +5,6 @@ capability exceeds an ancestor's. The other systems demand less, so amounts are 
 changes a stated amount is reported.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterable, Sequence

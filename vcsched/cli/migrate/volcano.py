@@ -1,7 +1,5 @@
 """Volcano: queues and scheduler.conf stay as they are, so the work is to say what of them acts differently."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import msgspec

@@ -1,7 +1,5 @@
 """The values of Volcano's Helm chart: which of them mean the same in vcsched's chart, and which are dropped."""
 
-from __future__ import annotations
-
 import yaml
 
 from vcsched.cli.migrate.model import Migration, Obj, Source

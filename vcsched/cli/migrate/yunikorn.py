@@ -3,8 +3,6 @@
 YuniKorn lends guaranteed resources and takes them back by preemption, which is what `deserved` means here.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from fractions import Fraction
 from typing import Any

@@ -1,7 +1,5 @@
 """The load of GPUs in the output of commands. Only the history has it, and only if it reads a Prometheus."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from typing import Any
 

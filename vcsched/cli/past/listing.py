@@ -1,7 +1,5 @@
 """`vcsched jobs --all`: the history's jobs, completed with what the scheduler knows of those that have not ended."""
 
-from __future__ import annotations
-
 import re
 import time
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Reads the pages of the history's answers (`history.answers`), and reports what they lack."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from vcsched.cli.client.asking import ask

@@ -1,7 +1,5 @@
 """Periods as users give them, and times as they read them. Both are in the local time zone."""
 
-from __future__ import annotations
-
 import time
 from datetime import datetime
 
@@ -16,7 +14,7 @@ def _unix_time(_: click.Context, __: click.Parameter, text: str) -> str:
         return str(max(0.0, time.time() - ago_s))
     try:
         return text and str(max(0.0, datetime.fromisoformat(text).timestamp()))
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         raise click.BadParameter(f"{text!r} is no time; write 12h, 7d, 2026-03-01 or 2026-03-01T09:00") from None
 
 
@@ -34,7 +32,7 @@ def month_bounds(text: str) -> dict[str, str]:
     try:
         first = datetime.strptime(text, "%Y-%m").astimezone()
         following = datetime(first.year + first.month // 12, first.month % 12 + 1, 1).astimezone()
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         raise click.BadParameter(f"{text!r} is no month; write 2026-03", param_hint="'--month'") from None
     return {"since": str(max(0.0, first.timestamp())), "until": str(max(0.0, following.timestamp()))}
 

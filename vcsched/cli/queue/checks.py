@@ -1,7 +1,5 @@
 """Checks of what `queue create` and `queue set` write, against the cluster and the other queues."""
 
-from __future__ import annotations
-
 import sys
 from collections import defaultdict
 from collections.abc import Iterable, Iterator

@@ -1,7 +1,5 @@
 """`vcsched queue`: create, change, open, close and delete queues."""
 
-from __future__ import annotations
-
 import re
 import time
 from typing import Any

@@ -1,7 +1,5 @@
 """The flags of `queue create` and `queue set` for caps on users, time limits and idle times, which are annotations."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from math import inf

@@ -1,7 +1,5 @@
 """The command: read a source, run it once a configuration, write the report."""
 
-from __future__ import annotations
-
 import json
 import math
 import os

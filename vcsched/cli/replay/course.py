@@ -6,8 +6,6 @@ Some timers, such as those of reservations, do not call `Session.wake_in`. So wh
 distant events, in steps that grow with the time since the last one.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import heapq
 from collections.abc import Iterator

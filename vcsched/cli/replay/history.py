@@ -1,7 +1,5 @@
 """What a run came to: who used what over time, who waited how long, what lay idle beside waiting jobs."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter, defaultdict
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """What lies free in pieces: on nodes that are in part taken, where a pod that wants a whole node finds no room."""
 
-from __future__ import annotations
-
 from array import array
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING

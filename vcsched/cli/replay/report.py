@@ -1,7 +1,5 @@
 """The report: one HTML file with its charts in it, and the same figures as JSON."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from html import escape
 from string import Template

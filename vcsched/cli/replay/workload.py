@@ -1,7 +1,5 @@
 """What is replayed: a cluster, and jobs that come to it, each for its time."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Mapping
 from datetime import UTC, datetime
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Computes the pods, tasks and GPUs that Slurm's counts ask for. `tests/cli/slurm` compares them with real Slurm."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 

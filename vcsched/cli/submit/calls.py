@@ -3,8 +3,6 @@
 It reads the text without running it, so it sees neither the values of variables nor other scripts.
 """
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Refuses a job that can never run, and tells when another is expected to start."""
 
-from __future__ import annotations
-
 import json
 import re
 import time

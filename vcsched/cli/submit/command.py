@@ -1,7 +1,5 @@
 """`vcsched submit`: a gang or an array of tasks in one line."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Checks and creates the objects of a job, for `submit`, `shell` and `update`."""
 
-from __future__ import annotations
-
 import time
 from contextlib import suppress
 
@@ -70,7 +68,7 @@ def post(cluster: Cluster, objects: list[Obj], *, force: bool, checks_queue: boo
         cause = f"its pods are refused: {refusal}" + "; give --run-as 1000" * ("PodSecurity" in refusal)
     except ApiError as error:
         cause = f"its Service is refused: {error}"
-    except (KeyboardInterrupt, SystemExit):
+    except KeyboardInterrupt, SystemExit:
         _withdraw(cluster, found)
         raise
     _withdraw(cluster, found)

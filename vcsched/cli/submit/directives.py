@@ -1,7 +1,5 @@
 """Reads the `#SBATCH` lines of a script, and warns of what it expects from Slurm and does not get here."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Collection, Iterator

@@ -1,7 +1,5 @@
 """Warns of variables that a script would inherit under Slurm. The caller's environment has secrets, and is not sent."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Collection, Iterator

@@ -3,8 +3,6 @@
 Such a pod may still run. The launcher's fence (`sh/fence.sh`) stops it before its successor starts the program.
 """
 
-from __future__ import annotations
-
 import re
 from pathlib import PurePosixPath
 

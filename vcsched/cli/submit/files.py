@@ -5,8 +5,6 @@ beyond the namespace, where a tool of the cluster loads labelled ConfigMaps from
 a copy in each pod, so the size is limited for all pods together.
 """
 
-from __future__ import annotations
-
 import io
 import os
 import tarfile

@@ -4,8 +4,6 @@ The program consists of the files in `sh` that the job needs, each after the var
 no preparation and no fence gets none, so its image needs no shell.
 """
 
-from __future__ import annotations
-
 import base64
 import math
 import posixpath

@@ -4,8 +4,6 @@ A pod runs the step for its own node and skips the others. That is right only fo
 program cannot tell whether its shell waits for it. So `submit` marks these calls, and `srun` refuses unmarked ones.
 """
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Iterable

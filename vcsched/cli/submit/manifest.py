@@ -1,7 +1,5 @@
 """The objects of a job: a plain Indexed Job, and the headless Service that gives its pods names."""
 
-from __future__ import annotations
-
 import math
 
 from vcsched.cli.submit import files, launcher

@@ -1,7 +1,5 @@
 """Makes `mpirun` work in a script for Slurm that has one node. It cannot reach the other pods of a job."""
 
-from __future__ import annotations
-
 _ON_ITS_OWN = {
     # Open MPI 4 and 5. Other pods share the node's cores, so ranks are not bound to the first of them.
     "OMPI_MCA_ras": "^slurm", "OMPI_MCA_plm": "^slurm", "OMPI_MCA_hwloc_base_binding_policy": "none",

@@ -1,7 +1,5 @@
 """The options that describe a job's pods, and the checks of their values."""
 
-from __future__ import annotations
-
 import posixpath
 import re
 import secrets

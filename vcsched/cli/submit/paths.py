@@ -3,8 +3,6 @@
 It splits shell code into words without running it, so it sees neither variables nor what follows a change of directory.
 """
 
-from __future__ import annotations
-
 import os
 import posixpath
 import re

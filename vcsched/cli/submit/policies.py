@@ -4,8 +4,6 @@ These refuse pods and not Jobs, and a user may not create a pod, even in a dry r
 far as the user may read them. `refusal_of_pods` catches the rest after the Job is created.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 from contextlib import suppress

@@ -4,8 +4,6 @@ Slurm runs a line that picks a port once, and here each pod would draw its own. 
 is free.
 """
 
-from __future__ import annotations
-
 import re
 
 from vcsched.cli.submit.script import Script

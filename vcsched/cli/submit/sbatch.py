@@ -1,7 +1,5 @@
 """Translates `#SBATCH` directives into the options of `submit`. A node becomes a pod with its tasks' resources."""
 
-from __future__ import annotations
-
 import math
 import posixpath
 import re

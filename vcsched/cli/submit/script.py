@@ -1,7 +1,5 @@
 """Finds the local script of `submit`: in --script, as the first word of the command, or on standard input."""
 
-from __future__ import annotations
-
 import os
 import posixpath
 import re
@@ -54,7 +52,7 @@ class Script(NamedTuple):
     @property
     def aligned_code(self) -> str:
         """The text with spaces for its comments, so that each word keeps its position."""
-        return "\n".join(map(str.ljust, self.code.split("\n"), map(len, self.text.split("\n"))))
+        return "\n".join(map(str.ljust, self.code.split("\n"), map(len, self.text.split("\n")), strict=False))
 
 
 def take_script(wanted: Obj) -> Script | None:

@@ -3,8 +3,6 @@
 Slurm runs `OUT=runs/$(date +%H%M%S)` once. Here each pod would read its own clock, and write to a folder of its own.
 """
 
-from __future__ import annotations
-
 import re
 import time
 

@@ -1,7 +1,5 @@
 """Describes the forms of `srun` and `scontrol` that a pod's stand-ins run, for them and for the checks of `submit`."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from typing import NamedTuple

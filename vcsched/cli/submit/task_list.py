@@ -1,7 +1,5 @@
 """Shortens the list of an array's task numbers. Each pod stores it in a variable, so its length is limited."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import click

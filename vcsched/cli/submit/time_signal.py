@@ -1,7 +1,5 @@
 """The signal that warns a job of its time limit, as Slurm's --signal does. `sh/warning.sh` sends it."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import NamedTuple

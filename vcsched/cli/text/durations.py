@@ -1,7 +1,5 @@
 """The notation of durations in all commands: Go's with days and weeks (`1d12h`), or Slurm's (`1-12:00:00`)."""
 
-from __future__ import annotations
-
 import math
 import re
 from typing import Any

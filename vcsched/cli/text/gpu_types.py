@@ -1,7 +1,5 @@
 """The advice for a mistyped GPU type."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from difflib import get_close_matches
 

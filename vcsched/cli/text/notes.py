@@ -1,7 +1,5 @@
 """The warnings and progress lines of a command. They go to stderr, unless `vcsched.client` takes them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar

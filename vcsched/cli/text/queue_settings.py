@@ -1,7 +1,5 @@
 """How `queues` and `explain` write the settings that are in force in a queue."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from vcsched.kube import keys

@@ -1,7 +1,5 @@
 """Removes passwords and tokens from configuration, flags and logs."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator
 

@@ -1,7 +1,5 @@
 """Reading the manifests and configurations that users name on the command line."""
 
-from __future__ import annotations
-
 import codecs
 import json
 import re
@@ -48,7 +46,7 @@ def configuration_in(text: str, name: str) -> str:
         return text
     try:
         documents = [_fields(node) for node in yaml.compose_all(text, yaml.SafeLoader)]
-    except (yaml.YAMLError, RecursionError, ValueError):
+    except yaml.YAMLError, RecursionError, ValueError:
         return text  # the reader of configurations says what is wrong
     node = _in_config_map(documents, name) or _in_values(documents, name)
     if node is None:

@@ -1,7 +1,5 @@
 """Where each kind of job states its queue, priority and time limit, and which of these fields may be patched."""
 
-from __future__ import annotations
-
 import copy
 import time
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Checks a change as `submit` would, and then patches the job or replaces it."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any
 

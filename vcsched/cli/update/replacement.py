@@ -1,7 +1,5 @@
 """Replaces a Job or vcjob by a changed one of the same name, where the fields are immutable."""
 
-from __future__ import annotations
-
 import copy
 import json
 import tempfile

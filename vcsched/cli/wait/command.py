@@ -1,7 +1,5 @@
 """The command: its arguments, its output and its exit status."""
 
-from __future__ import annotations
-
 import math
 from typing import Any
 

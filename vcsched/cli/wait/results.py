@@ -1,7 +1,5 @@
 """What has become of a job, read from its objects or from its record in the history."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from vcsched.cli.logs.by_pods import BY_PODS

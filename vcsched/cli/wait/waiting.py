@@ -1,7 +1,5 @@
 """Waits for jobs. Each is read from the API server while its object exists, and from the history afterwards."""
 
-from __future__ import annotations
-
 import asyncio
 import math
 import time

@@ -1,7 +1,5 @@
 """Handles deferred Jobs, which wait for other jobs or for quota without pods (`kube.workloads.deferred`)."""
 
-from __future__ import annotations
-
 import time
 from contextlib import suppress
 

@@ -1,7 +1,5 @@
 """Finds the workloads that commands name, and changes them with the user's own rights."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """Tells a job from an earlier or later one of its name, and finds it among the objects or in the history."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

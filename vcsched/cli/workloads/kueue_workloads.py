@@ -4,8 +4,6 @@ Kueue owns the `suspend` field of such a job and undoes a change of it. It follo
 whatever the kind of the job.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 import click

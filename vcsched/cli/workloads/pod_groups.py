@@ -1,7 +1,5 @@
 """Jobs that do not own their pods: PodGroups, and the pods that only a label of Kueue or Spark groups."""
 
-from __future__ import annotations
-
 from vcsched.kube import keys
 from vcsched.kube.objects import KINDS, PodGroup
 from vcsched.kube.workloads import kinds

@@ -1,7 +1,5 @@
 """Parses the target of a command, written as for kubectl: `KIND/NAME`, `KIND NAME`, or a name alone."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from difflib import get_close_matches
@@ -106,7 +104,7 @@ def answer_about(
     whose kind only the scheduler knows, such as one of `--workload-kinds`."""
     try:
         return question(about)
-    except (NotFoundError, NotAllowedError):
+    except NotFoundError, NotAllowedError:
         kind, _, name = word.lower().partition("/")
         with suppress(click.ClickException):
             if name and kind not in KINDS:

@@ -1,7 +1,5 @@
 """What the webhook changes in a new pod: the scheduling gate, and resource groups (spec 08 §3.5)."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Defaults and checks of Queues and PodGroups, with the messages of Volcano's webhook (spec 08 §3.2 to §3.4)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from fractions import Fraction
 

@@ -1,7 +1,5 @@
 """The kopf operator that serves the webhook. It watches nothing, and logs in only to discover the API's resources."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

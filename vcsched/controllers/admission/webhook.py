@@ -1,7 +1,5 @@
 """The optional admission webhook, served by kopf under Volcano's paths such as `/jobs/validate`."""
 
-from __future__ import annotations
-
 import logging
 import ssl
 from collections.abc import Awaitable, Callable

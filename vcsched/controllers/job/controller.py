@@ -1,7 +1,5 @@
 """The job controller: reads the state of one vcjob, asks `policies` and `lifecycle`, and sends the requests."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import copy
@@ -10,7 +8,6 @@ import time
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass, field
 from functools import partial
-from typing import TypeVar
 from weakref import WeakValueDictionary
 
 from vcsched.controllers import kinds, metrics
@@ -59,7 +56,6 @@ from vcsched.kube.workloads.status import BY_POLICY, vcjob
 
 log = logging.getLogger(__name__)
 
-T = TypeVar("T")
 
 _POD_REQUESTS = 48  # in flight, for all jobs together
 _BATCH = 32  # pods of one job in flight; a refusal stops the batches that follow
@@ -448,7 +444,7 @@ class JobController:
             if phase in metrics.JOB_PHASES and key_of(job.obj) in self._memories:
                 metrics.JOB_PHASES[phase].labels(key_of(job.obj), job.spec.queue).inc()
 
-    async def _in_batches(
+    async def _in_batches[T](
         self, job: Job, items: Sequence[T], request: Callable[[T], Awaitable[None]]
     ) -> ApiError | None:
         """Send one request for each item; returns the first refusal. A namespace's requests first wait for each other,

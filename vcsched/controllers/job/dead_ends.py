@@ -1,7 +1,5 @@
 """Finds vcjobs that would wait forever because of failed pods that nothing replaces."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection
 from graphlib import TopologicalSorter

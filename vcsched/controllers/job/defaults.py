@@ -4,8 +4,6 @@ The writer of a field becomes its manager, and a later server-side apply of anot
 one field. So a job that was applied in that way keeps its lists, and the controller gives up the fields that it adds.
 """
 
-from __future__ import annotations
-
 import logging
 
 from vcsched.controllers import kinds

@@ -4,8 +4,6 @@ The peers of a disrupted pod may fail long after it was replaced, so the status 
 until the whole job restarts.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable
 

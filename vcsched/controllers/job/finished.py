@@ -3,8 +3,6 @@
 The status lists their indexes by task, such as `master:0 worker:0-2,5`.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Iterator
 from itertools import groupby, islice

@@ -4,8 +4,6 @@ Each kubelet takes its own time, so the first failure that is reported may be a 
 pods that still seem to run, which would include the one that failed first, and its log.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from vcsched.controllers.job import policies

@@ -5,8 +5,6 @@ derives the deletions from that status. The controller can therefore die between
 finishes the action and does not count it again.
 """
 
-from __future__ import annotations
-
 import copy
 from collections import Counter
 from collections.abc import Collection

@@ -4,8 +4,6 @@ A few lines of spec can ask for gigabytes of host lists and pods. Sizes are ther
 beyond a limit is refused before anything is built from it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from vcsched.controllers.job.plugins.base import DATA_BYTES, ENTRY_BYTES, Plugin

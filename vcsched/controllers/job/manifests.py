@@ -1,7 +1,5 @@
 """The PodGroup and the pods of a vcjob, as Volcano's controller builds them (spec 08 §5.1, §5.2, 09 §6)."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterable
 from graphlib import TopologicalSorter

@@ -4,8 +4,6 @@ Events are derived from the state each time instead of being queued, and timeout
 restart of the controller loses neither. Every action removes its own cause: it deletes the pod or ends the run.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterator
 from itertools import islice

@@ -3,8 +3,6 @@
 An object that has the expected name but belongs to something else is used as it is, and never changed or deleted.
 """
 
-from __future__ import annotations
-
 import asyncio
 
 from vcsched.controllers import kinds, quota

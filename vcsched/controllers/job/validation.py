@@ -1,7 +1,5 @@
 """The checks of a vcjob (spec 09 §8). The controller reports their result on the job; the webhook refuses it."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping
 from graphlib import CycleError, TopologicalSorter

@@ -9,8 +9,6 @@ The replacement waits 10 s, doubled for each earlier failure in the pod's annota
 raised until the verdict, to gain time for it. It is then reset, or a job's seventh disruption would cost ten minutes.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import time

@@ -4,8 +4,6 @@ Kubernetes keeps the finalizer of such a Job's deleted pod until the pod is repl
 deleted no pod can be created, and the Job is deleted only after all pods. So the finalizer is removed here.
 """
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Container
 

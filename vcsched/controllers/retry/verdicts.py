@@ -5,8 +5,6 @@ survivor may have met a peer that hangs in the old run, so it is excused too, an
 is left then, and the next failure counts. A gang whose survivors are known to hang restarts at once.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass

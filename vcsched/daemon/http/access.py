@@ -1,7 +1,5 @@
 """Guards around routes, for the TLS port and for `--secure-only`. `sight` decides what an admitted caller sees."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Mapping
 from functools import partial
 

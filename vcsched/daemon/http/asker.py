@@ -1,7 +1,5 @@
 """The asking side of what is served: questions go to the session thread, those about rights to the API server."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection, Mapping
 from functools import partial

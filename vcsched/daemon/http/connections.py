@@ -6,8 +6,6 @@ head, and when there are too many, the one that has been idle for longest makes 
 than probes may occupy only half of the connections, so there always is an idle one to close.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import time

@@ -3,8 +3,6 @@
 The session thread takes no part, so scheduling does not depend on the history, and a standby answers too.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import partial
 from pathlib import Path

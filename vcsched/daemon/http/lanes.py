@@ -3,8 +3,6 @@
 Each trial is a copy of the process that uses a core and may copy most of its memory, so a lane runs one at a time.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager

@@ -3,8 +3,6 @@
 curl --unix-socket /tmp/klog-socks/klog-klog.sock "http://localhost/setlevel?level=5&duration=60s"
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import os

@@ -3,8 +3,6 @@
 Polling works through every way to the scheduler, also through proxies that buffer a streamed answer.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Awaitable, Callable, Hashable

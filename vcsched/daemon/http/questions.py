@@ -5,8 +5,6 @@ From this machine or pod, where `kubectl port-forward` arrives, anybody may ask.
 the jobs whose PodGroups it may list; those of others count in sums (`sight`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Mapping
 from contextlib import suppress
 from typing import Any

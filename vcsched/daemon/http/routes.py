@@ -4,8 +4,6 @@
 `/readyz` lists what is missing until the scheduler works: the lease, the first lists, a recent session.
 """
 
-from __future__ import annotations
-
 import asyncio
 import re
 import sys

@@ -4,8 +4,6 @@ Routes are plain functions from what is `Asked` to a `Reply`, so that nobody els
 What is served where is in `routes` and `log_level`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import os
@@ -170,7 +168,7 @@ def _handler(route: Route, connections: Connections) -> Callable[[web.Request], 
             posted = await request.text() if request.can_read_body else ""  # until then it counts as idle
         except ConnectionError:
             return web.Response(status=499)
-        except (UnicodeError, LookupError):
+        except UnicodeError, LookupError:
             return web.Response(status=400, text="the body is not text in UTF-8\n")
         if connections.is_busy and request.path not in PROBES:
             return web.Response(status=429, text="too many requests; ask again in a moment\n", headers=RETRY_AFTER)

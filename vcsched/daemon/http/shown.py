@@ -5,8 +5,6 @@ fault. So the views of all open pages expire together. Their forks then come clo
 none.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Awaitable, Callable, Hashable, Mapping

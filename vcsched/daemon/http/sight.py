@@ -3,8 +3,6 @@
 The permission is passed to whoever makes the answer (`questions.names.shown`); no finished text is rewritten.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Awaitable, Callable, Collection
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ A simulation of a large cluster takes seconds. A list does not wait for it, and 
 With `start=own`, a list gets a simulation of its own, as `submit` needs for a job that no earlier one has.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import math

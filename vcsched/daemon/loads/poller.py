@@ -4,8 +4,6 @@ Results reach the session thread over the link. A round that fails changes nothi
 time and become stale.
 """
 
-from __future__ import annotations
-
 import logging
 import threading
 import time

@@ -4,12 +4,9 @@ A node is in the result only if the source has both its cpu and its memory. Miss
 a figure that is negative or not finite counts as missing.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Mapping
 from datetime import datetime
-from typing import TypeVar
 from urllib.parse import quote
 
 import msgspec
@@ -21,7 +18,6 @@ from vcsched.kube.http.plain import AnswerError, PlainClient, TransportError, un
 from vcsched.model.amounts.quantity import QuantityError, exact
 from vcsched.model.load import NodeLoad
 
-T = TypeVar("T")
 Read = Callable[[str, float], bytes]
 """GET a path of the API server, within so many seconds."""
 
@@ -49,7 +45,7 @@ def read_loads(section: Mapping[str, str], read: Read, now: float) -> dict[str, 
     return {name: load for name, load in loads.items() if 0 <= load.cpu < math.inf and 0 <= load.memory < math.inf}
 
 
-def _decoded(answer: bytes, shape: type[T]) -> T:
+def _decoded[T](answer: bytes, shape: type[T]) -> T:
     try:
         return msgspec.json.decode(answer, type=shape)
     except msgspec.DecodeError as error:

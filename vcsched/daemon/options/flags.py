@@ -4,8 +4,6 @@
 means is its text in the table. Feature gates are checked in `gates`, which knows the server.
 """
 
-from __future__ import annotations
-
 import logging
 import platform
 import sys

@@ -4,8 +4,6 @@ Volcano links one Kubernetes release; the defaults it uses are nevertheless thos
 talks to, so that a filter does not count on objects the server does not have. An explicit flag wins.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from types import MappingProxyType
 

@@ -1,7 +1,5 @@
 """Hash sharding as Volcano's environment asks for it: which of how many schedulers this one is (spec 02 §9.3)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from vcsched.kube.settings import Member

@@ -6,8 +6,6 @@ arguments are ignored (the stock manifests pass a literal `2>&1`), and a name ma
 few, so they are here; `flags` declares the flags.
 """
 
-from __future__ import annotations
-
 import csv
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass

@@ -3,8 +3,6 @@
 Pure functions of the options; nothing is started here. Spec 02 §1.2, §8, §9.2.
 """
 
-from __future__ import annotations
-
 import logging
 import os
 from collections.abc import Iterable

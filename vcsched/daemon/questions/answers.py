@@ -1,7 +1,5 @@
 """All questions that are asked over HTTP, and who answers them."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

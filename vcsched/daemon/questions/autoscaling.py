@@ -1,7 +1,5 @@
 """Parts of the answers about a job on a cluster with a node autoscaler."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.autoscaling.node_pools import Obstacle, ceilings_of, obstacle_of

@@ -4,8 +4,6 @@ Made in a branch, so that no session waits. Amounts are whole devices, CPUs and 
 place in the columns.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Iterable, Mapping

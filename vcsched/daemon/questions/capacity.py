@@ -1,7 +1,5 @@
 """Free and used resources of the nodes, by GPU type and domain: the answer to `vcsched nodes`."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any

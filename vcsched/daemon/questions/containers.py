@@ -4,8 +4,6 @@ The scheduler does not decode the states of containers, which would cost time wi
 when the question is asked, outside the session thread. If that fails, the trouble stays as it is.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Mapping
@@ -68,7 +66,7 @@ def _complete_rows(read: Read, rows: list[Obj]) -> None:
 def _completed(read: Read, namespace: str, state: str, trouble: Trouble, progress: str) -> tuple[str, Trouble | None]:
     try:
         pod = msgspec.json.decode(read(f"/api/v1/namespaces/{namespace}/pods/{quote(trouble.pod, safe='')}", _READ_S))
-    except (ApiError, TimeoutError, msgspec.DecodeError):
+    except ApiError, TimeoutError, msgspec.DecodeError:
         return state, trouble
     reason, detail, has_crashed = _cause(mapping(pod, "status"))
     has_ended = has_crashed and text(pod, "spec.restartPolicy") == "Never"

@@ -4,8 +4,6 @@ Pods do not show the deadline of their Job. Without `--gangs-from=owners`, the J
 estimate is asked for, outside the session thread. Without the right to list them, their deadlines are unknown.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """The topology domains that answers name. Nothing here needs a session."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.cache.topology.domains import HYPERNODES, TreeKey

@@ -3,8 +3,6 @@
 `cache.dumper` defines the content. Spec 02 §19.
 """
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Mapping
 from pathlib import Path

@@ -4,8 +4,6 @@ Between two sessions the reason of a job is the one that stands in its condition
 How an answer is shown is `cli.explain`'s business.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 

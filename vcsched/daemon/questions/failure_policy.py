@@ -4,8 +4,6 @@ The scheduler does not watch Jobs, and their pods do not show the policy. So the
 asked, outside the session thread. Without the right to get Jobs there is no warning.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping
 from typing import Any
@@ -71,7 +69,7 @@ def warnings(group: AboutPodGroup, read: Read) -> list[str]:
     try:
         body = read(f"/apis/batch/v1/namespaces/{namespace}/jobs/{quote(group.batch_job, safe='')}", _READ_S)
         spec = msgspec.json.decode(body, type=_Job).spec
-    except (ApiError, TimeoutError, msgspec.DecodeError):
+    except ApiError, TimeoutError, msgspec.DecodeError:
         return []
     rules = spec.pod_failure_policy.rules
     if any(condition.type == DISRUPTION_TARGET for rule in rules for condition in rule.on_pod_conditions or ()):

@@ -1,7 +1,5 @@
 """The past use of a queue and of its namespaces, as a plugin such as fairshare reports it."""
 
-from __future__ import annotations
-
 from collections.abc import Container
 from typing import TYPE_CHECKING
 

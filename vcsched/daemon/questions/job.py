@@ -1,7 +1,5 @@
 """What the scheduler knows about a Job, whichever kind it is: the group of pods that it owns."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 

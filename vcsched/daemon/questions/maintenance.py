@@ -1,7 +1,5 @@
 """What a maintenance would do: from when it holds jobs back, and which running work does not end before it."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any

@@ -1,7 +1,5 @@
 """Finds a job by a name that users know, and hides the names that a caller may not see."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterator
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """What the scheduler knows about one node: what is free there, who holds the rest, and whether it takes pods."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any

@@ -1,7 +1,5 @@
 """The Nodes view of the page: all nodes in columns, grouped by a topology domain, and the pods of one node."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any

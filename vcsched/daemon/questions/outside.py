@@ -1,7 +1,5 @@
 """The devices that pods hold outside any queue, by namespace. Each question counts them; no sum is kept."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Container, Iterable
 from typing import TYPE_CHECKING

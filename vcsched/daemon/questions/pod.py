@@ -1,7 +1,5 @@
 """What the scheduler knows about one pod: where it is or why it waits, and how its gang stands."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 

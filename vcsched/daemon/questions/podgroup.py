@@ -1,7 +1,5 @@
 """What the scheduler knows about one PodGroup: its gang, the one reason, the nodes, its queue."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any

@@ -3,8 +3,6 @@
 The cluster state has no job for them. An answer gets one that belongs to no queue or table.
 """
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Any
 

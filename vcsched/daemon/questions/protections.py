@@ -1,8 +1,6 @@
 """What stops a waiting job from evicting the pods that it outranks. This reads the pods of many nodes, so only
 `explain` of one job asks for it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 

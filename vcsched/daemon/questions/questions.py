@@ -4,8 +4,6 @@ A question arrives as a `link.Question`. Its answer is a plain value, or `Failed
 answered by a `Branch`, a forked process, while sessions go on. Coroutines send questions with `ask`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging
@@ -80,7 +78,7 @@ async def ask(
     try:
         async with asyncio.timeout(timeout_s):
             answer = await asyncio.shield(future)
-    except (TimeoutError, asyncio.CancelledError):
+    except TimeoutError, asyncio.CancelledError:
         future.add_done_callback(_discard)
         raise
     return await asyncio.to_thread(answer.answer, timeout_s, on_progress) if isinstance(answer, Branch) else answer

@@ -1,7 +1,5 @@
 """What the scheduler knows about one queue: what it holds and may hold, and what waits in it."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Container, Mapping
 from typing import TYPE_CHECKING, Any

@@ -1,7 +1,5 @@
 """The caps on users, time limits and idle times that are in force in a queue, and where each comes from."""
 
-from __future__ import annotations
-
 from math import inf
 from typing import TYPE_CHECKING
 

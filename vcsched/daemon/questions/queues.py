@@ -1,7 +1,5 @@
 """All queues as a tree: what each holds, deserves, is guaranteed and may hold, in one resource."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping

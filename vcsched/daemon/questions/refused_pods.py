@@ -4,8 +4,6 @@ The scheduler keeps no pod templates of Jobs, and may not read events. So the Jo
 read when the question is asked, outside the session thread. If that fails, the answer stays as it is.
 """
 
-from __future__ import annotations
-
 import asyncio
 import re
 import time
@@ -103,7 +101,7 @@ class _Reader:
             pod = msgspec.convert(given, Pod)
             wants_pod = not at(job, "status.active") and at(job, "spec.parallelism") != 0
             return pod_request(pod), self._shortfall(named["namespace"], pod) if wants_pod else ""
-        except (ApiError, TimeoutError, msgspec.DecodeError, QuantityError):
+        except ApiError, TimeoutError, msgspec.DecodeError, QuantityError:
             return {}, ""
 
     def _shortfall(self, namespace: str, pod: Pod) -> str:

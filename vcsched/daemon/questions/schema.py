@@ -5,8 +5,6 @@ keys are NAMESPACE/NAME, ages and times are seconds. Whoever may not list a PodG
 its key.
 """
 
-from __future__ import annotations
-
 import msgspec
 
 from vcsched.formats import ANSWER

@@ -3,8 +3,6 @@
 `cache.gangs.job_states` decides the state, and `containers` adds what the kubelet reports.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable
 from typing import TYPE_CHECKING

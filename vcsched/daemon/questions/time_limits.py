@@ -1,7 +1,5 @@
 """What `explain` and `submit` say about the time limit that a job has from its queue."""
 
-from __future__ import annotations
-
 from math import inf
 from typing import TYPE_CHECKING
 

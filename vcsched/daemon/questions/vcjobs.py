@@ -4,8 +4,6 @@ The scheduler may not watch vcjobs, and keeps no templates. So they are listed w
 session thread. Without permission to list vcjobs, none is known.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Container, Mapping
 from typing import TYPE_CHECKING, Any
@@ -136,7 +134,7 @@ def pending_manifests(read: Read) -> dict[str, bytes]:
     try:
         listed = msgspec.json.decode(read(f"{KINDS[VolcanoJob].path()}?resourceVersion=0", _READ_S), type=_RawList)
         found = [(msgspec.json.decode(raw, type=Vcjob), raw) for raw in listed.items or ()]
-    except (ApiError, TimeoutError, msgspec.DecodeError):
+    except ApiError, TimeoutError, msgspec.DecodeError:
         return {}
     return {each.group_key: bytes(raw) for each, raw in found if each.status.state.phase in ("", PENDING)}
 
@@ -152,6 +150,6 @@ def _in_states(read: Read, namespace: str, states: Container[str]) -> tuple[Vcjo
     path = f"{KINDS[VolcanoJob].path(quote(namespace, safe=''))}?resourceVersion=0"  # from the API server's cache
     try:
         listed = msgspec.json.decode(read(path, _READ_S), type=_List)
-    except (ApiError, TimeoutError, msgspec.DecodeError):
+    except ApiError, TimeoutError, msgspec.DecodeError:
         return ()
     return tuple(each for each in listed.items or () if each.state in states)

@@ -1,7 +1,5 @@
 """Everything that waits, with one reason each: the answer to `explain` without a name."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Collection, Container, Iterable, Mapping
 from operator import attrgetter

@@ -4,8 +4,6 @@ Plugins put queues and jobs in order for one session, so a session is begun, in 
 that gets nothing is next again: so all jobs of the queues before the job's queue come before it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Any
 

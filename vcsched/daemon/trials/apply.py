@@ -1,7 +1,5 @@
 """`kubectl apply` in a trial: new objects are created, and those that exist keep their identity and their pods."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from typing import TYPE_CHECKING
 

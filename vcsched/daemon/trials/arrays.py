@@ -1,7 +1,5 @@
 """Stands in for the Job controller in a simulation: creates the next task of an array when one has ended."""
 
-from __future__ import annotations
-
 from collections import Counter
 from datetime import UTC, datetime
 from typing import TYPE_CHECKING

@@ -3,8 +3,6 @@
 It keeps the limits of NodePools. Any other maximum is known only from the real autoscaler's refusals.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from datetime import UTC, datetime
 from math import ceil

@@ -7,8 +7,6 @@ so it gets a link and metrics of its own (`SimulatedCluster`). Its memory and CP
 below that of the sessions, as it shares a container with the scheduler.
 """
 
-from __future__ import annotations
-
 import ctypes
 import gc
 import logging

@@ -1,7 +1,5 @@
 """Checks of a scheduler configuration: what loading finds, and what each plugin says about its arguments."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """What the API server and its default admission plugins add to a new object, as far as scheduling depends on it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 

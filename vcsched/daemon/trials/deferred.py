@@ -1,7 +1,5 @@
 """Gives deferred Jobs and vcjobs their pods in a branch, so that answers know their requests and can predict starts."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from itertools import islice
 from typing import TYPE_CHECKING, Any

@@ -1,7 +1,5 @@
 """Ideas for a gang that must fit one topology domain: more nodes in one domain, or fewer jobs in one domain."""
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Container, Iterator

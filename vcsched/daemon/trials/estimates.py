@@ -1,7 +1,5 @@
 """Estimates of when jobs start are kept, and compared with what came, whenever somebody asks for the next one."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Mapping
 from functools import partial

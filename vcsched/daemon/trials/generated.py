@@ -4,8 +4,6 @@ It changes the outcome: its `minResources` must be admitted, its minimum may com
 most the owner's replicas.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import msgspec

@@ -4,8 +4,6 @@ They come in the order in which somebody would like to hear them: what its user 
 takes from others.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Callable, Container, Iterable, Iterator

@@ -3,8 +3,6 @@
 The order comes from the plugins of a session and the starts from simulated courses, so this runs in a branch.
 """
 
-from __future__ import annotations
-
 import os
 import time
 from collections import defaultdict

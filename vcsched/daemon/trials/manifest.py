@@ -1,7 +1,5 @@
 """A manifest as the scheduler would see it: its objects, and the pods that controllers would create for them."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field

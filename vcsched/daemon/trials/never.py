@@ -4,8 +4,6 @@ Taints, cordons and affinities are not considered, so a job without such an obst
 the nodes where an autoscaler may add others.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """The nodes that a trial adds to the cluster."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import numpy as np

@@ -1,7 +1,5 @@
 """What becomes of a waiting job, as things are and if something were different."""
 
-from __future__ import annotations
-
 import time
 from collections import Counter
 from collections.abc import Iterable, Mapping

@@ -1,7 +1,5 @@
 """Plans: where a job would go now, and what the next sessions would do under other rules."""
 
-from __future__ import annotations
-
 import time
 from collections import Counter
 from collections.abc import Callable, Mapping
@@ -196,7 +194,7 @@ def _other_rules(
             changed = replace(
                 spec, **{field: replace(spec.guarantee, resource=amounts) if field == "guarantee" else amounts}
             )
-    except (ValueError, QuantityError):
+    except ValueError, QuantityError:
         raise UnusableError(f"{value} is no amount of {name or field}") from None
     except ManifestError as error:
         raise UnusableError(f"queue {args['queue']}: {error}") from None

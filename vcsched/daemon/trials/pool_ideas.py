@@ -1,7 +1,5 @@
 """The idea of a higher maximum for a node pool."""
 
-from __future__ import annotations
-
 import re
 from math import ceil
 from typing import TYPE_CHECKING

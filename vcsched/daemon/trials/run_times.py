@@ -4,8 +4,6 @@ Jobs that have ended are mostly short, because the long ones are still running. 
 therefore estimated from both, by the method of Kaplan and Meier.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable
 from typing import TYPE_CHECKING

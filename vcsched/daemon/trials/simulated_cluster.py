@@ -4,8 +4,6 @@ Bound pods stay on their nodes. Evicted pods are gone before the next session, a
 pending ones.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Container, Iterable
 from datetime import UTC, datetime

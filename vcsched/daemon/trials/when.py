@@ -5,8 +5,6 @@ Other run times are assumed (`run_times`). Shorter and longer assumed times give
 range. Jobs that are submitted later are not simulated; the factors of the range account for them.
 """
 
-from __future__ import annotations
-
 import heapq
 import math
 import time

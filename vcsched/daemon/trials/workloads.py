@@ -1,7 +1,5 @@
 """The pods and PodGroups that controllers create for a workload, before the API server's defaults."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Iterator, Mapping
 from typing import TYPE_CHECKING, Any

@@ -1,7 +1,5 @@
 """Whether a gang would fit if every pod that it might evict were gone."""
 
-from __future__ import annotations
-
 from collections import deque
 from typing import TYPE_CHECKING, Final
 

@@ -3,8 +3,6 @@
 A queue can gain that right while nothing is freed: a node returns, another queue borrows, or a queue's request falls.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable
 from typing import TYPE_CHECKING, Final, NamedTuple
 from weakref import WeakValueDictionary

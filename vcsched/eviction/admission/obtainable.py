@@ -1,7 +1,5 @@
 """The amounts that a job could get by preempting in its queue, by sums alone."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 

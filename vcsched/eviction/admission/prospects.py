@@ -4,8 +4,6 @@
 outside a full cluster, behind the jobs that it may evict.
 """
 
-from __future__ import annotations
-
 from itertools import islice
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """The broken gangs that keep their surviving pods, because an eviction would do harm that a restart does not undo."""
 
-from __future__ import annotations
-
 from math import inf
 from typing import TYPE_CHECKING, Final
 

@@ -5,8 +5,6 @@ was complete, and its survivors may hold state. It releases them only if that le
 beyond the handover. The times are kept in memory, so a restart only delays a release.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from dataclasses import dataclass
 from math import inf

@@ -3,8 +3,6 @@
 The gang placer decides in a dry run, with all filters and queue limits.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from typing import TYPE_CHECKING, Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """Remembers failed attempts to evict for a job or a task, so that equal attempts do not repeat the dry runs."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from typing import TYPE_CHECKING, NamedTuple
 

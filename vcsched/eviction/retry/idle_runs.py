@@ -1,7 +1,5 @@
 """Lets an eviction action skip its jobs while nothing has changed since a run that evicted nothing."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:

@@ -5,8 +5,6 @@ destroys no work: it would lose the same resources when the idle queues return, 
 The wait also ends when `preempt` would defeat its purpose.
 """
 
-from __future__ import annotations
-
 from math import inf
 from typing import TYPE_CHECKING, Final
 

@@ -1,7 +1,5 @@
 """The result of an eviction action for a job: evictions are committed, and pipelined tasks are nominated."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from vcsched.columns.journal import EVICT, PIPELINE

@@ -4,8 +4,6 @@ The work of a pod is its dominant share of the cluster times the minutes since i
 breaks loses that of all its pods. Each action breaks ties in its own way.
 """
 
-from __future__ import annotations
-
 from math import inf
 from typing import TYPE_CHECKING, NamedTuple
 

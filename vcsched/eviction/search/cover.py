@@ -1,7 +1,5 @@
 """Picks a cheap set of victims to free missing resources. An *offer* is one victim's cost and the amounts it frees."""
 
-from __future__ import annotations
-
 from math import inf
 
 from vcsched.search.summary import EPSILON

@@ -4,8 +4,6 @@ The evictions are made in the cluster state itself, under a statement that can b
 as it would be. Pods that are already terminating count as gone, so that no further pod is evicted for their resources.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 from itertools import islice

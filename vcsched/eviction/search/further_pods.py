@@ -1,7 +1,5 @@
 """The pods of arrays and elastic jobs above their minimum, for which `reclaim` evicts up to the queue's share."""
 
-from __future__ import annotations
-
 from collections import deque
 from typing import TYPE_CHECKING, Final
 

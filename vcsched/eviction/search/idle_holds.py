@@ -4,8 +4,6 @@
 queue's share, and ending it loses no work. Borrowers lose their holds, and so do jobs that crash on freed nodes.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.cache.writes.nominations import nominated_node_name

@@ -6,8 +6,6 @@ node that lacks something else, such as a host port or a volume attachment, pass
 filters decide in the dry run.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Callable, Iterable, Iterator
 from math import inf

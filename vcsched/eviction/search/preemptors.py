@@ -4,8 +4,6 @@ In a full cluster thousands of jobs are pending and evictions can help few of th
 of each class, and neither sorts nor tries the members of a class until the victim index shows that it could be helped.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterable, Iterator
 from itertools import chain
 from typing import TYPE_CHECKING, Any

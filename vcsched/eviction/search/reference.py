@@ -2,8 +2,6 @@
 switch asks for it. They try nodes in a fixed order and take the first that works, and they remember no failures.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, ClassVar

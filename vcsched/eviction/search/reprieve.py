@@ -5,8 +5,6 @@ free resources where pods were evicted for an earlier task. Each eviction is the
 pipelined tasks still fit: first on their nodes, and then on others.
 """
 
-from __future__ import annotations
-
 from itertools import combinations, islice
 from typing import TYPE_CHECKING, Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """What an eviction action tells the victim search: which pods may be victims, and what they cost."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, ClassVar
 

@@ -15,8 +15,6 @@ chooses the victims of all tasks together, from the same index and with the same
 whether they suffice. It also takes over where the search fails and an early choice may have ruled out a later one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, ClassVar

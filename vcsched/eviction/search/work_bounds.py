@@ -1,7 +1,5 @@
 """Lower bounds on the work that evictions lose on each node, so that few nodes need a dry run."""
 
-from __future__ import annotations
-
 from math import inf
 from operator import truediv
 from typing import TYPE_CHECKING
@@ -91,5 +89,5 @@ def _terms(units: list[PricedUnit], column: int, minute: float) -> tuple[float, 
     shares, latest = [unit.share for unit in holders], max(starts)
     last = min(latest, minute)
     earlier = sum([unit.amounts[column] * (last - unit.since) for unit in holders if unit.since < last], 0.0)
-    rate = min(map(truediv, shares, amounts))
+    rate = min(map(truediv, shares, amounts, strict=False))
     return latest, min(shares), max(amounts), rate, sum(amounts), earlier, max(0.0, last - min(starts))

@@ -4,8 +4,6 @@ Some rules hold whatever the plugins vote: critical pods are not evicted, a queu
 either keeps its minimum or is evicted as a whole.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import cmp_to_key, partial
 from typing import TYPE_CHECKING, Any

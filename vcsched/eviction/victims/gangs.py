@@ -5,8 +5,6 @@ useless, so such a gang is evicted as a whole or not at all. The minimums are th
 its sub-groups.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.model import readiness

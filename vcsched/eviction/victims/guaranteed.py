@@ -1,7 +1,5 @@
 """Decides whether a queue's guarantee protects a gang from being reclaimed as a whole."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.model.amounts.gpu_types import split_name

@@ -1,7 +1,5 @@
 """The pods that count against a queue's limit. They do so wherever they run, so they are victims on any node."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator
 from operator import attrgetter

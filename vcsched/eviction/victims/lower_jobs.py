@@ -1,7 +1,5 @@
 """The possible victims of `preempt`: the pods of less important jobs in the preemptor's queue."""
 
-from __future__ import annotations
-
 import sys
 from typing import TYPE_CHECKING
 

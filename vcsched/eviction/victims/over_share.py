@@ -1,7 +1,5 @@
 """The possible victims of `reclaim`: the pods of queues that hold more than their share."""
 
-from __future__ import annotations
-
 from math import inf
 from operator import gt, is_
 from typing import TYPE_CHECKING
@@ -71,7 +69,7 @@ class OverShare(VictimIndex):
         self.invalidate(rows_of(changed or ()) if is_known else range(self._state.nodes.n))
         shares = [rule.since for rule in ssn.reclaimable.spares]  # the same objects while queues deserve the same
         is_known = is_known and self._global_version == self._state.global_version
-        if not (is_known and all(map(is_, shares, self._shares))):
+        if not (is_known and all(map(is_, shares, self._shares, strict=False))):
             self._shares, self._voters, self._global_version = shares, voters, self._state.global_version
             self._version += 1
             self._indexed = {queue: known for queue, known in self._indexed.items() if queue.jobs}
@@ -158,7 +156,7 @@ class OverShare(VictimIndex):
             usage = self._usage[queue] = self._state.queue_table.charged[:, queue.row].tolist()
             if usage != before:
                 self._current.pop(queue, None)
-                if before is None or any(map(gt, usage, before)):
+                if before is None or any(map(gt, usage, before, strict=False)):
                     self._unchecked[queue] = self._unlogged[queue] = None
 
     def _check(self, queue: Queue) -> None:

@@ -3,8 +3,6 @@
 Only plugins know what queues deserve. Without such a plugin no queue has a better right than another.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
 

@@ -6,8 +6,6 @@
 4. Where offers are few, also try the other sets of victims that break no more gangs.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Final
 

@@ -1,7 +1,5 @@
 """What may be evicted for a gang: single pods that their jobs can spare, or whole jobs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 

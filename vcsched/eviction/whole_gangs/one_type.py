@@ -1,7 +1,5 @@
 """Gives a gang that evicts a single GPU type, where that takes no more from others."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.columns.journal import EVICT

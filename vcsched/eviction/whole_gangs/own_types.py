@@ -3,8 +3,6 @@
 Such a job is entitled by the share of its types together, but once it runs, it counts against the type that it has.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import numpy as np

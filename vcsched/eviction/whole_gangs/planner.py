@@ -7,8 +7,6 @@
 A gang whose parts have constraints of their own is planned part by part in each domain.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import TYPE_CHECKING, Final
 

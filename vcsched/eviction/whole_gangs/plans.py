@@ -1,7 +1,5 @@
 """Plans to evict for a gang, and what they cost."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import TYPE_CHECKING, NamedTuple
 

@@ -3,8 +3,6 @@
 In each domain it adds bundles of victims in a fixed order, and takes the first plan in which all pending pods fit.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from functools import cmp_to_key
 from math import inf

@@ -1,7 +1,5 @@
 """Proposes sets of victims that free enough slots: greedily for any size, and by enumeration where offers are few."""
 
-from __future__ import annotations
-
 import heapq
 from collections import Counter
 from itertools import combinations

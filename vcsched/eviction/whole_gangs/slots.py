@@ -3,8 +3,6 @@
 The count is an upper bound. It is much cheaper than a dry run, so it ranks the sets of victims that are worth one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 

@@ -1,8 +1,6 @@
 """The watched objects other than pods."""
 
-from __future__ import annotations
-
-from typing import Any, TypeVar
+from typing import Any
 
 from vcsched.cache.derived.membership import Workloads
 from vcsched.history.collect.device_types import DeviceTypes
@@ -14,8 +12,6 @@ from vcsched.kube.workloads import kinds
 from vcsched.kube.workloads.references import controllers_of
 from vcsched.model.outages import unready_condition
 from vcsched.model.queue import is_restricted
-
-T = TypeVar("T", bound=Object)
 
 
 class Catalogue:
@@ -66,7 +62,7 @@ class Catalogue:
             if isinstance(obj, Node):
                 self.down_nodes.pop(key_of(obj), None)
 
-    def get(self, kind: type[T], key: str) -> T | None:
+    def get[T: Object](self, kind: type[T], key: str) -> T | None:
         """Return an object that owns no pods by its key."""
         return self._by_key.get((kind, key))
 

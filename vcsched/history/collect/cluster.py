@@ -1,7 +1,5 @@
 """Nodes and Queues as an export has them."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import msgspec

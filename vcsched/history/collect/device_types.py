@@ -1,7 +1,5 @@
 """The types of the GPUs in ResourceSlices. The slices themselves are large, and are not kept."""
 
-from __future__ import annotations
-
 from vcsched.kube.objects import ResourceSlice
 from vcsched.model.amounts.gpu_types import UNKNOWN, type_of_device
 

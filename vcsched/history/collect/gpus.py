@@ -1,7 +1,5 @@
 """How many GPUs a pod holds, and of which type. A part of a card counts as a fraction."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Which job a pod, a PodGroup or a workload belongs to. Membership and names come from the scheduler's functions."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """Feeds the tracker with one round of watches. It forgets ended jobs, and reads their records again if needed."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Awaitable, Callable, Sequence
 from functools import partial

@@ -1,7 +1,5 @@
 """Brings a job's record up to date from its pods and its owner: queue, size, state, end and waiting reasons."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from vcsched.cache.writes.status_writer import DASH

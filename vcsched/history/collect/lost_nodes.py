@@ -1,7 +1,5 @@
 """Follows the pods of a job on nodes that are not ready, whose kubelets may never report their end."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from vcsched.history.answers import ENDED, Entry

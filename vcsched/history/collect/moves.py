@@ -1,7 +1,5 @@
 """Follows the edits that take a job to another queue, most of which change none of its pods."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """The fields that the history reads beyond the scheduler's: how containers and vcjobs have ended."""
 
-from __future__ import annotations
-
 from datetime import datetime
 from typing import Any
 

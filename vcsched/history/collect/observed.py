@@ -3,8 +3,6 @@
 The clock alone does not tell, because a dead watch looks like a quiet one, and the process may have been paused.
 """
 
-from __future__ import annotations
-
 from vcsched.kube.settings import Pace
 
 _PAUSE_S = 5.0

@@ -1,7 +1,5 @@
 """Follows one pod: what it requests, why it waits, and how its run begins and ends."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import suppress
 

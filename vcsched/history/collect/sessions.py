@@ -1,7 +1,5 @@
 """Interactive sessions, such as the servers of JupyterHub: they end by being stopped, and a hub names their user."""
 
-from __future__ import annotations
-
 from vcsched.history.collect.objects import DetailedPod, Terminated
 from vcsched.kube import keys
 from vcsched.kube.workloads.references import controller_uid

@@ -1,7 +1,5 @@
 """Turns watch events into changes of records. It keeps a job until it is deleted or shelved, and does no I/O."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Callable, Collection, Container, Iterator, Sequence
 from copy import copy

@@ -1,7 +1,5 @@
 """One round of lists and watches of all kinds that the history reads."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections.abc import Coroutine

@@ -3,8 +3,6 @@
 The query is constant, and pods are matched here. A value outside the range of its metric counts as missing.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from statistics import fmean
 from typing import NamedTuple

@@ -4,8 +4,6 @@ A warning counts once the API server has taken its event, and only for the notic
 loses its record, the job is warned again, and ends later.
 """
 
-from __future__ import annotations
-
 import logging
 from collections import defaultdict
 from collections.abc import Callable, Iterable

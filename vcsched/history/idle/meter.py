@@ -4,8 +4,6 @@ A pod's readings never overlap: each begins where the last one ends, or later. S
 restart does not count twice.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from math import inf, isclose
 

@@ -1,7 +1,5 @@
 """The loop that reads the load of GPUs minute by minute, and then lets the enforcer act."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import time

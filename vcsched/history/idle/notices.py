@@ -1,7 +1,5 @@
 """The sentences about an idle job, and the events that carry them."""
 
-from __future__ import annotations
-
 import time
 from datetime import UTC, datetime
 

@@ -1,7 +1,5 @@
 """What the queues say about idle jobs: their times, the exempt kinds of work, and the pause of evictions."""
 
-from __future__ import annotations
-
 from vcsched.history.collect.catalogue import Catalogue
 from vcsched.history.idle.units import Unit
 from vcsched.kube.objects import NamespaceQueue, Queue

@@ -1,7 +1,5 @@
 """The pods that are idle only together: those of a job, or of one task of an array that is no gang."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator
 from typing import NamedTuple

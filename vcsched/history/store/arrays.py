@@ -1,7 +1,5 @@
 """The failed tasks of arrays. They follow from the runs, since a job's record has only its latest failures."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from msgspec.structs import replace

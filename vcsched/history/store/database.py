@@ -1,7 +1,5 @@
 """Connects to the database and brings its schema up to date."""
 
-from __future__ import annotations
-
 import re
 import shutil
 import sqlite3
@@ -50,7 +48,7 @@ def engine_of(text: str) -> Engine:
         if url.drivername != "sqlite" or url.database in (None, "", ":memory:"):
             raise UnusableDatabaseError(_WRONG_URL)
         engine = create_engine(url)
-    except (ArgumentError, ValueError):
+    except ArgumentError, ValueError:
         raise UnusableDatabaseError(_WRONG_URL) from None
     event.listen(engine, "connect", _set_up_sqlite)
     event.listen(engine, "begin", lambda connection: connection.exec_driver_sql("BEGIN"))

@@ -4,8 +4,6 @@ that it cannot convert, so such characters are escaped, alike in what is written
 JSON is written as ASCII, and needs nothing.
 """
 
-from __future__ import annotations
-
 import codecs
 import logging
 from typing import Any

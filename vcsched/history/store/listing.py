@@ -1,7 +1,5 @@
 """Pages of jobs, to list and to export. A page costs a range of an index, however many jobs are stored."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

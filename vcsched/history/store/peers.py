@@ -1,7 +1,5 @@
 """When the end of a pod follows from the disruption of another pod of its gang."""
 
-from __future__ import annotations
-
 from vcsched.history.answers import Entry, Run
 from vcsched.kube.keys import REASON_NODE_LOST, REASON_NODE_NOT_READY
 

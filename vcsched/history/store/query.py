@@ -1,7 +1,5 @@
 """One question to the store: its parameters as SQL conditions, and what its caller may see."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Sums of the readings of GPUs, and what the monitor needs of them after a restart."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import msgspec

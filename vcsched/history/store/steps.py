@@ -1,7 +1,5 @@
 """The result of an owner whose own state is not recorded. It follows from the jobs and pods of all its steps."""
 
-from __future__ import annotations
-
 import msgspec
 from msgspec.structs import replace
 from sqlalchemy import select

@@ -1,7 +1,5 @@
 """The timeline of one job. Its starts, failures and evictions follow from its runs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import msgspec

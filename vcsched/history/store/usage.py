@@ -1,7 +1,5 @@
 """Sums over a period. They are computed from the runs for each question, so no counter can count twice."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from math import ceil
 

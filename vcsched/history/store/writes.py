@@ -1,7 +1,5 @@
 """The collector's side of the store: writes batches, loads what was tracked, and deletes what has expired."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from functools import cache
 from typing import Any

@@ -1,7 +1,5 @@
 """Exponential back-off with jitter, so that clients that failed at the same time do not retry at the same time."""
 
-from __future__ import annotations
-
 import random
 
 

@@ -5,8 +5,6 @@ undecoded, so callers decode only what they need. Callers also retry, with one e
 are loaded again, and the request is repeated once.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import AsyncGenerator, Callable, Mapping
 from typing import TYPE_CHECKING, Final
@@ -146,7 +144,7 @@ class Client:
 
     async def lines(
         self, path: str, params: Params, total_s: float, silence_s: float, *, is_log: bool = False
-    ) -> AsyncGenerator[list[bytes], None]:
+    ) -> AsyncGenerator[list[bytes]]:
         """The lines of a watch, in batches as they arrive, the first one empty: the server has agreed. Ends when the
         server ends the stream.
 

@@ -3,8 +3,6 @@
 Everything here blocks on files and processes, so it never runs on the event loop. Nothing is logged.
 """
 
-from __future__ import annotations
-
 import base64
 import copy
 import math

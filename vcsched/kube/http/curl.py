@@ -11,8 +11,6 @@ are taken in turns anyway (`turns`). One handle serves one request at a time and
 over HTTP/1.1 an API server took a tenth more writes a second here than over HTTP/2, at the same CPU time of ours.
 """
 
-from __future__ import annotations
-
 import asyncio
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The proxy and the trusted authorities of a libcurl handle. libcurl's own defaults differ from Go's in both."""
 
-from __future__ import annotations
-
 import ssl
 
 import pycurl

@@ -1,7 +1,5 @@
 """Errors of requests, with the data that the retry rules need."""
 
-from __future__ import annotations
-
 import re
 
 import msgspec

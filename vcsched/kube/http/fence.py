@@ -5,8 +5,6 @@ and automatically when the lease was not renewed in time (`valid_until`). A proc
 therefore finds it shut when it continues.
 """
 
-from __future__ import annotations
-
 import math
 import time
 from collections.abc import Callable

@@ -4,11 +4,9 @@ The loader of the official Python client differs from kubectl: the last `current
 failing exec plugin is only logged. So the files are read here. Errors never quote a file's content, which is secret.
 """
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 import msgspec
 import yaml
@@ -85,7 +83,6 @@ class Selection(NamedTuple):
     namespace: str = ""
 
 
-S = TypeVar("S", Cluster, User, _Context)
 _Files = list[tuple[Path, dict[str, Any]]]
 
 
@@ -146,7 +143,9 @@ def _read(path: Path) -> dict[str, Any]:
     return found or {}
 
 
-def _entry(files: _Files, noun: str, name: str, kind: type[S], default: S | None = None) -> tuple[Path, S]:
+def _entry[S: (Cluster, User, _Context)](
+    files: _Files, noun: str, name: str, kind: type[S], default: S | None = None
+) -> tuple[Path, S]:
     """Return the first definition of a context, cluster or user, and the folder of its file."""
     for folder, file in files:
         entries = file.get(f"{noun}s")

@@ -6,8 +6,6 @@ the trust if it comes from a file.
 secrets.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import os

@@ -3,8 +3,6 @@
 Context and proxy are chosen by our rules, which are kubectl's, and not by the package's own.
 """
 
-from __future__ import annotations
-
 import base64
 import os
 from typing import Any

@@ -4,8 +4,6 @@ libcurl limits the time of a whole request, however slowly the answer arrives, a
 Proxies and the system's authorities are chosen as for the API server. Redirects are not followed.
 """
 
-from __future__ import annotations
-
 import pycurl
 
 from vcsched.kube.http.curl_options import set_proxy, set_trust

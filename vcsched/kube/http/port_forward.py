@@ -5,8 +5,6 @@ that of the kubelet's `portforward/websocket.go`: the first byte of a message na
 of each channel only repeats the port.
 """
 
-from __future__ import annotations
-
 import io
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Instant queries to Prometheus. A user name and a password are given in its address."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from urllib.parse import urlencode
 

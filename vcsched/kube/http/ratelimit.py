@@ -1,7 +1,5 @@
 """Token bucket for `--kube-api-qps` and `--kube-api-burst`; each client set has its own (spec 02 §1.2)."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 

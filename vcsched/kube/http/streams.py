@@ -1,7 +1,5 @@
 """Long GET requests through aiohttp: watches and logs. `client` imports this module for its first one."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from collections.abc import AsyncIterator

@@ -1,7 +1,5 @@
 """How requests to the API server ended, and how long they took: counted here, shown by the daemon's metrics."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from typing import NamedTuple
 

@@ -2,8 +2,6 @@
 
 # ruff: noqa: RUF012 (msgspec copies the empty dict of a field for each object)
 
-from __future__ import annotations
-
 from vcsched.kube.objects.affinity import Toleration
 from vcsched.kube.objects.base import Object, Quantities, Wire, part
 

@@ -1,7 +1,5 @@
 """Affinity, tolerations and topology spread constraints of a pod."""
 
-from __future__ import annotations
-
 import msgspec
 
 from vcsched.kube.objects.base import PREFERRED, REQUIRED, LabelSelector, Wire

@@ -8,10 +8,8 @@ Names are the snake_case of the API's names, with two abbreviations: `required` 
 `requiredDuringSchedulingIgnoredDuringExecution` and `preferred…`.
 """
 
-from __future__ import annotations
-
 from datetime import datetime
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
 
@@ -24,14 +22,12 @@ Quantities = dict[str, Quantity]
 REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
 PREFERRED = "preferredDuringSchedulingIgnoredDuringExecution"
 
-S = TypeVar("S")
-
 
 class Wire(msgspec.Struct, frozen=True, rename="camel", kw_only=True, gc=False):
     """Base of all wire structs."""
 
 
-def part(kind: type[S]) -> S:
+def part[S](kind: type[S]) -> S:
     """A nested struct that is never null: missing on the wire means its zero value."""
     made: Any = msgspec.field(default_factory=kind)
     return made  # type: ignore[no-any-return]

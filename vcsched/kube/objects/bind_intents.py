@@ -1,7 +1,5 @@
 """The JSON in a node's annotation of bind intents; `cache.writes.bind_intents` explains the protocol."""
 
-from __future__ import annotations
-
 from vcsched.kube.objects.base import Wire
 
 

@@ -3,9 +3,7 @@
 A kind of a later plugin is added here and nowhere else: its struct, and one line in `KINDS`.
 """
 
-from __future__ import annotations
-
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 import msgspec
 
@@ -47,8 +45,6 @@ from vcsched.kube.objects.storage import (
 from vcsched.kube.objects.topology import HyperNode
 from vcsched.kube.objects.unknown_fields import set_aside_unknown_fields
 from vcsched.kube.objects.workload import Workload
-
-O = TypeVar("O", bound=Object)  # noqa: E741
 
 
 class Resource(NamedTuple):
@@ -158,7 +154,7 @@ def key_of(obj: Object) -> str:
     return f"{meta.namespace}/{meta.name}" if meta.namespace else meta.name
 
 
-def decode(kind: type[O], raw: bytes | bytearray | memoryview | msgspec.Raw) -> O:
+def decode[O: Object](kind: type[O], raw: bytes | bytearray | memoryview | msgspec.Raw) -> O:
     """Read one object. Raises `msgspec.DecodeError` (also `ValidationError`), which names the field.
 
     A null where the struct has none means "not there", as for Kubernetes' own clients; that case takes the

@@ -4,8 +4,6 @@ A large cluster has as many of these as pods, so metadata have only the fields t
 a struct, and no dictionary is made for an object.
 """
 
-from __future__ import annotations
-
 import msgspec
 
 from vcsched.kube.keys import BIND_COMPLETED, OLD_STORAGE_CLASS, SELECTED_NODE

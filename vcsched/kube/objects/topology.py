@@ -1,7 +1,5 @@
 """HyperNode: one domain of the network, such as a rack (spec 01 §12.3)."""
 
-from __future__ import annotations
-
 from vcsched.kube.objects.base import LabelSelector, Object, Wire, part
 
 

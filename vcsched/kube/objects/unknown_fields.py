@@ -4,8 +4,6 @@ Such a claim must not be allocated as if the fields were absent. It cannot be dr
 allocated it, and its devices are then in use.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import cache
 from typing import Any

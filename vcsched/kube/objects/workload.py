@@ -4,8 +4,6 @@ No API serves this kind. `kube.workloads` makes it from the objects of many kind
 few numbers of each and only the templates of pods that come late.
 """
 
-from __future__ import annotations
-
 from vcsched.kube.objects.base import Object, Quantities, Wire
 from vcsched.kube.objects.pod import PodCondition
 

@@ -6,8 +6,6 @@ the calls that wait and has no answer. When the daemon ends for whatever reason,
 ends, since the results of further writes would be lost.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging
@@ -50,7 +48,7 @@ class Server:
             while True:
                 try:
                     number, method, arguments = self._control.recv()
-                except (EOFError, OSError):
+                except EOFError, OSError:
                     self._end("the daemon is gone")
                 if method == "stop":
                     self._answer(number, method, arguments)

@@ -10,8 +10,6 @@ A message to the I/O side may hold what a plugin gave, and that may be anything.
 costs itself: it ends as a write that failed, and what was sent with it goes on.
 """
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import struct
@@ -175,7 +173,7 @@ def _unsent(number: int, kind: str, error: Exception) -> Wrote:
 def _pack_objects(code: int, objects: list[Object]) -> bytes:
     try:
         return _frame(code, _encode(objects))
-    except (OverflowError, ValueError):  # a number beyond 64 bits somewhere: one by one, to find whose
+    except OverflowError, ValueError:  # a number beyond 64 bits somewhere: one by one, to find whose
         return b"".join(_pack_object(code, obj) for obj in objects)
 
 

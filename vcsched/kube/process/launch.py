@@ -1,7 +1,5 @@
 """Two ways to start the I/O process: as a new interpreter, or as a fork that inherits the imported modules."""
 
-from __future__ import annotations
-
 import logging
 import os
 import signal

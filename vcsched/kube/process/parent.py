@@ -5,8 +5,6 @@ heartbeats of 5,000 nodes would slow down the session. In a separate process the
 decodes on another core.
 """
 
-from __future__ import annotations
-
 import contextlib
 import subprocess
 import threading
@@ -131,7 +129,7 @@ class IOProcess:
         try:
             done: bool = self._ask("stop", drain_timeout_s, self.link.sent).result(drain_timeout_s + _END_S)
             self._process.wait(_END_S)
-        except (ApiError, TimeoutError, subprocess.TimeoutExpired):
+        except ApiError, TimeoutError, subprocess.TimeoutExpired:
             self._process.kill()
             self._process.wait()
             return False
@@ -171,7 +169,7 @@ class IOProcess:
         while True:
             try:
                 number, error, value = self._control.recv()
-            except (EOFError, OSError):
+            except EOFError, OSError:
                 break
             if number == PING:
                 self._notify("pong")

@@ -4,8 +4,6 @@ The session thread reads its end itself when it drains, so arriving messages cos
 thread writes what it sends, since the socket may be full and a session must not wait.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging

@@ -6,8 +6,6 @@ because any user could create one elsewhere. Events are watched only for an auto
 
 # ruff: noqa: RUF012 (msgspec copies the empty dict of a field for each object)
 
-from __future__ import annotations
-
 import asyncio
 import re
 import textwrap

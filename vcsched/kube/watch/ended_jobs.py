@@ -9,8 +9,6 @@ Objects are linked by names, and a name is the digest of "namespace/name" withou
 chance are only shelved and recalled together. No I/O here.
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from collections.abc import Callable, Container, Iterable
 from contextlib import suppress

@@ -4,8 +4,6 @@ A filter is asked at each event; an object that comes to pass is an addition, on
 deletion (spec 02 §9.1).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 

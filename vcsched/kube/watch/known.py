@@ -7,14 +7,11 @@ resourceVersion of each object is kept, so that outdated events are recognised (
 No I/O here; the reflector feeds it.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 from functools import partial
 from operator import attrgetter
-from typing import Generic, TypeVar
 
 import msgspec
 
@@ -24,15 +21,12 @@ from vcsched.kube.objects.kinds import is_asked_for, is_settled
 from vcsched.kube.watch.uids import ShortUid, digest, shortened, written_out
 from vcsched.kube.watch.unreadable import explain, meta_of, name_of, skeleton
 
-O = TypeVar("O", bound=Object)  # noqa: E741
-
-
 _COUNTERS = ("resource_version", "generation")  # they also grow with changes of fields that are not read
 _encode = msgspec.msgpack.Encoder().encode
 _PACKED = struct.Struct("q16sqq")  # an `_Entry` in half the memory
 
 
-class _Entry(msgspec.Struct, Generic[O], gc=False):
+class _Entry[O: Object](msgspec.Struct, gc=False):
     """What was passed on last, and the newest version seen. That is the object, or the reason why it was refused; where
     nobody asks for the object it is a fingerprint, which is all that telling a change takes."""
 
@@ -42,7 +36,7 @@ class _Entry(msgspec.Struct, Generic[O], gc=False):
     passed: int  # the version of `last`
 
 
-class Known(Generic[O]):
+class Known[O: Object]:
     """The objects of one kind that the session thread knows.
 
     `put` passes a message on; `keep` is the filter (None: everything).

@@ -5,8 +5,6 @@ waits for its JobSet in the same way, so a pod that passes has its whole chain. 
 bounded.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """Compressed objects by a number, in as little memory as Python allows."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import msgspec

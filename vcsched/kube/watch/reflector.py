@@ -13,15 +13,12 @@
 Spec 02 §8 and W9. `known` turns events into changes.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import random
 import time
 from collections.abc import Awaitable, Callable
 from contextlib import aclosing
-from typing import Generic, TypeVar
 
 import msgspec
 
@@ -37,8 +34,6 @@ from vcsched.kube.watch.known import Known, version_of
 from vcsched.kube.watch.unreadable import meta_of
 
 log = logging.getLogger(__name__)
-
-O = TypeVar("O", bound=Object)  # noqa: E741
 
 
 class _Meta(msgspec.Struct, rename="camel"):
@@ -76,7 +71,7 @@ class _ExpiredError(Exception):
     """The server no longer has the version to resume from."""
 
 
-class Reflector(Generic[O]):
+class Reflector[O: Object]:
     """Follows one kind and puts its changes on the link.
 
     `vital` kinds without the right to list them never count as synced, since no decision without them

@@ -3,8 +3,6 @@
 The points are those of Volcano, so that its replicas and ours divide a cluster in the same way.
 """
 
-from __future__ import annotations
-
 from binascii import crc32
 from bisect import bisect_right
 

@@ -3,8 +3,6 @@
 The API server gives UUIDs, and such a text says no more than a number. Any other uid stays as it is.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Hashable
 from uuid import UUID

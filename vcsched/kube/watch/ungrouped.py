@@ -11,8 +11,6 @@ The controller is taken to run once it has grouped a pod, or has set the state o
 the wait is bounded, and after a wait without any sign of it the controller is taken to be gone.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import time

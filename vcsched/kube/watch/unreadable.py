@@ -4,16 +4,12 @@ The API server's schema excludes most invalid objects, but not all (a CRD withou
 object is reported with its name, the field and the value, and is otherwise ignored.
 """
 
-from __future__ import annotations
-
 import re
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
 
 from vcsched.kube.objects import Object, ObjectMeta
-
-O = TypeVar("O", bound=Object)  # noqa: E741
 
 _NAMED = msgspec.json.Decoder(Object)
 _NAMES = ("name", "namespace", "uid", "resourceVersion")
@@ -33,7 +29,7 @@ def name_of(meta: ObjectMeta) -> str:
     return f"{meta.namespace}/{meta.name}" if meta.namespace else meta.name
 
 
-def skeleton(kind: type[O], raw: msgspec.Raw | bytes, meta: ObjectMeta) -> O:
+def skeleton[O: Object](kind: type[O], raw: msgspec.Raw | bytes, meta: ObjectMeta) -> O:
     """As much of the object as a filter needs: its name, and for pods whose it is and where."""
     spec = _texts(_plain(raw).get("spec"), _READ_BY_FILTERS)
     made = msgspec.convert({"spec": spec} if spec else {}, kind)

@@ -4,8 +4,6 @@ Discovery is asked at the start, when an object names a kind that is not watched
 repeated only while such a kind is missing, so a kind that nothing names costs no request.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import time

@@ -1,7 +1,5 @@
 """What a cluster's LimitRanges and RuntimeClasses add to a new pod, and what its template had before admission."""
 
-from __future__ import annotations
-
 import re
 
 import msgspec

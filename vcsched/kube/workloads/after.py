@@ -1,7 +1,5 @@
 """The annotation `vcsched.io/after`, a list of `[any:][KIND/]NAME`, and the record of which entries are met."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The task numbers of an array. A Job's indexes begin at 0, so index N stands for the Nth of these numbers."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """What the API server and its default admission plugins add to a new pod, as far as its placement depends on it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 
 from vcsched.kube import keys

@@ -5,8 +5,6 @@ release on it. The controllers then resume the Job, and remove its label `vcsche
 Under a ResourceQuota, the label has the value `resumed` until the pods exist.
 """
 
-from __future__ import annotations
-
 import copy
 
 from vcsched.kube import keys

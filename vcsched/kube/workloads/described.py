@@ -1,7 +1,5 @@
 """Kinds of owners that an administrator describes in `--workload-kinds` (docs/concepts/workloads.md#other-kinds)."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import msgspec

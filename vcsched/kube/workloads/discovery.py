@@ -1,7 +1,5 @@
 """Finds out which kinds of `SOURCES` a cluster serves, and in which version."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Iterable
 
 import msgspec

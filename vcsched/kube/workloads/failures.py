@@ -4,8 +4,6 @@ The commands and the history both decide and word that here. The history reads n
 where a command names one of them.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterable
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The groups of `scheduling.k8s.io` in all released shapes, and the PodGroup of scheduler-plugins (spec 10 §2, §7)."""
 
-from __future__ import annotations
-
 from vcsched.kube import keys
 from vcsched.kube.objects.pod import PodCondition
 from vcsched.kube.workloads.outline import Obj, Outline, PodSet, at, count, items, mapping, text

@@ -3,8 +3,6 @@
 A new kind is a line in `SOURCES`, a rule in `owners`, a reader in `status`, and a rule in `deploy/rbac.yaml`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any, NamedTuple
 

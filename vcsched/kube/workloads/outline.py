@@ -1,7 +1,5 @@
 """What the rule of a kind returns, and checked access to the plain JSON that it reads."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import Any
 

@@ -3,8 +3,6 @@
 A role whose pods the operator creates only after others run is deferred. Placeholders stand for them until then.
 """
 
-from __future__ import annotations
-
 from datetime import datetime
 
 from vcsched.kube import keys
@@ -87,7 +85,7 @@ def deadline_of(obj: Obj) -> float:
     seconds, started = at(obj, "spec.activeDeadlineSeconds"), at(obj, "status.startTime")
     try:
         return datetime.fromisoformat(started).timestamp() + float(seconds)
-    except (TypeError, ValueError, OverflowError):
+    except TypeError, ValueError, OverflowError:
         return 0.0
 
 

@@ -1,7 +1,5 @@
 """The pod that an operator makes of a template. `plan` and the placeholders of later stages both come from here."""
 
-from __future__ import annotations
-
 from hashlib import sha1
 from typing import TYPE_CHECKING
 

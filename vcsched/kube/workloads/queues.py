@@ -1,7 +1,5 @@
 """The queue that a job asks for, unless a Volcano PodGroup states it (docs/concepts/workloads.md#owners)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from vcsched.kube.keys import QUEUE_NAME

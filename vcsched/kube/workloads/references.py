@@ -4,8 +4,6 @@ A user can write any uid into an owner reference. As for Kubernetes' garbage col
 absent: look an owner up with `owner_in`, and key what is remembered about one by `scoped_uid`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import NamedTuple
 

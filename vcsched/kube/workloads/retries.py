@@ -4,8 +4,6 @@ The Job controller counts their ignored failures in an annotation, from which it
 controller raises that number until its verdict and then resets it, so the number alone proves no earlier pod.
 """
 
-from __future__ import annotations
-
 from vcsched.kube import keys
 from vcsched.kube.workloads.outline import Obj, items, mapping, number_in, text
 

@@ -4,8 +4,6 @@ The operator turns some fields into Spark properties. Spark applies the properti
 operator's webhook then applies the other fields. Properties from `spark-defaults.conf` or from code are not seen.
 """
 
-from __future__ import annotations
-
 import re
 
 from vcsched.kube.workloads.outline import FieldError, Obj, PodSet, at, items, mapping, text

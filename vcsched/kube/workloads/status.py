@@ -3,8 +3,6 @@
 The scheduler, the history and the commands all ask `Source.status_of`, which calls one of these.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """What an owner says about its own state. Answers read it, and the jobs that wait for it."""
 
-from __future__ import annotations
-
 import re
 
 from vcsched.kube import keys

@@ -3,8 +3,6 @@
 It is on the PodGroup, so it arrives together with the minima that it qualifies, and other vcjobs cost nothing.
 """
 
-from __future__ import annotations
-
 from typing import Annotated, Any
 
 import msgspec

@@ -4,8 +4,6 @@ The search goes by names, and so also finds the fields of later versions and of 
 becomes a part of the pods' spec, which is read from the pods themselves.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from typing import Any
 

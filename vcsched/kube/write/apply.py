@@ -6,11 +6,9 @@ or after a conflict, the fresh object is read, our fields are laid into it and i
 exact role and our own both work (spec 08 §8.1, §0.1, §2.7).
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Mapping
 from functools import partial
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 import msgspec
 
@@ -38,8 +36,6 @@ from vcsched.kube.write.features import Conflict, FeatureWriter
 from vcsched.kube.write.lanes import PendingWrite
 from vcsched.kube.write.rights import Verbs
 from vcsched.kube.write.storage import StorageWrite
-
-O = TypeVar("O", bound=Object)  # noqa: E741
 
 
 class _Written(NamedTuple):
@@ -335,7 +331,7 @@ class Applier:
         found.setdefault("kind", resource.kind)
         return found
 
-    def _seen(self, kind: type[O], key: str) -> O | None:
+    def _seen[O: Object](self, kind: type[O], key: str) -> O | None:
         known: Known[O] | None = self._known.get(kind)
         return known.get(key) if known is not None else None
 
@@ -345,7 +341,7 @@ class Applier:
             return write.resource_version
         return known.newest(f"{write.namespace}/{write.name}", write.uid, write.resource_version)
 
-    def _news(self, kind: type[O], raw: bytes) -> WriteResult:
+    def _news[O: Object](self, kind: type[O], raw: bytes) -> WriteResult:
         """A write that went well, with the object of the reply if it is news."""
         try:
             obj = decode(kind, raw)

@@ -3,8 +3,6 @@
 Bodies contain the UID of the object, so that a new object of the same name is never changed.
 """
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 from typing import Any
 

@@ -9,8 +9,6 @@ JSON reformats it, so a write that has to keep such JSON goes through protobuf. 
 write of the status, and a claim without an allocation has no JSON in its status.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any
 

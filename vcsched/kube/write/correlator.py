@@ -8,12 +8,9 @@ The behaviour users know from Kubernetes' own components (spec 02 §17), kept as
 - an object may cause 25 Events of one type at once, then one in five minutes, so warnings never displace `Scheduled`.
 """
 
-from __future__ import annotations
-
 import time
 from collections import OrderedDict
 from collections.abc import Callable
-from typing import Generic, TypeVar
 
 from vcsched.kube.link import Event, Reference
 
@@ -24,8 +21,6 @@ REFILL_S = 300.0
 REMEMBERED = 4096
 COMBINED = "(combined from similar events): "
 
-K = TypeVar("K")
-V = TypeVar("V")
 
 _Key = tuple[Reference, str, str]
 
@@ -118,7 +113,7 @@ class Correlator:
         return True
 
 
-class _Recent(Generic[K, V]):
+class _Recent[K, V]:
     """A map that forgets what was not used for longest."""
 
     def __init__(self) -> None:

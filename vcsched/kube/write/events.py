@@ -5,8 +5,6 @@ The writer's pool sends them when nothing else waits; when it is quiet, all of t
 answer is tried twelve times; a refused one is dropped. Spec 02 §17.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import random

@@ -1,7 +1,5 @@
 """Writes that failed for good: each is counted for the metrics, and each kind of failure is logged once a minute."""
 
-from __future__ import annotations
-
 import logging
 import math
 import time

@@ -4,8 +4,6 @@ ConfigMaps of plugins.
 All but the creation of pods use only verbs that Volcano's role has, too (spec 08 §8.1).
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Mapping
 from datetime import datetime, timedelta
 from typing import Any
@@ -127,7 +125,7 @@ class FeatureWriter:
             try:  # HAMi appends the namespace and name of a pod
                 ours, theirs = [datetime.fromisoformat(each.partition(",")[0]) for each in (write.value, found)]
                 age = ours - theirs
-            except (ValueError, TypeError):
+            except ValueError, TypeError:
                 text = f"annotation {write.key} of node {write.name} is {found[:60]!r}, not an RFC 3339 time; remove it"
                 raise ApiError(422, "Invalid", text) from None
             if age <= LOCK_LIFETIME:

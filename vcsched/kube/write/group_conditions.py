@@ -3,8 +3,6 @@
 A merge patch replaces the whole list, so the group is read first, and its resourceVersion guards the patch.
 """
 
-from __future__ import annotations
-
 import msgspec
 
 from vcsched.kube.http.client import MERGE_PATCH, Client

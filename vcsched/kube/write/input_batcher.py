@@ -5,8 +5,6 @@ CPU. The pause is short compared with a request's latency, so it barely lowers t
 concurrent writes grows meanwhile (`parallelism`).
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 

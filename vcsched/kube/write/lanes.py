@@ -9,8 +9,6 @@
 Data structure only; no I/O, no time.
 """
 
-from __future__ import annotations
-
 from collections import deque
 
 import msgspec

@@ -4,8 +4,6 @@ Each function changes the raw object in place and says whether anything changed;
 it was found (spec 08 §0.1, §2.7).
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from vcsched.kube.link import Evict, PodGroupStatus, PodStatus

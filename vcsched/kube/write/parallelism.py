@@ -5,8 +5,6 @@ between installations and change with its load. A burst of a thousand pods there
 thousand connections (docs/design.md#writes, spec 02 W27).
 """
 
-from __future__ import annotations
-
 import time
 
 SLOW_S = 1.0

@@ -5,12 +5,9 @@ Volcano's role has no `patch` on statuses and no `get` on PodGroups (spec 08 §8
 only if an access review says so and allows the alternative, or if the alternative has worked after a 403.
 """
 
-from __future__ import annotations
-
 import logging
 import time
 from collections.abc import Awaitable, Callable
-from typing import TypeVar
 
 from vcsched.kube import probe
 from vcsched.kube.http.client import Client
@@ -19,7 +16,6 @@ from vcsched.kube.probe import Right
 
 log = logging.getLogger(__name__)
 
-T = TypeVar("T")
 
 REVIEW_S = 600.0
 """After this time a missing verb is reviewed again, in case the role was widened."""
@@ -38,7 +34,7 @@ class Verbs:
             log.warning("our role may not %s: using get and update (one more request per write)", right)
         self._missing[right] = time.monotonic()
 
-    async def either(
+    async def either[T](
         self,
         right: Right,
         direct: Callable[[], Awaitable[T]],

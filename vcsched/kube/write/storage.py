@@ -4,8 +4,6 @@ Both objects belong to others as well, so the newest one is read, our field laid
 needs neither `get` nor `patch`, which Volcano's role lacks (spec 08 §8.1).
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from vcsched.kube import keys

@@ -9,8 +9,6 @@ back, since the gang would start incomplete (docs/design.md#writes).
 All methods but `wake` belong to the I/O loop.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import time
@@ -213,7 +211,7 @@ class Writer:
         if isinstance(job.message, Bind) and job.unsure:
             try:
                 outcome = await self._applier.whether_bound(job.message)
-            except (ApiError, FencedError):
+            except ApiError, FencedError:
                 return WriteResult(False, 0, f"outcome unknown: {error}")
             if outcome is not None:
                 return outcome

@@ -4,8 +4,6 @@ What is asked of many rows at once is done on columns instead. Nothing here chan
 `add_into`. Spec 01 §1.4-1.5.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import lru_cache
 

@@ -1,7 +1,5 @@
 """Charges: the amounts that a pod takes of a held resource, which may depend on the node that it gets."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterable, Mapping
 from typing import NamedTuple
 

@@ -3,8 +3,6 @@
 Kubernetes allows no colon in a resource name, so no pod or node can have such a resource itself.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from functools import lru_cache

@@ -4,8 +4,6 @@ Only requested resources are compared: a queue that is over its memory limit sti
 cpu. The comparison is exact, and `pods` is not limited. Spec 05 §1.1 (`FIT`), §17.2.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from typing import NamedTuple
 

@@ -5,8 +5,6 @@ that a small request never becomes 0. Reading is exact at any size and saturates
 unit a resource is counted in. Spec 01 §1.2, §1.6.
 """
 
-from __future__ import annotations
-
 import re
 import sys
 from fractions import Fraction

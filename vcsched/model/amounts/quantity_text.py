@@ -1,7 +1,5 @@
 """Amounts as texts: quantities as Kubernetes writes them, and short ones for people."""
 
-from __future__ import annotations
-
 from enum import Enum
 
 from vcsched.model.amounts.quantity import BINARY, DECIMAL, MAX_INT, MIN_INT, MOST, UNLIMITED, clamp

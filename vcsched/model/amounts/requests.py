@@ -6,8 +6,6 @@ counts if it is more than the spec. CSI volumes and DRA claims are not included,
 01 §2.2, spec 06 §3.3-3.4.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Mapping
 
 from vcsched.kube.keys import CPU, HUGEPAGES_PREFIX, MEMORY, POD_RESIZE_PENDING, PODS, REASON_RESIZE_INFEASIBLE

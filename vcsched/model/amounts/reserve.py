@@ -4,8 +4,6 @@ A queue must not admit more gangs than it can start, so the minimum of an admitt
 exist. Nothing is reserved for pods with scheduling gates. Spec 01 §3.7, spec 05 §1.2.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.model.amounts.algebra import is_empty

@@ -9,8 +9,6 @@ A resource with amount 0 is not the same as an absent one: it must fit, even on 
 Arithmetic is in `algebra`. Spec 01 §1.1-1.3, §1.6, §15 no. 4.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from enum import Enum
 from functools import lru_cache

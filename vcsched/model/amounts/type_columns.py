@@ -1,7 +1,5 @@
 """The resource columns of GPU types, and which column decides about a job's share."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np

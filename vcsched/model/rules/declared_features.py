@@ -4,8 +4,6 @@ These are the features that kube-scheduler 1.38 infers from the spec of a new po
 alpha features that came after 1.36.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:

@@ -4,8 +4,6 @@ The size of an image is weighted with the share of nodes that have it, so that t
 attract all pods. Spec 06 §3.8.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from vcsched.kube.objects import PodSpec

@@ -5,8 +5,6 @@ count. A preferred term that cannot be read is an error of the whole pod, given 
 applied to one node (`matches`, `score`) or to columns (`evaluate`). Spec 06 §2.9, §3.5.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """What a Queue says about node groups: its affinity, own or inherited, and its limits (spec 06 §5.1 to §5.4)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING

@@ -6,8 +6,6 @@ Here is the same choice, so that pods go only where it will succeed, and so that
 A set of CPUs is a number with one bit a CPU.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Regular expressions in API objects. They have RE2's syntax, and matching takes linear time."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 

@@ -6,8 +6,6 @@ Only Guaranteed pods get CPUs of their own, and of their containers only those t
 pod-level resources gets none.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, NamedTuple

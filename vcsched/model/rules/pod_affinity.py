@@ -5,8 +5,6 @@ values; `cache.affinity` does the counting. The API server has already put `matc
 Spec 06 §2.12, §3.6.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import cached_property
 from typing import NamedTuple

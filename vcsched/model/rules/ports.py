@@ -4,8 +4,6 @@ Kubernetes compares protocol, address and number, and the address 0.0.0.0 stands
 containers and sidecars count, those of other init containers do not. Spec 06 §2.11.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import NamedTuple
 

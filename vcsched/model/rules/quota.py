@@ -1,7 +1,5 @@
 """ResourceQuotas as the API server applies them to pods: the names that a pod is charged under, and scopes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from fractions import Fraction
 from typing import TYPE_CHECKING, NamedTuple

@@ -1,7 +1,5 @@
 """Whether the ResourceQuotas of a namespace have room for the whole gang of a batch/v1 Job, judged by its template."""
 
-from __future__ import annotations
-
 import copy
 
 import msgspec

@@ -5,8 +5,6 @@ counter. A missing selector (null) matches no pod, an empty one every pod; one t
 `problem` says why. Node selectors have more operators; they are in `node_affinity`. Spec 01 §4, spec 06 §2.9, §2.12.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 

@@ -5,8 +5,6 @@ gets soft ones from its Services and the workload that owns it. This module has 
 formulas; `cache.affinity` does the counting. Spec 06 §2.16, §3.7.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple

@@ -4,8 +4,6 @@
 forms are made `without_comparisons`, so that these tolerate nothing. Spec 06 §2.8, §2.10, §3.5.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from math import inf

@@ -1,7 +1,5 @@
 """The rank of a pod in its job, from the index that its controller gives it (docs/concepts/topology.md#ranks)."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from vcsched.kube import keys

@@ -1,7 +1,5 @@
 """What annotations request of the network: our own, Kueue's and KAI's (docs/concepts/topology.md)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import lru_cache
 from typing import Final, NamedTuple

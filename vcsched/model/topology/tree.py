@@ -4,8 +4,6 @@ A tree is built from HyperNodes or from node labels, and is never changed. Its r
 means a faster network (spec 07 §3.6, docs/concepts/topology.md#hypernodes-and-levels).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Any
 

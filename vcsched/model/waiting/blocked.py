@@ -4,8 +4,6 @@ A condition is a number that must reach a threshold, such as the resources left 
 shape. While none of a job's conditions is met, trying it again would give the same refusal, so sessions skip it.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Hashable
 from dataclasses import dataclass

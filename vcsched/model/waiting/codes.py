@@ -1,7 +1,5 @@
 """The codes of reasons, with the advice for each. The manual's troubleshooting table is generated from `CODES`."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from vcsched.kube.keys import REASON_SCHEDULER_ERROR

@@ -1,7 +1,5 @@
 """The reasons of a job that waits for other jobs."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from vcsched.kube.keys import AFTER

@@ -1,7 +1,5 @@
 """Everything that is known about why one job waits, and how it is written."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.model.waiting import codes

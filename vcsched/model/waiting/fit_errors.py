@@ -4,8 +4,6 @@ docs/design.md#blocked-jobs).
 The texts of a record are built on first use.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """One entry of the list of holds, `cache.withheld`."""
 
-from __future__ import annotations
-
 from math import inf
 from typing import NamedTuple
 

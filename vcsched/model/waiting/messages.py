@@ -5,8 +5,6 @@ stale. Calling it with its facts gives a `Why`.
 a clause such as ", until about 02:05 UTC".
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from vcsched.model.waiting import codes

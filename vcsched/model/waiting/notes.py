@@ -1,7 +1,5 @@
 """Why a job or pod is pending, and what was last reported about it."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass, field
 from functools import lru_cache

@@ -4,8 +4,6 @@ A full cluster has thousands of them, and admission needs their sum in every ses
 this state.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 

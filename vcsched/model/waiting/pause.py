@@ -1,7 +1,5 @@
 """Pauses after failures, and the rule by which they grow."""
 
-from __future__ import annotations
-
 from math import inf
 from typing import Final, NamedTuple
 

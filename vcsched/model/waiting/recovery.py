@@ -1,7 +1,5 @@
 """The wording of reasons and events about pods on nodes that are down, and about the gangs that have lost them."""
 
-from __future__ import annotations
-
 from math import inf
 from typing import Final
 

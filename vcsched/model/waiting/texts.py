@@ -4,8 +4,6 @@ Tools match on these texts, so they are exact: a short one, or with `whole` the 
 follows after a dash, and comes from `messages`.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from functools import lru_cache

@@ -1,7 +1,5 @@
 """How reasons write counts, times, resources and the names of other jobs."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 from math import ceil
 from typing import TYPE_CHECKING, Final

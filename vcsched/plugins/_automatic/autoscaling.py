@@ -1,7 +1,5 @@
 """The plugin that connects `vcsched.autoscaling` to a session on a cluster with a node autoscaler."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import TYPE_CHECKING, Final
 

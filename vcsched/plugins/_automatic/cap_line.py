@@ -1,7 +1,5 @@
 """Keeps a part of a user's cap for the first of that user's waiting jobs, or smaller ones would pass it for ever."""
 
-from __future__ import annotations
-
 from collections import deque
 from functools import partial
 from itertools import takewhile

@@ -3,8 +3,6 @@
 `preempt` and `reclaim` act only for pods without gates. So the queue gate must be removed from a pod that they could
 serve, or priority and shares would not count for that pod. The actions decide later which pods are evicted."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.model.protection import is_waived

@@ -1,7 +1,5 @@
 """The filter and score that keep pods off bad nodes, and off nodes whose maintenance starts before the pods end."""
 
-from __future__ import annotations
-
 from math import inf
 from typing import TYPE_CHECKING, Any, Final
 

@@ -3,8 +3,6 @@
 A share of the whole cluster could fill the only nodes that another queue can use. So GPU nodes are divided like their
 GPUs, and the nodes that a job without devices can use are divided like the whole cluster."""
 
-from __future__ import annotations
-
 from math import ceil, inf
 from typing import TYPE_CHECKING, Final, NamedTuple
 

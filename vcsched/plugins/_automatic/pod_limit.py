@@ -1,8 +1,6 @@
 """Enforces the limits that are no part of a share, such as `pods` in the capability of a queue and the caps on users.
 One rule serves both `proportion` and `capacity`."""
 
-from __future__ import annotations
-
 from functools import partial
 from math import inf
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """Tracks the resources that each queue's protected pods hold, and the share that limits them, for `protected_share`."""
 
-from __future__ import annotations
-
 from collections import Counter
 from math import ceil, inf
 from typing import TYPE_CHECKING, Any, NamedTuple

@@ -9,8 +9,6 @@ the other protections leave of the share, which for this purpose does not shrink
 Nothing is stored, because all of this follows from the objects. The share also bounds the CPUs and memory on GPU nodes
 and in pools of nodes; see `own_pools`."""
 
-from __future__ import annotations
-
 from functools import partial
 from math import inf
 from typing import TYPE_CHECKING, Any, Final

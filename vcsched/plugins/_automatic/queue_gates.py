@@ -4,8 +4,6 @@ Autoscalers ignore gated pods, so no node is bought for a pod that only its queu
 without a look at the nodes. From then on the pod's request is reserved in its queue until it is placed, so that the
 node which is bought for it is not left unused. The pods of a gang's minimum are ungated together or not at all."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable
 from functools import cmp_to_key, partial

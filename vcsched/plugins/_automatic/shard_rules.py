@@ -3,8 +3,6 @@
 Both read only the node, so they compose with any node set, such as a topology domain. In soft mode the score outweighs
 all others: the shard comes first among the nodes with idle resources, and then among those with releasing ones."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any, Final
 

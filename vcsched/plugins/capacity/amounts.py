@@ -4,8 +4,6 @@ The amounts are created when a session opens, from the cached limits and the sum
 then updates what queues hold. Spec 05 §8.1, §8.8, §9.2.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, NamedTuple
 

@@ -4,8 +4,6 @@ Devices count in a pod's request, and are limited like any other resource by the
 They take no part in admission, so a job above its quota is admitted and then waits.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import TYPE_CHECKING
 

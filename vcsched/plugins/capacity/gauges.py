@@ -1,7 +1,5 @@
 """The values of the queue gauges under `capacity`. Each queue's amounts include those of its descendants."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """Explains why a queue refuses a job: which queue or ancestor is at its limit, and what sets that limit."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import partial
 from typing import TYPE_CHECKING

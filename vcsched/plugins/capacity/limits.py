@@ -8,8 +8,6 @@ names some resources, the others are not available.
 Amounts are float64[C, rows] by row of the queue table; rows without a queue have arbitrary values.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, NamedTuple
 

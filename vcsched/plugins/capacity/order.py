@@ -1,7 +1,5 @@
 """The order of queues, and the order in which queues lose victims (spec 05 §8.2, §9.4)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection
 from itertools import pairwise
 from typing import TYPE_CHECKING, Any

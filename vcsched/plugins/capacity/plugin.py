@@ -6,8 +6,6 @@ in the tree affects only the jobs of the queues concerned (`queueFaultBlocksAll`
 class.
 """
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Sequence
 from functools import partial

@@ -1,7 +1,5 @@
 """The retry hints of `capacity`. Each measures what is free in the queue or ancestor that refused a job."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import TYPE_CHECKING
 

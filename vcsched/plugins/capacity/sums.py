@@ -4,8 +4,6 @@ The queue table has the sums of a queue's own jobs. Here the amounts of a queue 
 session opens, the sums of changed queues are recomputed; then each operation updates a queue and its ancestors.
 """
 
-from __future__ import annotations
-
 from math import isnan
 from typing import TYPE_CHECKING
 

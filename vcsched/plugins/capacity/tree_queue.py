@@ -5,8 +5,6 @@ department gets everything because its teams are many or have nothing yet. A tur
 and its ancestors, so only those are reordered. A parent's heap is built when a turn first reaches it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from heapq import heapify, heappop, heappush, heapreplace
 from typing import TYPE_CHECKING, Any

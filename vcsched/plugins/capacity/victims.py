@@ -5,8 +5,6 @@ its guarantee. A task that requests no resource that its queue deserves may be e
 `ancestorReclaimLevel` also protects what the ancestors of the victim's queue deserve.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """The arguments of deviceshare (spec 07 §6.1, §9)."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.model.rules.sharing.config import Settings

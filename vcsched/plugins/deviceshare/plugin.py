@@ -4,8 +4,6 @@ The cards and their use belong to the cluster state (`cache.sharing`), which get
 the configuration is loaded.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.framework.plugin import Fit, Plugin

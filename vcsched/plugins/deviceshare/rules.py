@@ -1,7 +1,5 @@
 """The filter and score of deviceshare, and the ledger by which a placement takes its cards."""
 
-from __future__ import annotations
-
 import math
 from typing import TYPE_CHECKING, Any
 

@@ -5,8 +5,6 @@ out others of its queue, be it a large gang, and leave the queue with so much le
 third one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from math import inf
 from typing import TYPE_CHECKING, Any

@@ -5,8 +5,6 @@ each step. The root always has weight 1, as have steps whose weight cannot be re
 the same step different weights, the older queue decides. Jobs of queues without the annotation belong to the root.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
@@ -74,6 +72,6 @@ def steps(queue: Queue) -> Steps:
 def _weight(weights: list[str], place: int) -> float:
     try:
         weight = float(weights[place])
-    except (IndexError, ValueError):
+    except IndexError, ValueError:
         return 1.0
     return weight if weight >= 1 else 1.0

@@ -4,8 +4,6 @@ Most jobs of a cluster run whole or wait whole. Only those that hold a part may 
 up and become free again; all that others hold is known from their queue.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:

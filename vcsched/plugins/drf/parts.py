@@ -8,8 +8,6 @@ part keeps it, and when all who could have done so, evictions end. Pods cannot b
 due 0.4 pods each, four have a whole one: first those who run one, so that nobody goes for his equal.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
@@ -54,7 +52,7 @@ class Parts:
         self._requests.forget(ssn.cluster.lengths.finished)
         asked = self._requests.highest(ssn.steady, ssn.usable.requested())
         made_of = left, asked, table.charged[:, :n]
-        if self._made_of and all(map(np.array_equal, self._made_of, made_of)):
+        if self._made_of and all(map(np.array_equal, self._made_of, made_of, strict=False)):
             return
         self._made_of = total, _, held = *made_of[:2], made_of[2].copy()
         least = np.array([tolerance(name) for name in ssn.space.names])[:, None]

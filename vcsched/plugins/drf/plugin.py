@@ -7,8 +7,6 @@ That order is no rule for evictions: a node counts by the smallest of those belo
 much it holds, and who has lost a pod is the next to take one. For `reclaim` queues have parts of the cluster (`parts`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 from typing import TYPE_CHECKING

@@ -4,8 +4,6 @@ A queue's turn changes the shares of its ancestors, and so the position of its s
 not notice that, and would pop in an order that depends on failed turns, which blocked jobs skip (spec 04 §13 no. 3).
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import TYPE_CHECKING
 

@@ -1,8 +1,6 @@
 """The dominant share: the part of the cluster that a job holds, in the resource where this is largest (spec 05
 §6.1)."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.model.amounts.algebra import tolerance

@@ -4,8 +4,6 @@ To walk the jobs of all queues that have changed would take longer than to divid
 with is kept by its row, and only jobs that have changed are looked at.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import numpy as np

@@ -7,8 +7,6 @@ again. The root has no rival, so nobody asks for its share. Amounts are whole nu
 are added in the order of rows, so that equal shares are equal to the last bit, however the tree came to them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from operator import attrgetter
 from typing import TYPE_CHECKING

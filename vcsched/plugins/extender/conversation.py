@@ -1,17 +1,13 @@
 """The calls of one session to an extender, between `onSessionOpen` and `onSessionClose` (spec 06 §8.3)."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Mapping, Sequence
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from vcsched.framework.documents import Documents
 from vcsched.plugins.extender.endpoint import Body, Endpoint, NoAnswer
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
-
-T = TypeVar("T")
 
 
 class Conversation:
@@ -45,14 +41,14 @@ class Conversation:
         if self._is_announced and "onSessionClose" in self.verbs:
             self.endpoint.tell(self.verbs["onSessionClose"], None, dict)
 
-    def ask(self, verb: str, shape: type[T], questions: Sequence[tuple[Hashable, Body]]) -> list[T | NoAnswer]:
+    def ask[T](self, verb: str, shape: type[T], questions: Sequence[tuple[Hashable, Body]]) -> list[T | NoAnswer]:
         self.begin()
         return self.endpoint.ask(self.verbs[verb], shape, questions)
 
-    def ask_one(self, verb: str, shape: type[T], key: Hashable, body: Body) -> T | NoAnswer:
+    def ask_one[T](self, verb: str, shape: type[T], key: Hashable, body: Body) -> T | NoAnswer:
         return self.ask(verb, shape, [(key, body)])[0]
 
-    def tell(self, verb: str, shape: type[T] | None, body: Body) -> T | NoAnswer | None:
+    def tell[T](self, verb: str, shape: type[T] | None, body: Body) -> T | NoAnswer | None:
         """Send a notice, if the verb is configured. What is undone after the session's end is not reported."""
         if verb not in self.verbs or self.has_ended:
             return None

@@ -7,13 +7,11 @@ later session that asks it again gets the answer. That is also how the first cal
 An extender that cannot be reached is down. Questions then fail at once, and single probes are sent with back-off.
 """
 
-from __future__ import annotations
-
 import logging
 import threading
 import time
 from collections.abc import Callable, Hashable, Sequence
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 import msgspec
 
@@ -24,7 +22,6 @@ from vcsched.plugins.extender.workers import Call, Workers
 
 log = logging.getLogger(__name__)
 
-T = TypeVar("T")
 Body = Callable[[], Any]
 """Makes the JSON value of a request; it is called only if the request is sent."""
 
@@ -81,7 +78,7 @@ class Endpoint:
             self._forget(question)
         return has_news or before != (self._has_answered, self._down, self._pause.lasts(now))
 
-    def ask(self, verb: str, shape: type[T], questions: Sequence[tuple[Hashable, Body]]) -> list[T | NoAnswer]:
+    def ask[T](self, verb: str, shape: type[T], questions: Sequence[tuple[Hashable, Body]]) -> list[T | NoAnswer]:
         """Ask questions in parallel. Each has a key by which a later session finds its answer."""
         if self._is_quick:  # a question must not overtake the notices of an earlier session
             self._wait_for({call: None for call, question in self._running.items() if question is None})
@@ -99,7 +96,7 @@ class Endpoint:
         self._wait_for(fresh)
         return [self._result(verb, shape, call) for call in calls]
 
-    def tell(self, verb: str, shape: type[T] | None, body: Body) -> T | NoAnswer | None:
+    def tell[T](self, verb: str, shape: type[T] | None, body: Body) -> T | NoAnswer | None:
         """Send a notice; notices arrive in order. Without a `shape`, the answer is not decoded."""
         if self._down is not None or len(self._running) >= _MOST_CALLS:
             return self.check() or NoAnswer("the extender has too many unanswered calls")

@@ -4,8 +4,6 @@ The protocol has one call for each node. So the extender is asked before the sea
 filters accept, the best first, and only until enough have passed. The filter and the score then look the answers up.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple

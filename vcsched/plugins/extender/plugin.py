@@ -5,8 +5,6 @@ when an answer arrives, and all that the extender has refused every `RETRY_S` se
 Trials and replays make no calls.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Sequence
 from functools import partial
 from itertools import islice

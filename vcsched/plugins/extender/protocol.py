@@ -1,12 +1,8 @@
 """The verbs of an extender, and its answers (spec 06 §8.3)."""
 
-from __future__ import annotations
-
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
-
-T = TypeVar("T", bound=msgspec.Struct)
 
 VERBS = {
     "onSessionOpen": "is sent the whole cluster when a session has something to do",
@@ -55,7 +51,7 @@ class Handled(msgspec.Struct, rename="camel"):
     error_message: str = ""
 
 
-def decode(answer: bytes, shape: type[T]) -> T:
+def decode[T: msgspec.Struct](answer: bytes, shape: type[T]) -> T:
     """Read an answer as Go's decoder does: keys match in any case, the last of them wins, null is the zero value, and
     bytes that are not UTF-8 are replaced. Raises `msgspec.DecodeError`."""
     try:

@@ -1,7 +1,5 @@
 """Threads that make HTTP calls, so that the session thread can stop waiting for one."""
 
-from __future__ import annotations
-
 import queue
 import threading
 import time

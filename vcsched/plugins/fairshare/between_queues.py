@@ -3,8 +3,6 @@
 A queue's history is the largest fraction of the cluster that it has used of a followed resource.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any

@@ -3,8 +3,6 @@
 The step for a constant amount is exact for any length of time, so an account is updated only when its amount changes.
 """
 
-from __future__ import annotations
-
 import math
 
 WHOLE_QUEUE = ""

@@ -3,8 +3,6 @@
 The ledger and its storage outlast a reload of the configuration. `between_queues` uses the same ledger for queues.
 """
 
-from __future__ import annotations
-
 import logging
 import math
 from typing import TYPE_CHECKING, Any

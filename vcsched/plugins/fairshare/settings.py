@@ -1,7 +1,5 @@
 """The arguments of the fairshare plugin (spec 11 A2). Volcano's are strings; numbers and booleans are read too."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.kube.keys import MEMORY, NVIDIA_GPU, PODS

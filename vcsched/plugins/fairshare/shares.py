@@ -1,21 +1,18 @@
 """The two divisions of the fairshare plugin: max-min shares, and weights of queues that follow their history."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 import numpy as np
 
 if TYPE_CHECKING:
     from vcsched.columns.table import FloatArray
 
-K = TypeVar("K")
 
 _LEAST = 1e-6  # part of its weight that a queue always keeps, so that it gets what the others leave
 
 
-def max_min(total: float, needs: Mapping[K, float], weights: Mapping[K, float]) -> dict[K, float]:
+def max_min[K](total: float, needs: Mapping[K, float], weights: Mapping[K, float]) -> dict[K, float]:
     """Divide a total by weight, but give nobody more than they need (spec 11 A5). A need of 0 gets no entry."""
     weight = {key: max(weights.get(key, 1.0), _LEAST) for key, need in needs.items() if need > 0 and total > 0}
     shares: dict[K, float] = {}

@@ -4,8 +4,6 @@ The key `state.json` has Volcano's format, so that the history survives a change
 key `vcsched.json` has all resources, and a format version. Nothing is written before the ConfigMap has been read.
 """
 
-from __future__ import annotations
-
 import logging
 import math
 from datetime import UTC, datetime

@@ -1,7 +1,5 @@
 """What each tenant holds and asks for in each queue, followed through the log of changed jobs (spec 11 A4)."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, NamedTuple
 
 from vcsched.columns.change_log import Cursor

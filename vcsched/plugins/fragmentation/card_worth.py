@@ -5,8 +5,6 @@ none comes. A rest that no request fits is worth nothing. A node's cards are wor
 go with their expected use.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Mapping
 from functools import partial

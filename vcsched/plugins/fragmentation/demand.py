@@ -5,8 +5,6 @@ the largest pods want. What the pods of one form ask for is spread evenly over a
 cluster were empty; a device on which more falls than on others costs more.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Iterator
 from typing import TYPE_CHECKING, Any
 

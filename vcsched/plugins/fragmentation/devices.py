@@ -1,7 +1,5 @@
 """How much of a device a pod requests and a node has, for whole devices and for shared cards."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import TYPE_CHECKING, Any
 

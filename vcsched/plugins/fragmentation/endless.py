@@ -4,8 +4,6 @@ Such pods join each other on the oldest node that has room. A ReplicaSet undoes 
 deletes replicas that share a node. A deletion cost makes it empty the newest node instead.
 """
 
-from __future__ import annotations
-
 from itertools import accumulate
 from typing import TYPE_CHECKING
 

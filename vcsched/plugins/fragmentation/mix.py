@@ -5,8 +5,6 @@ was asked for, in which long jobs have the weight of the room that they hold; so
 own, and no right that the scheduler would not have anyway.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Hashable, Iterable, Mapping
 from itertools import islice

@@ -4,8 +4,6 @@ Counts for pods without devices, too: they leave the CPUs of nodes with free dev
 no node has a device, it says nothing. With `deviceshare` it also chooses the card.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, NamedTuple
 
 from vcsched.framework.plugin import Plugin

@@ -8,8 +8,6 @@ Amounts of devices are in thousandths, and `use` asks for no whole ones: it also
 that several pods share.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any

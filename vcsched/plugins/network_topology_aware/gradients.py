@@ -3,8 +3,6 @@
 They serve `volcanoTopology` and `gangVictimScope: all`. The default search chooses its domains itself.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """The plugin itself: its arguments, and what it registers."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.framework.plugin import Plugin

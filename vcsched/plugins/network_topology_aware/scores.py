@@ -1,7 +1,5 @@
 """Scores of domains and of their nodes: the fuller a domain, the better (spec 07 §5.3, §5.4)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 

@@ -1,7 +1,5 @@
 """What the queues with limits use in each node group (spec 06 §5.2)."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection
 from typing import TYPE_CHECKING

@@ -4,8 +4,6 @@ A queue's rule is part of the shapes of its pods (`queue_key`), so both are cach
 node. Limits depend on where other pods run; only queues that have limits pay for that.
 """
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Hashable
 from functools import partial

@@ -3,8 +3,6 @@
 As in Kubernetes 1.36, the score is 75 plus half the change of the balance that the pod causes.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 from vcsched.kube.keys import CPU, MEMORY, NVIDIA_GPU

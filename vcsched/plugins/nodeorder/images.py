@@ -4,8 +4,6 @@ The weight of an image depends on how many nodes have it, so a change of one nod
 of images is updated when a session opens, for the nodes that changed.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 import numpy as np

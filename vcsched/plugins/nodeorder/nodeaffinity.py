@@ -1,7 +1,5 @@
 """NodeAffinity: prefers nodes that match more of the pod's preferred terms (spec 06 §3.5)."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 import numpy as np

@@ -5,8 +5,6 @@ the weight. They use the Kubernetes view of a node, without oversubscription and
 score, a negative one reverses it.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.framework.plugin import Plugin

@@ -4,8 +4,6 @@ Weights add up per topology domain, negative ones for anti-affinity; the sums of
 Required affinity of placed pods has no weight, as in Volcano. Spec 06 §3.6.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 import numpy as np

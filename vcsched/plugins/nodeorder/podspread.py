@@ -5,8 +5,6 @@ declare no constraint are spread over hosts and zones against the pods of their 
 Spec 06 §3.7.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import numpy as np

@@ -4,8 +4,6 @@ Kubernetes' amounts: allocatable of the node object, and 100m cpu and 200 MiB me
 Scores are whole numbers; the divisions are exact up to 90 TB of memory a node.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 from vcsched.kube.keys import CPU, MEMORY

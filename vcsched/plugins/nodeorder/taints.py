@@ -1,7 +1,5 @@
 """TaintToleration: prefers nodes with fewer PreferNoSchedule taints that the pod does not tolerate (spec 06 §3.5)."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 import numpy as np

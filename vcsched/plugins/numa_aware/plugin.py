@@ -5,8 +5,6 @@ none is held to the policy of its node, since the kubelet holds it to that. Whic
 placed (`cache.held.numa`), and stands on the pod when it is bound.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 import numpy as np

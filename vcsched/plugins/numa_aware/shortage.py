@@ -1,7 +1,5 @@
 """What a node lacks for a pod whose CPUs are to be side by side, in a sentence for people."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple
 

@@ -1,7 +1,5 @@
 """Declared features: a pod runs only on nodes whose kubelet declares the features that its spec needs."""
 
-from __future__ import annotations
-
 from vcsched.framework.plugin import Ask, Form, Node, Nodes, Verdict, shared_by
 from vcsched.model.rules.declared_features import required_features
 from vcsched.model.status import UNRESOLVABLE

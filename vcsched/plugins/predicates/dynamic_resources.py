@@ -4,8 +4,6 @@ Nodes are scored by the `firstAvailable` alternatives that they can serve. Devic
 free again when that choice is undone (`DeviceLedger`). Spec 06 §2.17.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 import numpy as np

@@ -3,8 +3,6 @@
 Spec 06 §2.9.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 

@@ -5,8 +5,6 @@ kube-scheduler evicts pods, nominates its own pod to the node, and binds it when
 node meanwhile would have the new pods evicted in turn, for ever.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 import numpy as np

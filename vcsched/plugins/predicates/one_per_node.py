@@ -1,7 +1,5 @@
 """Pods of which a node takes only one, whatever it has free. That rules out a gang without a dry run."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.kube.keys import HOSTNAME

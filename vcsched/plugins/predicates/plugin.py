@@ -6,8 +6,6 @@ This includes what is wrong with the claims of a pod, and pods that need a part 
 is not built yet.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.conf.node_health import maintenance_lead_s, set_aside_arguments

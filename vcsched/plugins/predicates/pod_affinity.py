@@ -4,8 +4,6 @@ Reads live counters, so a pod placed a moment ago counts, and one evicted a mome
 deleted still counts. Spec 06 §2.12.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import numpy as np

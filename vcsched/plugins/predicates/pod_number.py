@@ -4,8 +4,6 @@ Every pod on the node that has not ended counts, and what this session has place
 does not. Spec 06 §2.3 rule 3b.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from vcsched.framework.plugin import Ask, Nodes

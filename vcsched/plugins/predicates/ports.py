@@ -1,7 +1,5 @@
 """Host ports: a pod does not fit where a pod on the node uses one of its host ports (spec 06 §2.11)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any
 

@@ -1,8 +1,6 @@
 """Shared NPUs: a node that gives them out in shares takes no pod for which deviceshare chooses no card (spec 07
 §10)."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.framework.plugin import Ask, Form, Nodes, Plugin, Verdict, shared_by

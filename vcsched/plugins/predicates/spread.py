@@ -3,8 +3,6 @@
 Pods that are being deleted do not count. Spec 06 §2.16.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.framework.plugin import Ask, Form, Nodes, Plugin, Verdict

@@ -1,7 +1,5 @@
 """Taints: a node with a NoSchedule or NoExecute taint takes only pods that tolerate it (spec 06 §2.10)."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.framework.plugin import Ask, Nodes, Verdict, shared_by

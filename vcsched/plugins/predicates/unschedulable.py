@@ -1,7 +1,5 @@
 """Unschedulable nodes (`kubectl cordon`): only pods that tolerate the taint it stands for. Spec 06 §2.8."""
 
-from __future__ import annotations
-
 from vcsched.framework.plugin import Ask, Form, Nodes, Verdict, shared_by
 from vcsched.model.node import Node
 from vcsched.model.rules.taints import tolerates_unschedulable

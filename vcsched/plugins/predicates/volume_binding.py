@@ -4,8 +4,6 @@ can be made. Spec 06 §2.15.
 Which volume a pod gets is decided with its node, and is undone with it (`VolumeLedger`).
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 import numpy as np

@@ -3,8 +3,6 @@
 A volume that a pod on the node has already does not count again. Spec 06 §2.13.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 import numpy as np

@@ -4,8 +4,6 @@ A claim with the access mode ReadWriteOncePod serves one pod, on whatever node; 
 preemption. Some disks serve one pod a node. Volcano lacks this filter (spec 06 §11 no. 28).
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from typing import Any
 

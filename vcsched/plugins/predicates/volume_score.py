@@ -3,8 +3,6 @@
 `volumebinding.shape` says otherwise if wanted; `volumebinding.weight` multiplies the score. Spec 06 §2.15.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import pairwise
 from typing import TYPE_CHECKING

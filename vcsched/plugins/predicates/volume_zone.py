@@ -1,7 +1,5 @@
 """Volume zone: a pod runs where the volumes of its claims are, as their labels say. Spec 06 §2.14."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from vcsched.framework.plugin import Ask, Nodes, Verdict

@@ -8,8 +8,6 @@ guarantees could not be reclaimed, so they are set aside first; not so under `sh
 The numbers of `water_fill` equal Volcano's to the last bit: remaining times (weight / weights), added queue by queue.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 import numpy as np

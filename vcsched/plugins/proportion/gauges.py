@@ -1,7 +1,5 @@
 """The values of the queue gauges under `proportion`."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING
 

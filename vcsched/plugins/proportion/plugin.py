@@ -5,8 +5,6 @@ present amount, including pipelined pods, so their order changes during a sessio
 queue that is not open admits no jobs.
 """
 
-from __future__ import annotations
-
 import math
 from functools import partial
 from typing import TYPE_CHECKING
@@ -180,7 +178,7 @@ class Proportion(Plugin):
             np.array(left_by_others(ssn)), usable_total(ssn), alive, alive & (table.jobs[:n] > 0), weights,
             ssn.usable.requested(), ssn.limits.stated, ssn.usable.guarantees(), *ssn.usable.shared_groups,
         )  # fmt: skip
-        is_same = bool(self._inputs) and all(map(np.array_equal, self._inputs, inputs))
+        is_same = bool(self._inputs) and all(map(np.array_equal, self._inputs, inputs, strict=False))
         if (
             is_same
             and np.array_equal(self._total, ssn.attainable)

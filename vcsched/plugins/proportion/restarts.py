@@ -5,8 +5,6 @@ wasted: when the victims have gone, the pods are back, and the preemptor may not
 queues would deserve if all still requested what they did a minute ago.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import numpy as np

@@ -1,11 +1,7 @@
 """The parameters of the strategy `lowNodeUtilization`, as the arguments of the plugin give them (spec 05 §16)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
-from typing import Any, NamedTuple, TypeVar
-
-T = TypeVar("T")
+from typing import Any, NamedTuple
 
 LOW_NODE_UTILIZATION = "lowNodeUtilization"
 CRITICAL = "system-cluster-critical"
@@ -60,7 +56,7 @@ def _params(given: Mapping[str, Any], warn: Warn) -> Params:
     )
 
 
-def _of_type(given: Mapping[str, Any], key: str, kind: type[T], default: T, warn: Warn) -> T:
+def _of_type[T](given: Mapping[str, Any], key: str, kind: type[T], default: T, warn: Warn) -> T:
     value = given.get(key)
     if value is None:
         return default

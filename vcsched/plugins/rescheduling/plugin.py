@@ -4,8 +4,6 @@ Needs the measured load of nodes; a node without a fresh measurement is neither 
 are named, and plugins that protect pods can still remove them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 

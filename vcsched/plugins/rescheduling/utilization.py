@@ -4,8 +4,6 @@ It starts with the least important pods of the busiest nodes, and stops when a n
 nodes would reach theirs.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 

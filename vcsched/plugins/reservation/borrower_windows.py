@@ -5,8 +5,6 @@ holds against them too, and its pods are bound with a minimum run time. A turn g
 outlast any drain. The pause after it bounds what a queue can cost the others, whatever it submits.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from vcsched.kube.keys import MIN_RUNTIME

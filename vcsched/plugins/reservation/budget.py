@@ -5,8 +5,6 @@ reserve any number of nodes, and further ones a fraction. A reservation counts a
 the job can use, and the job does not outrank it. The reservation of a single pod never counts against a gang.
 """
 
-from __future__ import annotations
-
 from math import inf
 from typing import TYPE_CHECKING, Final
 

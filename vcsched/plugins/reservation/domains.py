@@ -1,7 +1,5 @@
 """Plans a reservation for a gang with a hard topology: the nodes of each of its parts are in one domain."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from math import inf
 from typing import TYPE_CHECKING

@@ -4,8 +4,6 @@ Required anti-affinity, the pod's or the gang's, can cover a rack or a zone, and
 A rival, such as another user of a ReadWriteOncePod claim, is kept off all nodes. `plan` awaits those that run already.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any, Final
 
 import numpy as np

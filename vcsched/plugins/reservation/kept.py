@@ -5,8 +5,6 @@ expected to end in time, minus the gang's part. In the queue, it is the share th
 and the gang runs. For a job within its share only known ends count on nodes, because any pod may be the next to end.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 

@@ -5,8 +5,6 @@ after a restart. A guest becomes an ordinary pod when the gang starts without ev
 protected from eviction. A job that was evicted as a guest is not lent a node again.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from vcsched.eviction.victims.candidates import is_critical, is_refused

@@ -5,8 +5,6 @@ more has the full handicap, so gangs queue by age among themselves. No job is ov
 than the full handicap later. The key does not depend on the clock, so the order of blocked jobs stays cached.
 """
 
-from __future__ import annotations
-
 from itertools import islice
 from math import inf
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """When the pods of each node are expected to end, and what those hold that never do."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from math import inf
 from operator import itemgetter

@@ -8,8 +8,6 @@ A filter must not change the cluster state, so the dry runs are made before the 
 the nodes that no dry run has cleared.
 """
 
-from __future__ import annotations
-
 from contextlib import closing
 from typing import TYPE_CHECKING, Final
 

@@ -7,8 +7,6 @@ greedy: a task's node is not revised when a later task finds none, except that a
 topology domain is tried in further domains. If that fails, the gang placer decides on the drained candidate nodes.
 """
 
-from __future__ import annotations
-
 import heapq
 import math
 from collections import Counter

@@ -1,7 +1,5 @@
 """Finds the plan of a job: on which nodes that are open to it, and when, its nodes and its queue let it start."""
 
-from __future__ import annotations
-
 from collections import Counter
 from contextlib import contextmanager
 from functools import partial

@@ -18,8 +18,6 @@ This module connects the parts to the session:
     lending    guests on reserved nodes
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.conf.duration import short_duration

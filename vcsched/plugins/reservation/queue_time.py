@@ -1,7 +1,5 @@
 """Whether and when a queue's limits accept a gang as running pods end, found by trials."""
 
-from __future__ import annotations
-
 from contextlib import closing
 from operator import itemgetter
 from typing import TYPE_CHECKING

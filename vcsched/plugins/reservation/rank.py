@@ -5,8 +5,6 @@ team's priorities take what another has reserved of its own share. Pods, plans a
 agrees with reclaim: no nodes are drained for a gang that a waiting job would evict as soon as it started.
 """
 
-from __future__ import annotations
-
 from math import inf, pow
 from typing import TYPE_CHECKING, Final, NamedTuple
 

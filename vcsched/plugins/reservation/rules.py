@@ -1,7 +1,5 @@
 """What reservations mean for other pods: a node filter, a limit on their queue's share, and a score for guests."""
 
-from __future__ import annotations
-
 from copy import copy
 from math import inf
 from typing import TYPE_CHECKING, Any, Final, NamedTuple

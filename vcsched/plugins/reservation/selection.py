@@ -6,8 +6,6 @@ gets one after `starving-after`. A borrower's start must also be near. A partial
 because what it holds is wasted.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections import Counter
 from math import inf

@@ -6,8 +6,6 @@ no new reservation waits for any pod that has outlasted it, or gangs would take 
 job's next reservation gets twice the time, so that it outlasts pods that do end.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from math import inf
 from typing import TYPE_CHECKING

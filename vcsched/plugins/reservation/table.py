@@ -4,8 +4,6 @@ Each queue can have a reservation, so there may be hundreds, and the filter runs
 across sessions, and a reservation's entries are recomputed when one of its nodes has changed.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Container, Mapping, Sequence
 from math import inf

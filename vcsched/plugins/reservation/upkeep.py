@@ -4,8 +4,6 @@ A reservation ends when its gang starts or is deleted, or when a trial shows tha
 only much later. It moves to other nodes when they will be free sooner.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from itertools import count
 from typing import TYPE_CHECKING, Final

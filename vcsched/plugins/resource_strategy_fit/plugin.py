@@ -3,8 +3,6 @@
 All three are formulas over the cells of one node (spec 06 §7.3 to §7.5).
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from typing import TYPE_CHECKING, Any
 

@@ -1,7 +1,5 @@
 """Whether a resource is packed or spread, and its weight: from the arguments, or from a pod (spec 06 §7.1 to §7.3)."""
 
-from __future__ import annotations
-
 import logging
 from functools import lru_cache
 from typing import TYPE_CHECKING, NamedTuple

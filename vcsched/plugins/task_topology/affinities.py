@@ -1,7 +1,5 @@
 """The affinities between the roles of a job, as its PodGroup's annotations state them (spec 07 §2.1, §2.2)."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from itertools import permutations
 

@@ -1,7 +1,5 @@
 """Buckets: the groups of a job's pods that should each share one node (spec 07 §2.3)."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """The plugin itself: the order of pods and the score of nodes, by bucket (spec 07 §2.4-2.6)."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 import numpy as np

@@ -4,8 +4,6 @@ The PodGroup says how many must stay (`jdb-min-available`), or else how many may
 number, or a percentage of the job's pods, rounded up. Without either, one pod is evicted at a time.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable
 from typing import TYPE_CHECKING

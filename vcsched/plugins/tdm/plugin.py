@@ -5,8 +5,6 @@ hours the shuffle action evicts the pods there, a few at a time. A zone whose ho
 and none are evicted from it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Sequence
 from typing import TYPE_CHECKING, Any
 

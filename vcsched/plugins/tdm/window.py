@@ -4,8 +4,6 @@ Both ends belong to the window. A window that ends before it begins includes mid
 with equal ends is the whole day.
 """
 
-from __future__ import annotations
-
 import re
 import time
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The load that a pod is expected to add to its node before measurements show it (spec 06 §6.5)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """The load of each node by row: what was measured, plus estimates for pods that are too new for that (spec 06 §6.6)."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, ClassVar

@@ -4,8 +4,6 @@
 so it is never mistaken for an idle node.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 import numpy as np

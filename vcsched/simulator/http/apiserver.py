@@ -5,8 +5,6 @@ here is missing for the scheduler on the same machine. It speaks JSON only. Serv
 for which kubectl prints an explanation.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections import Counter

@@ -3,8 +3,6 @@
 A column is a name, a priority (1 is shown by `-o wide` only) and a function from the object to the cell.
 """
 
-from __future__ import annotations
-
 import re
 import time
 from collections.abc import Callable

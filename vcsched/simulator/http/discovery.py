@@ -4,8 +4,6 @@ The OpenAPI documents carry the schemas of the project's CRDs only, for `kubectl
 that the server supports `fieldValidation`, so that kubectl does not validate objects itself.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from functools import lru_cache
 from itertools import groupby

@@ -13,8 +13,6 @@ waits `seconds` first; for watches `cut` ends the stream without a final chunk, 
 `gone` sends the 410 error event. These three hit open streams at once.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable, Iterator
 from fnmatch import fnmatchcase

@@ -4,8 +4,6 @@ A page's continue token names a snapshot kept in memory; the oldest ones are dro
 snapshot is answered 410, as after a compaction.
 """
 
-from __future__ import annotations
-
 import base64
 from collections import OrderedDict
 

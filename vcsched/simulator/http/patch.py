@@ -5,8 +5,6 @@ keys of the lists that the scheduler, kubectl and the stand-ins touch; every oth
 lists without a patch strategy are.
 """
 
-from __future__ import annotations
-
 import copy
 from typing import Any
 
@@ -153,7 +151,7 @@ def _look(box: Any, steps: list[str]) -> Any:
     try:
         for step in steps:
             box = box[int(step)] if isinstance(box, list) else box[step]
-    except (KeyError, IndexError, ValueError, TypeError):
+    except KeyError, IndexError, ValueError, TypeError:
         raise ApiError(422, f"the path {'/'.join(steps)} does not exist") from None
     return box
 
@@ -169,7 +167,7 @@ def _put(box: Any, steps: list[str], value: Any, *, replace: bool) -> None:
             home[int(last)] = value
         else:
             home.insert(len(home) if last == "-" else int(last), value)
-    except (ValueError, TypeError):
+    except ValueError, TypeError:
         raise ApiError(422, f"nothing can be put at {'/'.join(steps)}") from None
 
 

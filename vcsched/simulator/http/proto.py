@@ -5,8 +5,6 @@ the kind's name and its own message. The kinds below are those such commands mak
 of the published `generated.proto` files.
 """
 
-from __future__ import annotations
-
 import base64
 from typing import Any
 

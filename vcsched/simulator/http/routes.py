@@ -1,7 +1,5 @@
 """From a request's path to what it means: which kind, which object, which subresource."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from urllib.parse import parse_qsl, unquote

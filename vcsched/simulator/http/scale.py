@@ -1,7 +1,5 @@
 """The scale subresource: `spec.replicas` of a set seen as an `autoscaling/v1` Scale, for `kubectl scale`."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from vcsched.simulator.storage.store import Obj

@@ -1,7 +1,5 @@
 """Tables: what `kubectl get` prints; `columns` says which columns a kind has."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from vcsched.simulator.http.columns import columns

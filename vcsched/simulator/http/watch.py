@@ -5,8 +5,6 @@ reader costs no memory. If it falls too far behind, it gets 410, as from the rea
 store keeps; with a selector an object that comes into view is ADDED and one that leaves it DELETED.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable, Iterator

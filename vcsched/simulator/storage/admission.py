@@ -4,8 +4,6 @@ Defaults, the parts a client may not set, the value of a priority class. It vali
 invalid objects to reach the scheduler, and the end-to-end tests use a real API server for the rest.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

@@ -1,7 +1,5 @@
 """What `pods/NAME/binding` does: give a pod its node, once."""
 
-from __future__ import annotations
-
 from vcsched.simulator.storage.admission import condition, set_condition
 from vcsched.simulator.storage.errors import ApiError, conflict
 from vcsched.simulator.storage.preconditions import check_uid

@@ -3,8 +3,6 @@
 `simulator/first` is a link to `deploy/first`, so that its files are in the package. Schemas are not validated.
 """
 
-from __future__ import annotations
-
 import copy
 from functools import cache
 from pathlib import Path

@@ -3,8 +3,6 @@
 Clients decide by `reason` and code, so both are those of the real server.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 _REASONS = {

@@ -3,8 +3,6 @@
 This is the optimistic concurrency of Kubernetes: a client with an old version gets an error and reads again.
 """
 
-from __future__ import annotations
-
 from vcsched.simulator.storage.errors import ApiError, conflict
 from vcsched.simulator.storage.resources import Resource
 from vcsched.simulator.storage.store import Obj

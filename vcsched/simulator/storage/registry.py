@@ -4,8 +4,6 @@ Optimistic concurrency, uids and generations, the status subresource, graceful d
 HTTP side (`apiserver`) only translates requests; the stand-ins (`kubelet`, `replicas`) also write with it.
 """
 
-from __future__ import annotations
-
 import random
 import time
 import uuid

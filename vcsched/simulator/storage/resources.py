@@ -5,8 +5,6 @@ Built-in kinds are limited to what kubectl, the official client, the scheduler a
 are created are served, too.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 

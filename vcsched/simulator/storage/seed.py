@@ -4,8 +4,6 @@ The CRDs are for reading (clients look whether they are there, and `kubectl expl
 themselves are in `resources`.
 """
 
-from __future__ import annotations
-
 from vcsched.simulator.storage.definitions import definitions
 from vcsched.simulator.storage.store import Obj
 

@@ -3,8 +3,6 @@
 Field selectors accept any path; the real server knows a few per kind. A field that is absent counts as "".
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from typing import Any

@@ -9,8 +9,6 @@ is encoded once; lists, watches and replies all send the same bytes. One thread 
 and the meaning of objects are handled elsewhere.
 """
 
-from __future__ import annotations
-
 import asyncio
 from bisect import bisect_right
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """Claims of pods: which they use, and those that are made for them, as StatefulSets and pods describe."""
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Iterable
 

@@ -4,8 +4,6 @@ What a kind does is in a module of its own, as a function from the object and wh
 after each change of the object or of something it owns.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections.abc import Callable, Mapping

@@ -3,8 +3,6 @@
 A new template takes the place of the old one at once, without the steps of a rolling update.
 """
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Callable
 from functools import partial

@@ -1,7 +1,5 @@
 """What workers have to say about an object, as an event that `kubectl describe` shows."""
 
-from __future__ import annotations
-
 from vcsched.simulator.storage.registry import Registry
 from vcsched.simulator.storage.resources import BY_PLURAL
 from vcsched.simulator.storage.store import Obj

@@ -1,7 +1,5 @@
 """The `podFailurePolicy` of a Job: what a failed pod means for the Job."""
 
-from __future__ import annotations
-
 from vcsched.simulator.storage.store import Obj
 
 COUNT, IGNORE, FAIL_JOB, FAIL_INDEX = "Count", "Ignore", "FailJob", "FailIndex"

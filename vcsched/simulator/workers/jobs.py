@@ -6,8 +6,6 @@ real controller's back-off delay. `successPolicy` is not simulated, and of the l
 0`. A deadline is noticed when the Job or a pod changes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from datetime import datetime
 from itertools import groupby

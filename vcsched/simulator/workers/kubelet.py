@@ -10,8 +10,6 @@ stay. The kubelet does not add `DisruptionTarget`: the scheduler or the Eviction
 has none.
 """
 
-from __future__ import annotations
-
 import asyncio
 import heapq
 import itertools

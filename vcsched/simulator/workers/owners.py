@@ -1,7 +1,5 @@
 """Owner references, and garbage collection of objects whose owner was deleted."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import defaultdict
 

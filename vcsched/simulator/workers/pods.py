@@ -1,7 +1,5 @@
 """What the controllers share: pods made from a template, and how these stand."""
 
-from __future__ import annotations
-
 import copy
 import hashlib
 from collections.abc import Iterable, Mapping

@@ -4,8 +4,6 @@ A pod that ended, was deleted or was evicted is replaced by one with another nam
 controller reference to the set count.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from vcsched.simulator.storage.registry import PODS, Registry

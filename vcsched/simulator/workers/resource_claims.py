@@ -3,8 +3,6 @@
 It allocates nothing. A claim that a pod owns is deleted with the pod, like every owned object.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 

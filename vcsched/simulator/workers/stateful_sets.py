@@ -4,8 +4,6 @@ Each waits until the one before runs, unless `podManagementPolicy` is Parallel, 
 when they go.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from vcsched.simulator.storage.registry import PODS, Registry

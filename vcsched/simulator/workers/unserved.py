@@ -3,8 +3,6 @@
 Most such pods lack a `schedulerName`, and are `default-scheduler`'s, which does not run here.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import time

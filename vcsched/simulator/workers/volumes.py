@@ -6,8 +6,6 @@ of that node reaches it. Parameters of a class say how many `seconds` this takes
 claim loses its node and gets an event, so that the pod is placed again.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import time

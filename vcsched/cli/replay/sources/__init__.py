@@ -1,7 +1,5 @@
 """Where histories come from, one file a format."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import TYPE_CHECKING
 

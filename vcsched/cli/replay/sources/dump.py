@@ -3,8 +3,6 @@
 Its jobs are replayed as `objects` says. Each is in it with its pods, also with those that had ended.
 """
 
-from __future__ import annotations
-
 from contextlib import suppress
 from pathlib import Path
 

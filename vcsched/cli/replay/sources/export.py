@@ -1,7 +1,5 @@
 """The cluster's job history, as `/history/export` gives it: its jobs on the present nodes and queues."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 from math import ceil
 

@@ -1,7 +1,5 @@
 """Turns derived gangs into PodGroups, and finds what a dump or recording lacks for a faithful replay."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from msgspec.structs import replace

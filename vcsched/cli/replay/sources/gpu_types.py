@@ -1,7 +1,5 @@
 """GPU types in the tables of a trace, where one type may be spelled in several ways."""
 
-from __future__ import annotations
-
 import re
 from unicodedata import normalize
 

@@ -4,8 +4,6 @@ Each job comes when its last pod was made, whether or not it ran when the file w
 annotation `simulator.vcsched.io/run-seconds`, its `activeDeadlineSeconds`, or else an hour.
 """
 
-from __future__ import annotations
-
 import json
 from collections import defaultdict
 from collections.abc import Container, Iterator

@@ -1,7 +1,5 @@
 """The file of `--queues`: Queue manifests that give the queues of a job history their shares."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path

@@ -5,8 +5,6 @@ stay on their nodes. What the scheduler decided later is not replayed, but it te
 had not ended runs for its stated length, or else for an hour, and at least to the end of the recording.
 """
 
-from __future__ import annotations
-
 import gzip
 import zlib
 from collections.abc import Container, Iterable, Iterator

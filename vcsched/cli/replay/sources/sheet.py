@@ -1,20 +1,16 @@
 """A delimited file as rows of named cells: its separator, its header, and which column has which role."""
 
-from __future__ import annotations
-
 import csv
 import difflib
 import io
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from pathlib import Path
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from vcsched.cli.replay.sources.errors import SourceError
 from vcsched.cli.replay.sources.text import Remarks, text_of
 from vcsched.cli.replay.sources.values import Values
-
-T = TypeVar("T")
 
 SINFO_TITLES = frozenset(("NODELIST", "HOSTNAMES"))
 """What Slurm's sinfo calls the names of nodes. Only its columns may be separated by spaces."""
@@ -78,7 +74,7 @@ class Sheet:
         text = row.cells[self.columns[role].position] if role in self.columns else ""
         return "" if text.lower() in _EMPTY else text
 
-    def read(self, row: Row, role: str, parse: Callable[[str, str], T]) -> T | None:
+    def read[T](self, row: Row, role: str, parse: Callable[[str, str], T]) -> T | None:
         """Return `parse(cell, unit)`, or None for an empty cell. Raises `SourceError` with line and column."""
         text = self.text(row, role)
         if len(text) > _LONGEST_VALUE:

@@ -1,7 +1,5 @@
 """The columns of Slurm's `sinfo -N`. It lists a node once for each of its partitions, and gives memory in MiB."""
 
-from __future__ import annotations
-
 import re
 
 from vcsched.cli.replay.sources.sheet import SINFO_TITLES, Row, Sheet

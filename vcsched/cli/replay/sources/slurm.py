@@ -1,7 +1,5 @@
 """The columns of Slurm's `sacct -P`. Its amounts are those of the whole job; each node of a job becomes a pod."""
 
-from __future__ import annotations
-
 import math
 import re
 

@@ -3,8 +3,6 @@
 Its processors become CPUs of equal nodes, as its header says: `MaxNodes`, `MaxProcs`. A job's queue is its field 15.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from pathlib import Path

@@ -4,8 +4,6 @@ Columns are known by their names: plain ones, those of Slurm's `sacct -P` and `s
 cluster-trace-gpu-v2023.
 """
 
-from __future__ import annotations
-
 import math
 import re
 import unicodedata

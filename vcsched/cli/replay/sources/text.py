@@ -1,7 +1,5 @@
 """The text of a trace, whatever its compression and encoding, and the record of the lines that were skipped."""
 
-from __future__ import annotations
-
 import bz2
 import codecs
 import gzip

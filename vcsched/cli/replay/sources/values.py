@@ -1,7 +1,5 @@
 """Numbers, durations, times and sizes as people write them. What can be read in two ways raises `ValueError`."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The job plugins (spec 09 §7): what they add to each pod, and the objects that they need beside the pods."""
 
-from __future__ import annotations
-
 from vcsched.controllers.job.plugins.base import Plugin
 from vcsched.controllers.job.plugins.basic import Env, Ssh, Svc
 from vcsched.controllers.job.plugins.frameworks import HcclRank, Mpi, PyTorch, Ray, TensorFlow

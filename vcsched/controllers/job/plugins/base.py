@@ -1,7 +1,5 @@
 """What job plugins have in common: flags, host names, and changes to a pod."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property

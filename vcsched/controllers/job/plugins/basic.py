@@ -1,7 +1,5 @@
 """The job plugins that any distributed program can use: env, svc and ssh."""
 
-from __future__ import annotations
-
 import base64
 from collections.abc import Mapping
 from functools import cached_property

@@ -1,7 +1,5 @@
 """The job plugins that configure one framework each: pytorch, tensorflow, mpi, ray and hcclrank."""
 
-from __future__ import annotations
-
 import json
 import shlex
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """What `--page-address` serves: the files of the page, and the answers that it asks for."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Mapping
 from functools import partial

@@ -5,8 +5,6 @@ devices. The first free devices nearly always do. If they do not, a thorough sea
 `pruning`, and is given up after a number of steps. It changes nothing: the caller counts the result as used.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 

@@ -1,7 +1,5 @@
 """Amounts of device capacities and counters, as exact integers in thousandths, and the resources that count devices."""
 
-from __future__ import annotations
-
 import math
 from functools import lru_cache
 

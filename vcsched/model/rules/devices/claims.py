@@ -1,7 +1,5 @@
 """A ResourceClaim in the cluster state, the claims of one pod, and what they require of a node."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.kube.objects.devices import ResourceClaimStatus

@@ -1,7 +1,5 @@
 """A count of the work that selectors and backtracking have done. Callers measure its increase."""
 
-from __future__ import annotations
-
 STEP = 250
 """A step of the allocator takes about as long as so many units of a selector's cost."""
 

@@ -4,8 +4,6 @@ Each container gets devices of its own. Init containers that end before the othe
 containers, and share one further request for what those do not cover. Names are those that kube-scheduler gives.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, NamedTuple
 
 from vcsched.model.amounts.quantity import QuantityError, whole

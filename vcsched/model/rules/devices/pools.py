@@ -3,8 +3,6 @@
 Only the slices of a pool's newest generation count, and its devices can be allocated only when all of them are there.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import TYPE_CHECKING, NamedTuple
 

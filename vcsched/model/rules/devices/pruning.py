@@ -1,7 +1,5 @@
 """Bounds for the allocator's backtracking. They rule out only choices that cannot be part of the first solution."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import TYPE_CHECKING, NamedTuple
 

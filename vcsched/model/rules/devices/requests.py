@@ -1,7 +1,5 @@
 """What a ResourceClaim asks for and what a DeviceClass selects, read once for all objects with the same spec."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 from weakref import WeakValueDictionary
 

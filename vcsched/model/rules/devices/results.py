@@ -1,7 +1,5 @@
 """The `status.allocation` of a claim, made from the devices that the allocator picked, and the state of its binding."""
 
-from __future__ import annotations
-
 import uuid
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any

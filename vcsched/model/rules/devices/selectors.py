@@ -5,8 +5,6 @@ so the attributes that an expression names are found in its syntax tree. One tha
 evaluated once for each distinct device.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from typing import TYPE_CHECKING, Any
 from weakref import WeakSet, WeakValueDictionary

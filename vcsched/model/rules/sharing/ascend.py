@@ -1,7 +1,5 @@
 """Ascend NPUs through HAMi's device plugin: by template, or by memory and cores with hami-core (spec 07 §10)."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from typing import Annotated, Any

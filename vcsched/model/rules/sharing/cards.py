@@ -1,7 +1,5 @@
 """The values of shared devices: cards, their use, what a pod requests and what it is granted."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final, NamedTuple
 

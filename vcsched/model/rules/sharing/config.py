@@ -1,7 +1,5 @@
 """The settings of the plugin deviceshare, and the device configuration in its ConfigMap (spec 07 §6.1, §6.2)."""
 
-from __future__ import annotations
-
 from typing import Annotated, NamedTuple
 
 import msgspec

@@ -1,7 +1,5 @@
 """gpu-share: Volcano's older device plugin, which gives a pod memory on one card, or whole cards (spec 07 §7)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from vcsched.kube import keys

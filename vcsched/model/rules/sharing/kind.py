@@ -1,7 +1,5 @@
 """A kind of shared device, and the selection of cards that all kinds have in common (spec 07 §8.3)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any, ClassVar, NamedTuple
 

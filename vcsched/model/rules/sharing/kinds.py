@@ -1,7 +1,5 @@
 """The kinds of shared devices that a configuration enables, and what to tell pods that request another one."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from vcsched.kube import keys

@@ -3,8 +3,6 @@
 It is part of the pod's form, and does not depend on the device configuration, which may change later (spec 07 §6.5).
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 

@@ -3,8 +3,6 @@
 A slot is written `GROUP-NUMBER`. The slots in use are among the marks of a card, and tie it to their geometry.
 """
 
-from __future__ import annotations
-
 from vcsched.model.rules.sharing.cards import Card, Geometry, Use, natural
 from vcsched.model.rules.sharing.config import NvidiaConfig
 

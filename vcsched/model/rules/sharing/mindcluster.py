@@ -4,8 +4,6 @@ The `memory` of a card, use or grant counts AI CPUs here. The device plugin crea
 writes `huawei.com/AscendReal` to the pod. Until then the pod is in flight, and its node takes no other template.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 

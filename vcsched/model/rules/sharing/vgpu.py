@@ -1,7 +1,5 @@
 """vGPU: memory and cores of NVIDIA cards through volcano-vgpu-device-plugin, by HAMi-core or MIG (spec 07 §8, §9)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -3,8 +3,6 @@
 Kubernetes keeps this rule for a few old kinds (upstream's VolumeRestrictions, spec 06 §11 no. 28).
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, NamedTuple
 
 if TYPE_CHECKING:

@@ -1,8 +1,6 @@
 """Drivers: who makes and attaches a volume. CSI drivers do the work of what Kubernetes once did itself, and volumes and
 classes may still name the old way."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:

@@ -3,8 +3,6 @@
 Pods whose claims are alike have one need, and so share the answers of all filters (docs/design.md#shapes).
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 

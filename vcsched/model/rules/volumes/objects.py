@@ -3,8 +3,6 @@
 There may be as many as pods, so what is equal is shared. `cache.volumes` makes and changes them.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import msgspec

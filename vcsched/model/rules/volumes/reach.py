@@ -1,7 +1,5 @@
 """The reach of a volume: the nodes that can use it, by its node affinity and by its zone (spec 06 §2.14-2.15)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """Which claims and disks a pod uses (spec 02 §10.2)."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from vcsched.model.rules.volumes.drivers import attached_as

@@ -1,7 +1,5 @@
 """What a claim wishes for, and which volumes suit it (spec 06 §2.15, "Static match" and "Provisioning")."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, NamedTuple
 

@@ -5,8 +5,6 @@ Only regular expressions are metered while it runs, because their cost is known 
 step of the runtime, or eight bytes that it copies or compares.
 """
 
-from __future__ import annotations
-
 from collections.abc import Container
 from itertools import zip_longest
 from math import prod

@@ -4,8 +4,6 @@ An address or a CIDR is the bytes of its canonical text, so that `==` and `strin
 `ValueError`.
 """
 
-from __future__ import annotations
-
 import base64
 import re
 from collections.abc import Callable

@@ -4,8 +4,6 @@ The runtime has no opaque types for Python. Quantities and versions are therefor
 `==` gives the right answer, with a first byte that tells them apart.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from functools import lru_cache, partial

@@ -3,8 +3,6 @@
 Importing this module loads the runtime, so `selectors` imports it only when the first expression is compiled.
 """
 
-from __future__ import annotations
-
 import re
 from functools import cache
 from typing import TYPE_CHECKING, Any

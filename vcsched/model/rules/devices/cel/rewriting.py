@@ -4,8 +4,6 @@ In Kubernetes, `device.attributes` and `device.capacity` give an empty map for a
 plain maps, so each lookup in them gets that default, also through a variable.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from vcsched.model.rules.devices.cel.syntax import (

@@ -1,7 +1,5 @@
 """The syntax tree of an expression, read from and written to the `ParsedExpr` message of CEL's `syntax.proto`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import count
 from typing import NamedTuple

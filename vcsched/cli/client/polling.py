@@ -1,0 +1,58 @@
+"""Repeats a look at the cluster until it shows what a command waits for, or time is up.
+
+tenacity is imported at the first call, so a command that does not poll does not load it.
+"""
+
+from collections.abc import Awaitable, Callable
+from typing import Any
+
+
+def _never(_: BaseException) -> bool:
+    return False
+
+
+def poll[T](
+    look: Callable[[], T],
+    timeout_s: float,
+    pause_s: float = 0.1,
+    *,
+    until: Callable[[T], object] = bool,
+    despite: Callable[[BaseException], bool] = _never,
+) -> T:
+    """Call `look` until its result satisfies `until`, or for `timeout_s`, and return its last result.
+
+    An error for which `despite` is true is raised only if the last call raises it; any other is raised at once.
+    """
+    from tenacity import Retrying
+
+    return Retrying(**_policy(timeout_s, pause_s, until, despite))(look)
+
+
+async def poll_async[T](
+    look: Callable[[], Awaitable[T]],
+    timeout_s: float,
+    pause_s: float = 0.1,
+    *,
+    until: Callable[[T], object] = bool,
+    despite: Callable[[BaseException], bool] = _never,
+) -> T:
+    """Do what `poll` does, without blocking the event loop."""
+    from tenacity import AsyncRetrying
+
+    async def awaited() -> T:  # tenacity would not await what a lambda returns
+        return await look()
+
+    return await AsyncRetrying(**_policy(timeout_s, pause_s, until, despite))(awaited)
+
+
+def _policy(
+    timeout_s: float, pause_s: float, until: Callable[[Any], object], despite: Callable[[BaseException], bool]
+) -> dict[str, Any]:
+    import tenacity
+
+    return {
+        "stop": tenacity.stop_after_delay(timeout_s),
+        "wait": tenacity.wait_fixed(pause_s),
+        "retry": tenacity.retry_if_result(lambda result: not until(result)) | tenacity.retry_if_exception(despite),
+        "retry_error_callback": lambda state: state.outcome.result(),
+    }

@@ -61,7 +61,6 @@ EXCLUDED = {
     "cache/sums/tables.py": "the type of a cell differs from table to table",
     "queues/table.py": "is such a table",
     "columns/table.py": "is the base class of those tables",
-    "framework/scheduler.py": "is only an alias",
     "metrics/kinds.py": "subclasses the classes of prometheus_client",
     "metrics/memory.py": "does so, too",
     "model/amounts/quantity.py": "returns ints as floats, and the conversion would lose digits",

@@ -40,7 +40,7 @@ class ByName(Plugin):
     name = "by-name"
 
     def open(self, ssn: Session) -> None:
-        ssn.allocatable.add(self, lambda queue, task: task.name == "a-0", lack=lambda queue, task: None)
+        ssn.allocatable.add(self, lambda queue, task: task.name == "a-0", hint=lambda queue, task: None)
 
 
 def test_no_job_is_skipped_where_a_plugin_may_tell_equal_ones_apart() -> None:

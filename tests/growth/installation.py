@@ -159,7 +159,7 @@ class SchedulerProcess:
         known = {each.kind: each.known for each in reflectors}
         self._applier = Applier(client, known, self._events.record, replied=ungrouped.replied)
         self._watches = workloads, reflectors
-        cache._shelf.open()
+        cache.shelf.open()
         for work in ensure_queue(client, "root", False), ensure_queue(client, "default", True), workloads.run():
             self._loop.spawn(work)
         for each in reflectors:
@@ -167,7 +167,7 @@ class SchedulerProcess:
         AutoscalerWatches(client, cache.link.put, "auto", lambda each: self._loop.spawn(each.run())).begin()
         self._loop.settle()
         cache.drain()
-        cache._shelf.listed()
+        cache.shelf.listed()
 
     def session(self):
         self._loop.settle()

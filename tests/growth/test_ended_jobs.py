@@ -82,7 +82,7 @@ def test_a_finished_job_costs_each_process_at_most_2_kb(site, restarts):
         finished(site, *(job(f"job-{number}", pods=1) for number in range(first, first + 100)))
         site.restart() if restarts else None
         cache, skip = site.scheduler.cache, (site, site.engine, logging.root, logging.root.manager)
-        processes = {"scheduler": cache._shelf._jobs, "io": site.scheduler._watches, "history": vars(site.history)}
+        processes = {"scheduler": cache.shelf._jobs, "io": site.scheduler._watches, "history": vars(site.history)}
         processes["controllers"] = site.controllers
         sizes.append({name: census.size_bytes({name: root}, (*skip, cache)) for name, root in processes.items()})
         assert is_empty(site)

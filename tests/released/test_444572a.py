@@ -70,7 +70,7 @@ def recorded():
 def test_no_file_is_without_a_test():
     tested = {RECORDING.name, DUMP.name, CONFIGURATION.name, "fairshare-usage-state.yaml", "replay.json", *ANSWERS}
 
-    assert {path.name for path in FILES.iterdir()} == {*tested, "surface.txt", "chart-defaults.yaml"}
+    assert {path.name for path in FILES.iterdir()} == tested
 
 
 @pytest.mark.parametrize("path", [RECORDING, DUMP], ids=["recording", "dump"])

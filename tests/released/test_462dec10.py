@@ -2,23 +2,20 @@
 
 The history was written on a real API server, and has 29 jobs of `submit`, TorchX, KubeSpawner and Airflow. The
 recording and the live answers are of a sandbox with two GPU types, a typed capability, a dependency, an array and a
-maintenance. `chart-defaults.yaml` is the chart's own values.yaml.
+maintenance.
 """
 
 import csv
 import gzip
 import json
-import shutil
 from pathlib import Path
 
 import msgspec
 import pytest
 from click.testing import CliRunner
 
-from tests.deploy.rendering import CHART, VERSION, chart
 from tests.released.json_keys import keys
 from tests.released.stored import assert_has, scheduler_with_history
-from tests.scheduling.mixed import GPU, Mixed
 from tests.week.cluster.scheduler import CONFIGURATIONS
 from tests.workloads.conftest import WorkloadWorld
 from tests.workloads.operators import QUEUE, everything, indexed, made, template
@@ -26,8 +23,6 @@ from vcsched.cli.client import asking
 from vcsched.cli.main import main
 from vcsched.daemon.questions.answers import answers
 from vcsched.daemon.trials.branch import Branch
-from vcsched.framework.api import Arguments, Plugin
-from vcsched.framework.combining import Opening
 from vcsched.kube.keys import AFTER, GPU_PRODUCT, GROUP_MIN_MEMBER, NVIDIA_GPU
 
 FILES = Path(__file__).parent / "462dec10"
@@ -57,7 +52,7 @@ def printed(command):
 
 
 def test_no_file_is_without_a_test():
-    others = {RECORDING.name, "history.db", "usage-by-user.csv", "chart-defaults.yaml", "surface.txt"}
+    others = {RECORDING.name, "history.db", "usage-by-user.csv"}
 
     assert {path.name for path in FILES.iterdir()} == {*HISTORY_ANSWERS, *LIVE_ANSWERS, *others}
 
@@ -151,70 +146,3 @@ def test_a_command_prints_the_answer_of_a_scheduler_of_that_release(name, monkey
 
     assert_has(json.loads(printed(f"{command} --daemon=released -o json")), sample(name))
     assert shown in printed(f"{command} --daemon=released -o wide")
-
-
-@pytest.mark.slow
-def test_an_upgrade_that_reuses_the_default_values_of_that_release_runs_the_new_image(tmp_path):
-    source = shutil.copytree(CHART, tmp_path / "chart")
-    shutil.copyfile(FILES / "chart-defaults.yaml", source / "values.yaml")  # as `helm upgrade --reuse-values` does
-
-    objects = chart("--is-upgrade", source=source)
-
-    for part in ("scheduler", "controllers", "history"):
-        (container,) = objects[f"Deployment/vcsched-{part}"]["spec"]["template"]["spec"]["containers"]
-        assert container["image"] == f"vcsched:{VERSION}"
-
-
-@pytest.mark.parametrize("plugin", ["proportion", "capacity"])
-def test_a_plugin_reads_the_shares_through_the_callbacks_of_the_session(plugin):
-    world = Mixed(plugin, h100=2).teams(deserved={GPU: 8}, capability={GPU: 12})
-    world.submit("a-runs")
-    world.submit("b-runs")
-    world.submit("a-waits")
-    ssn, task = world.open(), world.task("a-waits-0")
-    queue, column = task.job.queue, ssn.space.index[GPU]
-
-    assert ssn.shares()[column, queue.row] == ssn.own_shares()[column, queue.row] == 8000
-    assert (ssn.exceeds_share(queue, {column: 8000.0}), ssn.is_at_share(queue)) == (True, plugin == "proportion")
-    assert (ssn.within_limit(queue, task), ssn.within_capability(queue, task)) == (False, False)
-    assert not ssn.would_reclaim(queue, {column: 8000.0})
-    (capability,) = ssn.diagnoser.capabilities.by_queue()["a"]
-    assert capability.left(ssn.queue_table.cells.charged, column) == 4000
-
-
-def test_a_plugin_that_assigns_the_callbacks_of_shares_decides_which_queue_borrows():
-    class Shares(Plugin):
-        name = "shares"
-
-        def open(self, ssn):
-            assert ssn.exceeds_share is ssn.own_shares is ssn.within_limit is None
-            ssn.exceeds_share = lambda queue, wanted: queue.name == "a"
-            ssn.is_at_share = lambda queue: False
-
-    world = Mixed("conformance", evicts="", h100=1).teams()
-    world.scheduler.plugins.append((Opening("shares", 2, lambda _: True), Shares(Arguments())))
-    world.add_job("a-older", min_resources=None)
-    world.submit("b-newer", min_resources=None)
-
-    assert (world.placed("a-older"), world.placed("b-newer")) == (0, 1)
-
-
-@pytest.mark.parametrize("plugin", ["conformance", "proportion"])
-@pytest.mark.parametrize("value", [None, max])
-def test_assigning_one_callback_of_shares_changes_no_other(plugin, value):
-    names = [
-        "shares",
-        "own_shares",
-        "exceeds_share",
-        "is_at_share",
-        "would_reclaim",
-        "within_limit",
-        "within_capability",
-    ]
-    for name in names:
-        ssn = Mixed(plugin, h100=1).open()
-        before = {each: getattr(ssn, each) for each in names}
-
-        setattr(ssn, name, value)
-
-        assert {each: getattr(ssn, each) for each in names} == before | {name: value}

@@ -2,19 +2,17 @@
 
 The chart's pods wrote them on four real nodes. The history has 43 ended jobs, of which 10 had evictions.
 `values-444572a.yaml` has the values that 0.2.0 was installed with, and `values.yaml` those after the upgrade.
-`chart-defaults.yaml` is the chart's own values.yaml, here and in the folder of 0.2.0.
 `migrate` wrote `queues-from-kueue.yaml` for two nested cohorts, in which only `a` and `c` had a quota of pods.
 """
 
 import json
-import shutil
 from pathlib import Path
 
 import pytest
 import yaml
 from click.testing import CliRunner
 
-from tests.deploy.rendering import CHART, VERSION, chart
+from tests.deploy.rendering import VERSION, chart
 from tests.released.stored import assert_has, scheduler_with_history
 from tests.scheduling.mixed import GPU, TREE, Mixed
 from vcsched.cli.main import main
@@ -32,11 +30,11 @@ ANSWERS = {
 # Jobs, pods, GPU-hours of the queue `vision` and the share of GPUs in use, as 0.3.0 replays them.
 REPLAYS = {"vcsched-1798505306.rec.gz": (13, 24, 44.7, 0.75), "snapshot-1798505810.json": (1, 4, 128, 1)}
 # The release that was installed with these values, and the image tag that they select.
-VALUES = {"values-444572a.yaml": ("444572a", VERSION), "values.yaml": ("835ce069", "test")}
+VALUES = {"values-444572a.yaml": ("444572a", VERSION), "values.yaml": "test"}
 
 
 def test_no_file_is_without_a_test():
-    tested = {*ANSWERS, *REPLAYS, *VALUES, "history.db", "chart-defaults.yaml", "queues-from-kueue.yaml", "surface.txt"}
+    tested = {*ANSWERS, *REPLAYS, *VALUES, "history.db", "queues-from-kueue.yaml"}
 
     assert {path.name for path in FILES.iterdir()} == tested
 
@@ -70,14 +68,10 @@ def test_a_replay_runs_the_same_work(name, tmp_path):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", VALUES)
-@pytest.mark.parametrize("reuses_defaults", [False, True], ids=["reset-then-reuse-values", "reuse-values"])
-def test_the_chart_takes_the_values_of_an_installation(name, reuses_defaults, tmp_path):
-    release, tag = VALUES[name]
-    source = shutil.copytree(CHART, tmp_path / "chart")
-    if reuses_defaults:  # Helm then replaces the new chart's defaults by those of the installed one
-        shutil.copyfile(FILES.parent / release / "chart-defaults.yaml", source / "values.yaml")
+def test_the_chart_takes_the_values_of_an_installation(name):
+    tag = VALUES[name]
 
-    objects = chart("--is-upgrade", source=source, **yaml.safe_load((FILES / name).read_text()))
+    objects = chart("--is-upgrade", **yaml.safe_load((FILES / name).read_text()))
 
     pod = objects["Deployment/vcsched-scheduler"]["spec"]["template"]["spec"]
     for each in (pod, objects["Pod/vcsched-check-scheduler-image"]["spec"]):

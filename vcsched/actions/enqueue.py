@@ -68,4 +68,4 @@ class Enqueue:
             ssn.block(job, self.name)
 
     def _could_get_room(self, ssn: Session, job: Job) -> bool:
-        return ssn.job_enqueueable._is_urged(job) or self._prospects.could_make_room(job) or could_get_nodes(ssn, job)
+        return ssn.job_enqueueable.is_urged(job) or self._prospects.could_make_room(job) or could_get_nodes(ssn, job)

@@ -34,7 +34,6 @@ from vcsched.cache.held.resources import HeldResources
 from vcsched.cache.options import CacheOptions
 from vcsched.cache.queues.namespace_queues import NamespaceQueues
 from vcsched.cache.queues.queue_access import QueueAccess
-from vcsched.cache.released import Holdings, IdleResourceHolds
 from vcsched.cache.shards import Shards
 from vcsched.cache.sharing.ledger import SharedDevices
 from vcsched.cache.sharing.sources import Sources
@@ -104,15 +103,14 @@ class SchedulerCache:
         self.cluster_state.counters = PodCounters(self.cluster_state)
         self.cluster_state.storage = Storage(self.cluster_state, self.options.ignored_provisioners)
         self.shapes = Shapes(self.cluster_state)
-        self._holdings = Holdings(self.cluster_state)
-        self.usage: ResourceUsage = self._holdings
+        self.usage = ResourceUsage(self.cluster_state)
         self.withheld = Withheld(self.cluster_state)
         self.accounting = Accounting(self.cluster_state)
         self.cluster_state.devices = Devices(self.accounting, steady)
         self.lingering = LingeringPods(self.accounting)
         self.forms = Forms(self.cluster_state.space, compares_tolerations=self.options.compares_tolerations)
         self.gone_jobs: list[Job] = []  # dropped since the last session, for metrics
-        self._shelf = Shelf(self._take, steady)
+        self.shelf = Shelf(self._take, steady)
         self.successors = Successors(self)
         self.stranded = StrandedPods(self)
         self.groups = Groups(self.cluster_state, self.accounting, self.options.default_queue, self.gone_jobs)
@@ -138,7 +136,7 @@ class SchedulerCache:
         self.gate_removals = GateRemovals(self.outbox, self.accounting, self.options.gate_removals, steady)
         self.namespace_queues = NamespaceQueues(self)
         self.queue_access = QueueAccess(self)
-        self._time_limits = TimeLimits(self)
+        self.time_limits = TimeLimits(self)
         self.dependencies = Dependencies(self)
         self.replacements = Replacements(self)
         self.class_quotas = ClassQuotas(self)
@@ -158,27 +156,12 @@ class SchedulerCache:
 
     # ------------------------------------------------------------------ in
 
-    @property
-    def picture(self) -> ClusterState:
-        """Alias of `cluster_state`."""
-        return self.cluster_state
-
-    @property
-    def holdings(self) -> Holdings:
-        """`usage`, with the methods of 0.3.0."""
-        return self._holdings
-
-    @property
-    def holds(self) -> IdleResourceHolds:
-        """`withheld`, as 0.3.0 offered it."""
-        return IdleResourceHolds(self)
-
     def drain(self) -> bool:
         """Take in everything that has arrived. True if the cluster state changed."""
         messages = self.link.drain()
         if self.on_events is not None:
             self.on_events(messages)
-        return self._take(self._shelf.sift(messages, is_live=self.options.is_live))
+        return self._take(self.shelf.sift(messages, is_live=self.options.is_live))
 
     def _take(self, messages: list[Inbound]) -> bool:
         changed = False
@@ -225,8 +208,8 @@ class SchedulerCache:
             self.dependencies.arrived(obj)
         if isinstance(annotations, dict) and REPLACED_JOB in annotations:
             self.replacements.arrived(obj)
-        if self._time_limits.times and type(obj) is Pod:
-            self._time_limits.arrived(obj)
+        if self.time_limits.times and type(obj) is Pod:
+            self.time_limits.arrived(obj)
         has_terms = isinstance(annotations, dict) and not TERMS.isdisjoint(annotations)
         if has_terms and (news := self._terms.news(obj.metadata.uid, annotations, self.clock())):
             self._tell(_reference_to(obj), news)
@@ -327,7 +310,7 @@ class SchedulerCache:
         if self.replacements.unsettled:
             self.replacements.refresh()
         self.queue_access.refresh()
-        self._time_limits.refresh()
+        self.time_limits.refresh()
         self.class_quotas.refresh()
         self.lingering.expire(self.steady())
         self.stranded.advance()

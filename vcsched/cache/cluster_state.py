@@ -6,7 +6,7 @@ session has to look at, so that its cost depends on changes and not on the size 
 """
 
 from collections import deque
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
@@ -46,8 +46,6 @@ if TYPE_CHECKING:
 
 REVIEWED = 100
 """So many running jobs a session looks at because the configuration is another one."""
-
-Touched = tuple[dict[str, "Job"], dict[str, "Queue"]]
 
 
 class Priorities:
@@ -120,7 +118,7 @@ class ClusterState:
         self.touched_queues: dict[str, Queue] = {}
         self.settled: deque[Job] = deque()  # that run, and were not looked at since the configuration was replaced
         self._is_renewed = False
-        self.earlier: Touched = {}, {}  # jobs and queues that changed from the last session's begin to its end
+        self.earlier: dict[str, Job] = {}  # jobs that changed from the last session's begin to its end
         self.stale_contributions: dict[str, Job] = {}
 
         self.arrived: dict[float, int] = {}  # when pods were created that came since the last session, for the metrics
@@ -150,11 +148,6 @@ class ClusterState:
         self.attribute_columns: dict[Callable[[Node], Any], InternColumn[Any]] = {}
 
     @property
-    def upheavals(self) -> int:
-        """Alias of `global_version`."""
-        return self.global_version
-
-    @property
     def is_loading(self) -> bool:
         """Whether the pods of some kind of held resource cannot be placed yet."""
         return any(kind.is_loading() for kind in self.held.kinds)
@@ -163,10 +156,6 @@ class ClusterState:
     def divided_charges(self) -> Mapping[object, DividedCharge]:
         """What several jobs pay together."""
         return self.held.divided
-
-    def who_waits(self) -> Mapping[str, Job]:
-        """Alias of `pending_jobs`."""
-        return self.pending_jobs()
 
     # -- nodes, as rows
 
@@ -241,21 +230,14 @@ class ClusterState:
         return self._waiting
 
     def looked_at(self) -> None:
-        """A session has ended, and has looked at all jobs and queues that changed. Who looked before its end has a look
-        at them once more in the next."""
+        """Start new sets of changed jobs and queues at the end of a session. The changed jobs stay in `earlier` for one
+        more session, for readers that ran before the last change."""
         self.pending_jobs()
-        self.earlier = self.touched, self.touched_queues
+        self.earlier = self.touched
         self.job_log.end_session()
         self.queue_log.end_session()
         self.touched, self.touched_queues = {}, {}
         shrink(self.waiting_admission, self.placeable, self.best_effort, self._waiting, self.passed_over.jobs)
-
-    def queues_since(self, seen: object) -> Collection[Queue]:
-        """The queues that may have changed since somebody saw these `touched_queues` in the last session; all if that
-        was earlier."""
-        if seen is not self.earlier[1]:
-            return self.queues.values()
-        return {**self.earlier[1], **self.touched_queues}.values()
 
     def renew(self) -> None:
         """Another configuration is in force. It may say something else of each job: of those that wait at once, of

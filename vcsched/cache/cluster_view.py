@@ -148,10 +148,6 @@ class ClusterView(Cluster, Protocol):
         """Grows with what may change any answer: queues, the clock, the numbers of rows."""
 
     @property
-    def upheavals(self) -> int:
-        """Alias of `global_version`."""
-
-    @property
     def passed_over(self) -> PassedOverJobs: ...
     @property
     def departed(self) -> Mapping[str, Job]:
@@ -160,10 +156,6 @@ class ClusterView(Cluster, Protocol):
     @property
     def touched_queues(self) -> Mapping[str, Queue]:
         """Queues about whose jobs something changed since the last session."""
-
-    def queues_since(self, seen: object) -> Collection[Queue]:
-        """The queues that may have changed since somebody saw these `touched_queues` in the last session; all if that
-        was earlier."""
 
     @property
     def foreign_nominations(self) -> Mapping[str, Nomination]:

@@ -219,9 +219,9 @@ class SchedulingThread:
         loop = Loop(
             self.cache, scheduler, self._in_force, questions, options.schedule_period, self._watchdog, at_once, follow
         )
-        self.cache._shelf.open()
+        self.cache.shelf.open()
         if wait_for_first_lists(self.cache, follow(), io.lagging, options.resource_sync_timeout, self._stopped):
-            self.cache._shelf.listed()
+            self.cache.shelf.listed()
             for job in self.cache.successors.find_partially_bound():
                 log.info("gang %s is partially bound; it is completed before others start", job.key)
             self._loop = loop

@@ -30,9 +30,6 @@ from vcsched.search.nodes import Nodes
 from vcsched.search.openings import Openings
 from vcsched.search.rules import Ask, Verdict, shared_by
 
-Manner = VictimPolicyTraits
-"""Alias of `VictimPolicyTraits`."""
-
 __all__ = [
     "ABSTAIN",
     "ALLOCATE",
@@ -54,7 +51,6 @@ __all__ = [
     "Invalid",
     "Job",
     "Ledger",
-    "Manner",
     "Needs",
     "Node",
     "NodeSet",

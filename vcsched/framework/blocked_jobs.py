@@ -129,7 +129,7 @@ class BlockedJobs:
             self._shared.clear()
             self._in_size_class.clear()
             self._sorted_by = None
-        self.changed(self._cluster_state.earlier[0].values())
+        self.changed(self._cluster_state.earlier.values())
         waiting = [job for job in untried if job.queue is not None and (job.placeable or job.pending_phase)]
         untried.clear()  # a dict that is emptied one by one is walked as if it were full
         untried.update(dict.fromkeys(waiting))

@@ -103,18 +103,16 @@ class Explained(Point[Callable[..., bool]]):
         plugin: Named,
         function: Callable[..., bool],
         why: Callable[..., str | Why] | None = None,
-        lack: Callable[..., RetryHint | None] | None = None,
+        hint: Callable[..., RetryHint | None] | None = None,
         alike: Callable[..., Hashable] | None = None,
         under: Callable[..., Any] | None = None,
-        *,
-        hint: Callable[..., RetryHint | None] | None = None,
     ) -> None:
         """Register a function, with optional functions that describe its refusals.
 
         `why(*args)` returns one sentence, with numbers, that explains the refusal, or a whole `Why`.
 
         `hint(*args)` returns a `RetryHint` that says what must change before the answer can differ, or None if any
-        change may do. `lack` is an alias of `hint`.
+        change may do.
 
         `alike(task)` returns a key that is equal for tasks of one shape and queue that get the same answer.
 
@@ -123,7 +121,7 @@ class Explained(Point[Callable[..., bool]]):
         super().add(plugin, function)
         if why is not None:
             self._whys[function] = why
-        if (hint := hint or lack) is not None:
+        if hint is not None:
             self._hints[function] = hint
         if alike is not None:
             self.alike[plugin.name] = alike
@@ -151,15 +149,6 @@ class Explained(Point[Callable[..., bool]]):
                 hint = self._hints.get(entry.function)
                 return hint(*args) if hint is not None else None
         return None
-
-    def lack(self, *args: Any) -> RetryHint | None:
-        """Alias of `hint`."""
-        return self.hint(*args)
-
-    @property
-    def all_say_lacks(self) -> bool:
-        """Alias of `all_give_hints`."""
-        return self.all_give_hints
 
 
 class All(Explained):
@@ -233,7 +222,7 @@ class Vote[T](Point[Callable[[T], int]]):
             each.plugin not in self._on_shortage and each.function(subject) < ABSTAIN for each in self.registered
         )
 
-    def _is_urged(self, subject: T) -> bool:
+    def is_urged(self, subject: T) -> bool:
         """Return whether a plugin that is registered with `urges` permits the subject."""
         return any(each.plugin in self._urging and each.function(subject) >= PERMIT for each in self.registered)
 

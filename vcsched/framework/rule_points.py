@@ -30,7 +30,6 @@ class Filters(Point[Callable[..., Any]]):
         applies: Callable[..., bool] | None = None,
         version: Callable[..., Any] | None = None,
         hint: Callable[..., Any] | None = None,
-        lack: Callable[..., Any] | None = None,
     ) -> None:
         """Register a filter: `function(task, node) -> Fit | None`, an equivalent `vector(ask, nodes, verdict)` or both.
 
@@ -42,11 +41,11 @@ class Filters(Point[Callable[..., Any]]):
 
         `hint(ask, openings) -> RetryHint | None` is for `reads="job"`. Its measure is an upper bound on how many of
         the pods that `openings` counts the filter allows for this job. Without a hint, a job that the filter refuses
-        is retried after every change while the nodes have free resources for it. `lack` is an alias of `hint`.
+        is retried after every change while the nodes have free resources for it.
         """
         opening = self._opening(plugin)
         if opening is not None:
-            self.filters.append(Filter(opening.plugin, function, vector, reads, applies, version, hint or lack))
+            self.filters.append(Filter(opening.plugin, function, vector, reads, applies, version, hint))
 
     def __bool__(self) -> bool:
         return bool(self.filters)
@@ -157,8 +156,6 @@ class VictimPolicyTraits(NamedTuple):
         return cls(spares, True, counts_gone=True, judges_each=True, judges_alike=True, takes_back=takes_back)
 
 
-Manner = VictimPolicyTraits  # the released name
-
 SILENT = VictimPolicyTraits()
 
 
@@ -181,17 +178,10 @@ class Victims(Point[VictimFunction]):
         if self._opening(plugin) is not None:
             self._protectors.append(function)
 
-    def add(
-        self,
-        plugin: Named,
-        function: VictimFunction,
-        manner: VictimPolicyTraits = SILENT,
-        *,
-        traits: VictimPolicyTraits | None = None,
-    ) -> None:
-        """Register a function that votes on victims. `traits` describes how it votes; `manner` is an alias."""
+    def add(self, plugin: Named, function: VictimFunction, traits: VictimPolicyTraits = SILENT) -> None:
+        """Register a function that votes on victims. `traits` describes how it votes."""
         super().add(plugin, function)
-        self._traits[plugin.name] = traits or manner
+        self._traits[plugin.name] = traits
         all_traits = [self.traits(entry) for entry in self.registered]
         self.weighs_queues = any(each.weighs_queues for each in all_traits)
         self.judges_alike = all(each.judges_alike for each in all_traits)
@@ -207,10 +197,6 @@ class Victims(Point[VictimFunction]):
     def traits(self, voter: Registered) -> VictimPolicyTraits:
         """Return the traits that a registered voter has declared."""
         return self._traits.get(voter.plugin, SILENT)
-
-    def manner(self, voter: Registered) -> VictimPolicyTraits:
-        """Alias of `traits`."""
-        return self.traits(voter)
 
     def could_lose(self, job: Job) -> bool:
         """Return whether the plugins could allow any pod of the job as a victim now, that is, whether some tier has no
@@ -236,12 +222,6 @@ class Victims(Point[VictimFunction]):
         if self._restart or len(self._listed) < len(self._objectors):
             return jobs
         return [job for listed in self._listed for job in listed()]
-
-    def losing_queues(self) -> set[Queue | None] | None:
-        """Return the queues of the jobs that could lose a pod, or None if the plugins do not list them."""
-        if len(self._listed) < len(self._objectors):
-            return None
-        return {job.queue for listed in self._listed for job in listed()}
 
     @property
     def spares(self) -> list[Spares]:

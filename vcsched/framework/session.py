@@ -21,9 +21,9 @@ from vcsched.framework.combining import Opening
 from vcsched.framework.conditions import Conditions
 from vcsched.framework.faults import FAULTS, Faults, Guard
 from vcsched.framework.plugin import Plugin
+from vcsched.framework.points import Points
 from vcsched.framework.refusals import Refusals
 from vcsched.framework.search_budget import SearchBudget
-from vcsched.framework.session_aliases import SessionAliases
 from vcsched.framework.statement import Ledgers, Statement, dismiss_expected, settle
 from vcsched.kube.link import Event
 from vcsched.kube.printable import printable
@@ -59,7 +59,7 @@ if TYPE_CHECKING:
 
 
 @mypyc_attr(native_class=False)
-class Session(SessionAliases):
+class Session(Points):
     """One scheduling pass: the extension points, and the state and operations that actions and plugins may use."""
 
     def __init__(
@@ -136,7 +136,7 @@ class Session(SessionAliases):
         self.keeps_minimum: Callable[[Job], bool] | None = None  # a plugin's exception to `pass_over`
         self.open_trials = 0  # while there is one, the queues' limits are judged apart from the nodes
         self.within_pod_limit: Callable[[Queue, Task], bool] | None = None  # set while some queue limits its pods
-        self._is_capped: Callable[[Job], bool] = self.limits.holds_back  # a plugin adds what it keeps for other jobs
+        self.is_capped: Callable[[Job], bool] = self.limits.holds_back  # a plugin adds what it keeps for other jobs
         self.limited_by_node: list[Callable[[Task], bool]] = []  # whether its queue is at a limit on some nodes
         self.is_one_per_node: Callable[[Task], bool] | None = None  # whether a node takes only one such pod
         self.drop_demand: Callable[[Job], None] | None = None  # for a job that counted as demand and cannot start

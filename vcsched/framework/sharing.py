@@ -5,7 +5,4 @@ from vcsched.cache.sharing.ledger import SharedDevices
 from vcsched.cache.sharing.reporting import about_cards
 from vcsched.cache.sharing.states import Board, State
 
-Outcome = CardChoice
-"""Alias of `CardChoice`."""
-
-__all__ = ["Board", "CardChoice", "Need", "Outcome", "SharedDevices", "State", "about_cards"]
+__all__ = ["Board", "CardChoice", "Need", "SharedDevices", "State", "about_cards"]

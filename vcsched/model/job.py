@@ -33,13 +33,13 @@ Contribution = tuple[tuple[int, int, float], ...]
 @dataclass(frozen=True, slots=True)
 class Deferral:
     """Why a job does not evict yet, as found at the unix time `at`. It is tried again at `until`, and waits until
-    `latest` at most. `_spares` is the work, as in `Loss`, for whose sake a job within its queue's share waits."""
+    `latest` at most. `spares` is the work, as in `Loss`, for whose sake a job within its queue's share waits."""
 
     at: float
     until: float
     note: Why
     latest: float | None = None
-    _spares: float = 0.0
+    spares: float = 0.0
 
     @property
     def sentence(self) -> str:
@@ -209,16 +209,6 @@ class Job:
         self.status_write, self.status_sent, self.conditions_sent = 0, None, ()
 
     @property
-    def torn(self) -> bool:
-        """Alias of `partially_bound`."""
-        return self.partially_bound
-
-    @property
-    def is_holding(self) -> bool:
-        """Alias of `awaits_stage`."""
-        return self.awaits_stage
-
-    @property
     def retry_at(self) -> float:
         """The end of `pause`."""
         return self.pause.until
@@ -295,10 +285,6 @@ class Job:
         least = max(1, self.min_available)  # 0 where the PodGroup is still to come
         if least > self.whole_with and readiness.shown(self.counts) >= least:
             self.whole_with = least
-
-    def is_in_pieces(self) -> bool:
-        """Alias of `is_partial_gang`."""
-        return self.is_partial_gang()
 
     def precedence(self) -> float:
         """Return the priority up to which other jobs wait for a partially bound gang. All do for a later stage, which

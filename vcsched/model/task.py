@@ -236,10 +236,5 @@ class Task:
         """Whether a flaw, or a gate other than that of its queue, stops the task (spec 04 §2.8)."""
         return self.gated and (self.flaw != "" or self.gates != (QUEUE_ALLOCATION_GATE,))
 
-    @property
-    def is_held(self) -> bool:
-        """Alias of `has_foreign_gate`."""
-        return self.has_foreign_gate
-
     def __repr__(self) -> str:
         return f"Task({self.key})"

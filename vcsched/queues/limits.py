@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from collections.abc import Container, Iterable, Mapping
 
     from vcsched.columns.space import Space
-    from vcsched.columns.table import Cells, FloatArray
+    from vcsched.columns.table import FloatArray
     from vcsched.conf.configuration import Configuration
     from vcsched.model.amounts.limits import Excess
     from vcsched.model.job import Job
@@ -104,10 +104,6 @@ class Capability:
     def unused(self, column: int) -> float:
         """Return what is left of a resource. It is negative if the limit is exceeded."""
         return self.most[column] - self.used(column)
-
-    def left(self, charged: Cells, column: int) -> float:
-        """Alias of `unused`."""
-        return self.unused(column)
 
 
 class Limits:

@@ -7,7 +7,6 @@ import numpy as np
 from vcsched.model.amounts.resources import dearest_first, human
 from vcsched.model.waiting import messages
 from vcsched.model.waiting.words import counted, named, unit, units
-from vcsched.queues.demand import Needs
 from vcsched.search.slots import slots_in
 
 if TYPE_CHECKING:
@@ -15,8 +14,6 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
     from vcsched.model.waiting.notes import Why
     from vcsched.reporting.supply import JobDemand, PodKind, Supply, UsableNodes
-
-__all__ = ["Needs", "shortage"]  # plugins of 0.3.0 find `Needs` here
 
 
 def shortage(supply: Supply, demand: JobDemand) -> Why | None:

@@ -83,11 +83,6 @@ class Nodes(NodeColumns[Any, Any, Any]):
         return self._cluster
 
     @property
-    def world(self) -> Cluster:
-        """Alias of `cluster`."""
-        return self._cluster
-
-    @property
     def table(self) -> NodeSums:
         return self._table
 

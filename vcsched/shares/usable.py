@@ -95,7 +95,7 @@ class Usable:
         state = self._cluster_state
         if self._touched is state.touched:
             return
-        is_next, self._touched = self._touched is state.earlier[0], state.touched
+        is_next, self._touched = self._touched is state.earlier, state.touched
         self.unusable = self.out_of_service = np.zeros(state.space.width)
         self.guarantee_scale = np.ones(state.space.width)
         if not self._is_on:
@@ -109,7 +109,7 @@ class Usable:
         if is_next and version == self._version:
             for key in state.departed:
                 self._replace(key, {})
-            changed = {**state.earlier[0], **state.touched}
+            changed = {**state.earlier, **state.touched}
         else:
             self._version, self._of_job, self._pods, self._is_summed = version, {}, {}, False
             self._groups = allowed_groups(state, self._configuration)

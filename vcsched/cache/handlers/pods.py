@@ -293,8 +293,8 @@ def build(cache: SchedulerCache, pod: Pod, ours: bool) -> Task:
         job_key = f"{pod.metadata.namespace}/{podflags.bare_group_name(pod)}"
         flaw = flaw or podflags.bare_group_flaw(pod)
     flaw = flaw or cache.groups.pod_queues.flaw(pod, job_key)
-    if cache._time_limits.times:
-        flaw = flaw or cache._time_limits.flaw(pod)
+    if cache.time_limits.times:
+        flaw = flaw or cache.time_limits.flaw(pod)
     task = Task(pod, request, cache.forms.form(read, request, extra))
     task.is_stray = is_stray
     task.priority = podflags.task_priority(pod)

@@ -6,7 +6,6 @@ The cluster state has no job for them. An answer gets one that belongs to no que
 from collections.abc import Container, Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Any
 
-from vcsched.cache.gangs.job_states import needed_pods as needed_pods  # the released name
 from vcsched.cache.gangs.job_states import summary_for
 from vcsched.daemon.questions.states import PENDING, STOPPED
 from vcsched.kube.generated_groups import generated_name

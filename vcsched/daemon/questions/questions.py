@@ -51,7 +51,7 @@ class Questions:
             question = cache.questions.pop(0)
             try:
                 if key := question.args.get("key"):
-                    cache._shelf.recall(key)
+                    cache.shelf.recall(key)
                 reply = self._answers[question.name](cache, scheduler, question.args)
             except Exception as error:
                 log.exception("question %s could not be answered", question.name)

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 def time_limit(cache: SchedulerCache, job: Job) -> str:
     """Return how much of its queue's limit a job has used, or of an array the task that has least left; "" if no such
     limit comes before the job's own."""
-    now, runs = cache.clock(), cache._time_limits.runs_of(job)
+    now, runs = cache.clock(), cache.time_limits.runs_of(job)
     if stopped := [run for run in runs if run.is_stopped and len(runs) == 1]:
         return texts.reached(job, stopped[0].allowed_s)
     limits = [(task.limit_s, task.pod.spec.active_deadline_seconds) for task in job.tasks.values()]
@@ -25,7 +25,7 @@ def time_limit(cache: SchedulerCache, job: Job) -> str:
 
 def above_maximum(cache: SchedulerCache, job: Job) -> str:
     """Return a refusal if the pods of a job state a time limit above their queue's maximum, or else ""."""
-    cache._time_limits.refresh()
-    times = cache._time_limits.times.get(job.queue_name)
+    cache.time_limits.refresh()
+    times = cache.time_limits.times.get(job.queue_name)
     asked_s = max([task.pod.spec.active_deadline_seconds or 0 for task in job.tasks.values()], default=0)
     return texts.above_maximum(job, times.max_s, asked_s) if times is not None and asked_s > times.max_s else ""

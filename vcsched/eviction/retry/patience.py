@@ -73,7 +73,7 @@ def waiting_owners(ssn: Session) -> list[Job]:
 
 
 def _spared_work(ssn: Session, job: Job) -> float:
-    return job.deferral._spares if job.deferral is not None and job.deferral.holds(ssn.now) else 0.0
+    return job.deferral.spares if job.deferral is not None and job.deferral.holds(ssn.now) else 0.0
 
 
 def let_reclaim_go_first(ssn: Session, job: Job, plan: Statement, owners: list[Job]) -> Deferral | None:

@@ -76,7 +76,3 @@ class Blocked:
             if condition.measure() >= condition.needed:
                 return False
         return True
-
-
-Ground = RetryCondition  # the released names
-Lack = RetryHint

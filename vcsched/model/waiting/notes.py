@@ -7,11 +7,6 @@ from typing import NamedTuple
 
 from vcsched.model.waiting import codes
 
-# Where plugins of 0.3.0 find the codes.
-LIMIT, QUOTA, SHARE, INCOMPLETE, BIND = codes.LIMIT, codes.QUOTA, codes.SHARE, codes.INCOMPLETE, codes.BIND
-UNFIT, UNMET, NO_ROOM, TOPOLOGY = codes.UNFIT, codes.UNMET, codes.NO_ROOM, codes.TOPOLOGY
-WAITS, RESERVED, ANY = codes.WAITS, codes.RESERVED, "any"
-
 _NUMBERS = re.compile(r"\d[\d.,]*")
 
 

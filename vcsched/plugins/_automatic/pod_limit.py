@@ -42,7 +42,7 @@ class PodLimit(Plugin):
         ssn.allocatable.add(self, self.fits, why=self.why_not, hint=self.hint, alike=self.alike, under=self.under)
         if columns := ssn.limits.narrow_columns():
             ssn.cluster_state.user_caps.follow()  # the log of changes lasts only two sessions
-            ssn._is_capped = self.is_capped
+            ssn.is_capped = self.is_capped
             ssn.job_enqueueable.add(self, self.vote, is_limit=True, unblocks=True)
         self._lines.begin(ssn)
         if any(column in ssn.type_columns.typed for column in columns):

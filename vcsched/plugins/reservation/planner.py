@@ -91,7 +91,7 @@ class Planner:
             return None
         try:
             with self.planning():
-                if not may_be_placed(ssn, job) or ssn._is_capped(job):
+                if not may_be_placed(ssn, job) or ssn.is_capped(job):
                     return None
                 if self._will_buy_nodes(job):
                     return self._without_nodes(job, tasks)

@@ -263,7 +263,7 @@ class Selection:
         if job.key in self._table.all or backs_off:
             return False
         is_next = _may_enter(ssn, job, job.queue) if job.pending_phase else _is_stuck(job)
-        return is_next and not ssn._is_capped(job)
+        return is_next and not ssn.is_capped(job)
 
     def _is_due(self, job: Job) -> bool:
         """Return whether an overdue job is worth a plan now, and the budget leaves it any node."""

@@ -46,7 +46,7 @@ async def _live(config: Path) -> list[Figure]:
     scene.START_S = time.time()
     kinds = [definition(version, kind) for kind, version in jobs.OWNERS.items() if kind != "Job"]
     simulation = Simulation(Settings(), [*kinds, *scene.Cloud(NODES, SEED).world.objects()])
-    simulation._stand_ins = simulation._stand_ins[:1]  # only the kubelet: the cloud has created all pods
+    simulation.stand_ins = simulation.stand_ins[:1]  # only the kubelet: the cloud has created all pods
     await simulation.start()
     config.write_text(kubeconfig(server := f"http://127.0.0.1:{simulation.port}"))
     flags = "--schedule-period=1s", "--leader-elect=false", f"--session-timeout={TIMEOUT_S}s"

@@ -101,8 +101,8 @@ class Play:
 
     def _decide(self) -> None:
         self.cache.drain()
-        self._loop._announce()
+        self._loop.announce()
         self.scheduler.run_once()
         self.cache.outbox.flush()
-        self._loop._publish()
+        self._loop.publish()
         self._gc.between_sessions()

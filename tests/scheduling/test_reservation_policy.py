@@ -71,19 +71,8 @@ def test_a_starving_pod_and_a_gang_do_not_wait_for_each_other():
     assert (len(reserved(world, "single")), len(reserved(world))) == (1, 3)
 
 
-def test_the_switch_lets_a_single_pod_reserve_at_once():
-    world = full(more="compatibility: {fixedReservations: true}")
-    world.gang("large", pods=2, cpu=4, phase="Inqueue")
-    world.gang("single", cpu=4, phase="Inqueue", queue=world.queue("other")["metadata"]["name"])
-    world.nodes(3, prefix="far", cpu=64, taints=["far:NoSchedule"])
-    world.play(12)
-
-    assert (reserved(world), reserved(world, "single")) == ({"n-0", "n-1"}, {"n-2"})
-
-
-@pytest.mark.parametrize(("fixed", "nodes"), [("false", {"n-0", "n-2"}), ("true", {"n-0", "n-1"})])
-def test_a_node_that_becomes_empty_elsewhere_is_reserved_before_small_jobs_take_it(fixed, nodes):
-    world = full(more=f"compatibility: {{fixedReservations: {fixed}}}")
+def test_a_node_that_becomes_empty_elsewhere_is_reserved_before_small_jobs_take_it():
+    world = full()
     world.gang("large", pods=2, cpu=4, phase="Inqueue")
     world.play(2)
     assert reserved(world) == {"n-0", "n-1"}
@@ -92,8 +81,8 @@ def test_a_node_that_becomes_empty_elsewhere_is_reserved_before_small_jobs_take_
     submit(world, "small", cpu=1)
     world.play()
 
-    assert reserved(world) == nodes
-    assert world.placed("small") == (fixed == "true")
+    assert reserved(world) == {"n-0", "n-2"}
+    assert not world.placed("small")
 
 
 def test_the_next_gang_reserves_soon_after_the_first_starts():

@@ -358,14 +358,6 @@ class Compatibility:
         "After a timeout the job pauses. With `true`, the pod is bound there regardless, and takes the node again "
         "right after a timeout.",
     )
-    fixed_reservations: bool = _switch(
-        "fixedReservations",
-        False,
-        True,
-        "With the reservation plugin, small jobs go first, multi-node gangs reserve before other jobs, and a "
-        "reservation moves when better nodes appear. With `true`, jobs go by age, any job reserves once `after` has "
-        "passed, reserved nodes stay until they are due, and none is lent. Volcano has no such plugin.",
-    )
     node_group_fault_blocks: bool = _switch(
         "nodeGroupFaultBlocks",
         False,

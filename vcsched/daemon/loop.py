@@ -100,10 +100,10 @@ class Loop:
             if cache.unwatched:  # with an outdated cluster state a session would overfill nodes
                 self.last_end = time.monotonic()
                 return
-            self._announce()
+            self.announce()
             report = self.latest = scheduler.run_once()
             cache.outbox.flush()
-            self._publish()
+            self.publish()
             if self.on_session is not None:
                 self.on_session(report)
             if report.bound or report.evicted:
@@ -147,7 +147,7 @@ class Loop:
                 log.exception("incoming events could not be processed; the next session starts as usual")
             taken = time.monotonic()
 
-    def _announce(self) -> None:
+    def announce(self) -> None:
         """Report the creation times of new and changed jobs, and the queues' counts of pods, to the metrics."""
         self._task_counts.update(self._cache.cluster_state, self._scheduler.metrics.queues.tasks)
         seen = self._scheduler.metrics.jobs.seen
@@ -155,7 +155,7 @@ class Loop:
             if job.obj is not None:
                 seen(job.key, job.queue_name, job.created)
 
-    def _publish(self) -> None:
+    def publish(self) -> None:
         """Update metrics: finished binds, series of deleted jobs and queues, and the number of refused objects."""
         cache, metrics = self._cache, self._scheduler.metrics
         for took_s, age_s in cache.binder.times:

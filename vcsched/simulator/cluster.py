@@ -59,7 +59,7 @@ class Simulation:
         self.faults = Faults(settings.seed)
         self.faults.on_add = self._wake
         self.api = Api(self.store, self.registry, self.faults)
-        self._stand_ins = (
+        self.stand_ins = (
             Kubelet(self.registry, settings.pace),
             Controllers(self.registry, Owners(self.registry)),
             Volumes(self.registry),
@@ -87,7 +87,7 @@ class Simulation:
         self._web = web.Server(self.api.handle, request_factory=request, handler_cancellation=True, access_log=None)
         self._server = await loop.create_server(self._web, self.settings.host, self.port, backlog=1024)
         self.port = self._server.sockets[0].getsockname()[1]
-        self._tasks = [asyncio.create_task(part.run()) for part in self._stand_ins]
+        self._tasks = [asyncio.create_task(part.run()) for part in self.stand_ins]
 
     async def stop(self) -> None:
         """Close the address and all connections."""

@@ -51,7 +51,7 @@ def most_nodes(ssn: Session, table: ReservationTable, job: Job, rank: Rank) -> f
     alike = [other for other in rivals if other.rank.is_gang == rank.is_gang]
     if not alike:
         return inf
-    are_all_owners = not ssn.queue_shares.allow_borrowing or ssn.compat.fixed_reservations
+    are_all_owners = not ssn.queue_shares.allow_borrowing
     is_first = are_all_owners and not any(other.queue is job.queue for other in alike)
     reserved = sum([max(1, len(other.rows)) for other in (alike if rank.is_gang else rivals)])
     return (FIRST_FRACTION if is_first else FURTHER_FRACTION) * len(ssn.nodes) - reserved

@@ -40,7 +40,7 @@ class Guests:
     def begin(self, ssn: Session) -> None:
         """Start a session. The first one finds the guests by their annotation."""
         self._ssn = ssn
-        if not self._is_wanted or ssn.compat.fixed_reservations:
+        if not self._is_wanted:
             return
         tasks = ssn.cluster.tasks
         if not self.are_allowed:

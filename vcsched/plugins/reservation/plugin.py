@@ -100,9 +100,8 @@ class Reservation(Plugin):
         lost = self._upkeep.begin(ssn)
         self._unplanned = self._selection.find_unplanned() if self._is_new else lost
         self._is_new = self._is_new and ssn.cluster.is_loading
-        if not ssn.compat.fixed_reservations:
-            order.begin(ssn)
-            ssn.job_order.add(self, order.compare, key=order.key, lasts=True, breaks_ties=True)
+        order.begin(ssn)
+        ssn.job_order.add(self, order.compare, key=order.key, lasts=True, breaks_ties=True)
         if self._selection.admits or self._unplanned:
             ssn.job_enqueueable.add(self, self._selection.vote, unblocks=True, urges=True)
         reserves = bool(self._table.all or self._unplanned)

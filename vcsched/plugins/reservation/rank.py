@@ -92,9 +92,9 @@ def outranks(one: Rank, kept: ActiveReservation) -> bool:
     return one.created < other.created and may_displace
 
 
-def is_gang(ssn: Session, job: Job) -> bool:
+def is_gang(job: Job) -> bool:
     """Return whether a job uses the budget of gangs: it is partially bound, or lacks more than one pod."""
-    return job.partially_bound or job.min_available - readiness.counted(job.counts) > 1 or ssn.compat.fixed_reservations
+    return job.partially_bound or job.min_available - readiness.counted(job.counts) > 1
 
 
 class Ranking:
@@ -117,7 +117,7 @@ class Ranking:
     def is_shared(self) -> bool:
         """Return whether several queues have jobs, and may borrow from each other."""
         ssn = self._ssn
-        return self._has_several_queues and ssn.queue_shares.allow_borrowing and not ssn.compat.fixed_reservations
+        return self._has_several_queues and ssn.queue_shares.allow_borrowing
 
     def borrows(self, job: Job, rank: Rank) -> bool:
         """Return whether what idles for a job is the share of others, and the job has not run before."""
@@ -190,7 +190,7 @@ class Ranking:
             entitlement,
             job.priority,
             -inf if job.partially_bound else job.created,
-            is_gang(self._ssn, job),
+            is_gang(job),
             is_owed,
             entitlement == OWNED and self.is_shared() and not job.partially_bound,
             job.keeps_place or (self.is_starving(job) and not is_owed),

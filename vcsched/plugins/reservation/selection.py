@@ -107,8 +107,7 @@ class Selection:
         self._distant = {uid: queue for uid, queue in self._distant.items() if uid in self._back_offs}
         self._first_step, self._prospects_at = steps_taken(self._ssn), -1
         self._look_among(gangs=True)
-        if not self._ssn.compat.fixed_reservations:
-            self._look_among(gangs=False)
+        self._look_among(gangs=False)
 
     def _look_among(self, *, gangs: bool) -> None:
         """Reserve for the next overdue job of this kind in each queue, or have it admitted first. Where its plan fails,
@@ -120,7 +119,7 @@ class Selection:
         def accepts(job: Job) -> bool:
             if not admits_any and job.pending_phase and not self._cannot_wait(job):
                 return False  # it is not due, and most of a backlog ends here
-            if not (is_gang(ssn, job) == gangs and self._is_overdue(job) and self._is_due(job)):
+            if not (is_gang(job) == gangs and self._is_overdue(job) and self._is_due(job)):
                 return False
             # Otherwise a whole backlog of borrowers would be planned and admitted.
             return distant[job.queue_name] < TRIES or job.uid in self._distant or self._horizon_s(job) == inf
@@ -154,8 +153,8 @@ class Selection:
 
     def restore(self, jobs: list[Job]) -> None:
         """Reserve for as many of these jobs as the budget allows, gangs first."""
-        self._restore([job for job in jobs if is_gang(self._ssn, job)])
-        self._restore([job for job in jobs if not is_gang(self._ssn, job)])
+        self._restore([job for job in jobs if is_gang(job)])
+        self._restore([job for job in jobs if not is_gang(job)])
 
     def _restore(self, jobs: list[Job]) -> None:
         """Reserve for jobs of one kind, taking one from each queue in every round."""
@@ -202,13 +201,13 @@ class Selection:
             else:
                 self._too_large[job.uid] = TooLarge(len(plan.parts), ssn.steady + SIZE_S)
             return False
-        is_alone = plan is None or is_gang(ssn, job) or self._at_any_cost(job)
+        is_alone = plan is None or is_gang(job) or self._at_any_cost(job)
         pauses, key = (self._back_offs, job.uid) if is_alone else (self._pauses, job.queue_name)
         pauses[key] = BACK_OFF.after(pauses.get(key, NO_PAUSE), "its plan has failed", ssn.steady)
         return True
 
     def _is_worthwhile(self, job: Job, plan: Plan) -> bool:
-        if len(plan.parts) > 1 or (plan.awaited_in_queue and is_gang(self._ssn, job)):
+        if len(plan.parts) > 1 or (plan.awaited_in_queue and is_gang(job)):
             return True
         return self._at_any_cost(job) or self._planner.has_known_end(plan)
 
@@ -222,7 +221,7 @@ class Selection:
         return rank.is_owed or min(rank.order.values(), default=0) < 0
 
     def _cannot_wait(self, job: Job) -> bool:
-        if job.partially_bound or self._ranking.is_starving(job) or self._ssn.compat.fixed_reservations:
+        if job.partially_bound or self._ranking.is_starving(job):
             return True
         reserved = self._table.in_queue(job.queue)  # mostly empty, and this runs for a whole backlog
         return bool(reserved) and any(kept.priority < job.priority for kept in reserved)
@@ -269,7 +268,7 @@ class Selection:
         """Return whether an overdue job is worth a plan now, and the budget leaves it any node."""
         ssn = self._ssn
         is_deferred = job.pending_phase or self._pauses.get(job.queue_name, NO_PAUSE).lasts(ssn.steady)
-        if is_deferred and not (is_gang(ssn, job) or self._at_any_cost(job)):
+        if is_deferred and not (is_gang(job) or self._at_any_cost(job)):
             return False
         return self._prospect(job).nodes >= 1
 

@@ -93,11 +93,9 @@ class Upkeep:
             self._end_over_budget([kept for kept in owed if not kept.rank.is_owed])
         suspect, old = self._due_for_check()
         retimed = [kept for kept in suspect if kept.plan.ending_in_queue]
-        moving: dict[ActiveReservation, None] = {}
-        if not self._ssn.compat.fixed_reservations:
-            waiting = [kept for kept in old if not kept.was_free]
-            known = [kept for kept in waiting if not kept.job.reserved_by_guess]  # a pod may have ended early
-            moving = dict.fromkeys(self._due_for_move() + waiting[:1] + known)
+        waiting = [kept for kept in old if not kept.was_free]
+        known = [kept for kept in waiting if not kept.job.reserved_by_guess]  # a pod may have ended early
+        moving = dict.fromkeys(self._due_for_move() + waiting[:1] + known)
         tried = [kept for kept in moving if self._stands(kept) and self._try_to_move(kept)]
         for kept in suspect + old:
             if self._stands(kept) and kept not in tried and (kept in retimed or not self._holds(kept)):
@@ -120,8 +118,7 @@ class Upkeep:
     def end_used(self) -> None:
         """End the reservations whose gangs have started in this session. Until then they withhold their amounts a
         second time."""
-        if not self._ssn.compat.fixed_reservations:
-            self._end_needless(self._table.all.values())
+        self._end_needless(self._table.all.values())
 
     def finish(self) -> list[Job]:
         """After the last action, renew the reservations whose expected time has passed. Returns the jobs that have lost
@@ -292,10 +289,9 @@ class Upkeep:
             plan = None
         if plan is not None and not renew and self._is_unchanged(kept, plan):
             return
-        keeps_number = not ssn.compat.fixed_reservations
-        self._end(kept, is_renewed=plan is not None and keeps_number)
+        self._end(kept, is_renewed=plan is not None)
         if plan is not None:
-            self.reserve(job, plan, kept.number if keeps_number else None).passed |= kept.passed
+            self.reserve(job, plan, kept.number).passed |= kept.passed
 
     def _is_unchanged(self, kept: ActiveReservation, new: Plan) -> bool:
         """Return whether a plan differs from a reservation's only by a new guess of the same ends."""
@@ -312,7 +308,7 @@ class Upkeep:
         unless recorded run times say that it is no worse, or that it halves the wait.
         """
         ssn = self._ssn
-        if ssn.compat.fixed_reservations or moved.waits_for_queue or self._planner.has_known_end(moved):
+        if moved.waits_for_queue or self._planner.has_known_end(moved):
             return moved
         has_records = bool(ssn.cluster.lengths.seen)
         if lacking(ssn, moved) - lacking(ssn, kept.plan) < (_SAME if has_records else -_SAME):
@@ -326,7 +322,7 @@ class Upkeep:
 
     def _is_stalled(self, job: Job, plan: Plan) -> bool:
         """Return whether a job has waited for pods of unknown run time for too long."""
-        if self._ssn.compat.fixed_reservations or self._planner.has_known_end(plan):
+        if self._planner.has_known_end(plan):
             return False
         return self._stalls.gives_up(job, len(plan.awaited()), self._ssn.now, self._ssn.steady)
 

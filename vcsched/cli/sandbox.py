@@ -7,7 +7,6 @@ import socket
 import subprocess
 import sys
 import tempfile
-import time
 from contextlib import ExitStack
 from datetime import UTC, datetime
 from pathlib import Path
@@ -16,6 +15,7 @@ import click
 import yaml
 
 from vcsched.cli import shipped
+from vcsched.cli.client.polling import poll
 from vcsched.cli.demo.stage import Program, check_running, controllers_arguments, scheduler_arguments
 from vcsched.kube.keys import NVIDIA_GPU
 from vcsched.simulator.process import ApiServerProcess
@@ -86,13 +86,14 @@ def _free_addresses() -> list[str]:
 
 def _await_start(scheduler: Program, awaited: dict[Program, str]) -> None:
     """Return when each program has logged its text. Raises `ClickException` if one ends or takes too long."""
-    give_up = time.monotonic() + _START_S
-    while not (scheduler.page() and all(text in program.log for program, text in awaited.items())):
+
+    def have_started() -> bool:
         check_running(*awaited)
-        if time.monotonic() > give_up:
-            logs = "\n".join(program.log[-1000:] for program in awaited)
-            raise click.ClickException(f"the sandbox did not start within {_START_S:.0f} s:\n{logs}")
-        time.sleep(0.1)
+        return bool(scheduler.page()) and all(text in program.log for program, text in awaited.items())
+
+    if not poll(have_started, _START_S):
+        logs = "\n".join(program.log[-1000:] for program in awaited)
+        raise click.ClickException(f"the sandbox did not start within {_START_S:.0f} s:\n{logs}")
 
 
 def _run_shell(kubeconfig: Path, address: str) -> int:

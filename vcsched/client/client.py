@@ -3,7 +3,6 @@
 import logging
 import math
 import os
-import time
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
@@ -16,6 +15,7 @@ from vcsched.cli.cancel import cancellation
 from vcsched.cli.client import asking
 from vcsched.cli.client.cluster import Cluster, connected
 from vcsched.cli.client.options import NAMESPACE, checked_name, default_namespace
+from vcsched.cli.client.polling import poll
 from vcsched.cli.explain.command import is_timeline, look_up
 from vcsched.cli.logs.command import find_job, kind_and_name
 from vcsched.cli.logs.progress import Progress
@@ -196,20 +196,14 @@ class Client:
 
     def _about(self, job: Job) -> Any:
         """Ask about a job that exists. It may be so new that only an earlier one of its name is known."""
-        give_up = time.monotonic() + ARRIVAL_S
-        while True:
-            is_last = time.monotonic() >= give_up
-            try:
-                answer = look_up(
-                    target_of(job), str(job), job.namespace, self._daemon, self._token, trial="", ended=True
-                )
-                if not is_timeline(answer) or job.uid in ("", answer["job"]["uid"]):
-                    return answer
+
+        def look() -> Any:
+            answer = look_up(target_of(job), str(job), job.namespace, self._daemon, self._token, trial="", ended=True)
+            if is_timeline(answer) and job.uid not in ("", answer["job"]["uid"]):
                 raise asking.NotFoundError(f"the scheduler does not know {job} in namespace {job.namespace}")
-            except asking.NotFoundError:
-                if is_last:
-                    raise
-            time.sleep(0.2)
+            return answer
+
+        return poll(look, ARRIVAL_S, 0.2, despite=lambda error: isinstance(error, asking.NotFoundError))
 
     @contextmanager
     def _call(

@@ -4,10 +4,12 @@ import math
 import os
 import time
 from collections.abc import Callable
+from itertools import count
 from typing import NamedTuple
 
 import click
 
+from vcsched.cli.client.polling import poll
 from vcsched.cli.text.notes import say
 from vcsched.kube.printable import printable
 
@@ -15,7 +17,7 @@ STANDBY = "this replica stands by"
 RETRY_S = 60
 """Long enough for the lease to expire, and for a dead node's pod to leave the Service."""
 _PAUSE_S = 1.0
-_SILENT_TRIES = 2
+_ANNOUNCED_REPEAT = 3  # after two pauses
 _HISTORY_IS_DOWN = b"the history is unavailable"  # a scheduler has answered, and commands go on without the history
 _GAVE_UP = "vcsched.gave_up"
 _DEADLINE = "vcsched.deadline"
@@ -39,16 +41,22 @@ def patiently(send: Callable[[], Answer]) -> Answer:
     ctx = click.get_current_context(silent=True)
     notes = ctx.meta if ctx is not None else {}
     give_up_at = min(time.monotonic() + (0 if notes.get(_GAVE_UP) else _retry_s()), notes.get(_DEADLINE, math.inf))
-    tries = 0
-    while True:
-        status, body = send()
-        notes[_GAVE_UP] = is_missing = status in (502, 503) and not body.startswith(_HISTORY_IS_DOWN)
-        if not is_missing or time.monotonic() >= give_up_at:
-            return status, body
-        tries += 1
-        if tries == _SILENT_TRIES + 1 and ctx is not None and not ctx.resilient_parsing:
+    repeats = count(1)
+
+    def again() -> Answer:
+        if next(repeats) == _ANNOUNCED_REPEAT and ctx is not None and not ctx.resilient_parsing:
             say("waiting for a scheduler to lead")
-        time.sleep(_PAUSE_S)
+        return send()
+
+    if not _is_answered(answer := send()) and (left_s := give_up_at - time.monotonic()) > 0:
+        answer = poll(again, left_s, _PAUSE_S, until=_is_answered)
+    notes[_GAVE_UP] = not _is_answered(answer)
+    return answer
+
+
+def _is_answered(answer: Answer) -> bool:
+    status, body = answer
+    return status not in (502, 503) or body.startswith(_HISTORY_IS_DOWN)
 
 
 def give_up_by(deadline: float) -> None:

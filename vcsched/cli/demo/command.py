@@ -17,6 +17,7 @@ from typing import Any
 import click
 from rich.console import Console
 
+from vcsched.cli.client.polling import poll_async
 from vcsched.cli.demo.audience import Audience, Row
 from vcsched.cli.demo.stage import Program, check_running, controllers_arguments, scheduler_arguments, submit
 from vcsched.cli.demo.story import LEAST_NODES, Story
@@ -70,14 +71,17 @@ async def _perform(story: Story, kubeconfig: Path, stack: ExitStack, console: Co
     await client.open()
     audience = Audience(story)
     following = [asyncio.create_task(Reflector(client, kind, audience.take).run()) for kind in (Pod, PodGroup)]
+
+    async def is_grouped() -> bool:
+        check_running(controllers)
+        return audience.is_grouped()
+
     try:
         with view_for(console) as view:
             began = time.monotonic()
             view.show((), f"{len(story.nodes):,} nodes; submitting {story.pods:,} pods")
             await submit(client, story.submitted)
-            while not audience.is_grouped() and time.monotonic() - began < PATIENCE_S:
-                check_running(controllers)
-                await asyncio.sleep(0.1)
+            await poll_async(is_grouped, PATIENCE_S)
             view.show(audience.rows(), f"submitted in {time.monotonic() - began:.1f} s; starting the scheduler")
             scheduler = stack.enter_context(Program("scheduler", scheduler_arguments(kubeconfig, fast), folder))
             rows = await _watch(audience, view, scheduler, controllers, console, fast)

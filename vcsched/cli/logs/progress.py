@@ -12,6 +12,7 @@ from typing import Any
 import click
 import msgspec
 
+from vcsched.cli.client.polling import poll_async
 from vcsched.cli.explain.words import listed
 from vcsched.cli.logs.by_pods import BY_PODS, NAME_LABELS, jobs_of
 from vcsched.cli.text.notes import say as say
@@ -174,10 +175,8 @@ class Progress:
         if self.found.source not in (kinds.JOB, VCJOB):
             return {}
         has_started = any(at(pod, "spec.nodeName") and not at(pod, "metadata.deletionTimestamp") for pod in self.pods)
-        give_up = time.monotonic() + REPLACEMENT_S
-        while not (obj or has_started) and time.monotonic() < give_up:
-            await asyncio.sleep(POLL_S)
-            obj = await self._read()
+        if not (obj or has_started):
+            obj = await poll_async(self._read, REPLACEMENT_S, POLL_S)
         return obj if is_replacement(self.found.source, obj) else {}
 
     async def say_why_it_waits(self) -> None:
@@ -247,17 +246,17 @@ class Progress:
         return [pod for pod in pods if any(each[field] in owners for each in items(pod, "metadata.ownerReferences"))]
 
     async def _get(self, path: str, **query: str) -> Any:
-        give_up, has_roles_at = time.monotonic() + OUTAGE_S, 0.0
-        while True:
-            try:
-                return json.loads(await self.client.get(path, query))
-            except ApiError as error:
-                now = time.monotonic()
-                if error.worth_a_retry:
-                    has_roles_at = now + _ROLES_S
-                if now > give_up or not (error.worth_a_retry or (error.forbidden_by_role and now < has_roles_at)):
-                    raise
-            await asyncio.sleep(POLL_S)
+        has_roles_at = 0.0
+
+        def is_outage(error: BaseException) -> bool:
+            nonlocal has_roles_at
+            if not isinstance(error, ApiError):
+                return False
+            if error.worth_a_retry:
+                has_roles_at = time.monotonic() + _ROLES_S
+            return error.worth_a_retry or (error.forbidden_by_role and time.monotonic() < has_roles_at)
+
+        return json.loads(await poll_async(lambda: self.client.get(path, query), OUTAGE_S, POLL_S, despite=is_outage))
 
     def outcome(self) -> tuple[int, str]:
         """Return the exit status for a Job that has ended, and a sentence. A failed one has that of its failed pod."""

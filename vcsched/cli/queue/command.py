@@ -1,7 +1,6 @@
 """`vcsched queue`: create, change, open, close and delete queues."""
 
 import re
-import time
 from typing import Any
 
 import click
@@ -9,6 +8,7 @@ import click
 from vcsched.cli.client.asking import OUTPUT, WrongUseError, ask, asks, show
 from vcsched.cli.client.cluster import Cluster, connected
 from vcsched.cli.client.options import CLUSTER, checked_name, together
+from vcsched.cli.client.polling import poll
 from vcsched.cli.queue import checks, settings
 from vcsched.cli.text.durations import duration_s
 from vcsched.cli.workloads.finding import COMMAND, send_command
@@ -229,6 +229,10 @@ def close_queue(name: str, output: str) -> None:
 def _set_state(name: str, action: str, states: tuple[str, ...], output: str) -> None:
     """Ask the queue controller, which also changes the queues below. Where none runs, write the state."""
     path = QUEUE.path(name=name)
+
+    def is_set(queue: Obj) -> bool:
+        return at(queue, "status.state") in states
+
     with connected() as cluster:
         found = _existing(cluster, name)
         has_controller = at(cluster.find(QUEUE.path(name="root")), "status.state") is not None
@@ -236,14 +240,12 @@ def _set_state(name: str, action: str, states: tuple[str, ...], output: str) -> 
             raise click.UsageError("the root queue cannot be closed; close the queues below it")
         if not has_controller:
             found = cluster.request("PATCH", f"{path}/status", {"status": {"state": states[0]}})
-        elif at(found, "status.state") not in states:
+        elif not is_set(found):
             command = send_command(cluster, action, QUEUE, found, {})["metadata"]
-            until = time.monotonic() + WAIT_S
-            while at(found := cluster.request("GET", path), "status.state") not in states:
-                if time.monotonic() > until:
-                    if cluster.find(sent := COMMAND.path(command["namespace"], command["name"])) is None:
-                        raise click.ClickException(f"the queue controller refused; see `kubectl describe queue {name}`")
-                    cluster.request("DELETE", sent)
-                    raise click.ClickException(f"no queue controller answered in {WAIT_S:g} s; check that one runs")
-                time.sleep(0.1)
+            found = poll(lambda: cluster.request("GET", path), WAIT_S, until=is_set)
+            if not is_set(found):
+                if cluster.find(sent := COMMAND.path(command["namespace"], command["name"])) is None:
+                    raise click.ClickException(f"the queue controller refused; see `kubectl describe queue {name}`")
+                cluster.request("DELETE", sent)
+                raise click.ClickException(f"no queue controller answered in {WAIT_S:g} s; check that one runs")
     show(found, output, lambda *_: [f"queue/{name} is {found['status']['state']}"])

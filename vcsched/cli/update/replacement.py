@@ -3,13 +3,13 @@
 import copy
 import json
 import tempfile
-import time
 from contextlib import suppress
 from pathlib import Path
 
 import click
 
 from vcsched.cli.client.cluster import Cluster
+from vcsched.cli.client.polling import poll
 from vcsched.cli.logs.progress import Progress, say
 from vcsched.cli.submit import creation, manifest
 from vcsched.cli.update.changes import annotate, templates
@@ -105,11 +105,10 @@ def replace(cluster: Cluster, job: Progress, old: Obj, new: Obj) -> None:
 
 def _await_collection(cluster: Cluster, job: Progress) -> None:
     """Let the pods of a deleted Job go. Once its name is taken again, they lose the gang and the wait that it gave."""
-    labels, give_up = mapping(job.obj, "spec.selector.matchLabels"), time.monotonic() + _COLLECTION_S
-    path, query = KINDS[Pod].path(job.namespace), {"labelSelector": ",".join(map("=".join, labels.items()))}
+    selector = ",".join(map("=".join, mapping(job.obj, "spec.selector.matchLabels").items()))
+    path, query = KINDS[Pod].path(job.namespace), {"labelSelector": selector, "limit": "1"}
     with suppress(ApiError):
-        while time.monotonic() < give_up and items(cluster.request("GET", path, query=query | {"limit": "1"}), "items"):
-            time.sleep(0.1)
+        poll(lambda: not items(cluster.request("GET", path, query=query), "items"), _COLLECTION_S)
 
 
 def _post(cluster: Cluster, found: Found, objects: list[Obj], *, force: bool) -> str:

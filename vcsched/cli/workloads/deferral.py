@@ -1,9 +1,9 @@
 """Handles deferred Jobs, which wait for other jobs or for quota without pods (`kube.workloads.deferred`)."""
 
-import time
 from contextlib import suppress
 
 from vcsched.cli.client.cluster import Cluster
+from vcsched.cli.client.polling import poll
 from vcsched.cli.text.notes import say
 from vcsched.kube import keys
 from vcsched.kube.http.errors import ApiError
@@ -33,14 +33,16 @@ def confirmed(cluster: Cluster, job: Obj) -> Obj:
     """Wait for a controller to adopt a new deferred Job, and return the Job. If none does, warn and resume it."""
     if not deferred.resumes_itself(job):
         return job
-    give_up = time.monotonic() + ADOPTION_S
+
+    def adopted() -> Obj | None:
+        if cluster.find(group_path(job)) is not None:
+            return job
+        current = cluster.request("GET", _path(job))
+        return None if deferred.resumes_itself(current) else dict(current)
+
     with suppress(ApiError):
-        while time.monotonic() < give_up:
-            if cluster.find(group_path(job)) is not None:
-                return job
-            if not deferred.resumes_itself(current := cluster.request("GET", _path(job))):
-                return dict(current)
-            time.sleep(0.1)
+        if found := poll(adopted, ADOPTION_S):
+            return found
     cause = "no `podgroup` controller of this version has answered"
     say(f"Warning: {cause}, so the job waits with pods, which count in a ResourceQuota")
     try:

@@ -17,6 +17,7 @@ import pytest
 import yaml
 from click.testing import CliRunner
 
+from tests.cli.test_service_proxy import ISSUED
 from tests.e2e.installation import as_installed
 from tests.workloads.operators import definition, made, pod, samples, template
 from vcsched.cli.client import asking, failover, leader
@@ -332,9 +333,9 @@ def test_a_user_without_port_forward_asks_through_the_proxy_past_a_standby(serve
     (tmp_path / "config").write_text(kubeconfig(serve(api_server)))
     line = ["jobs", "--kubeconfig", str(tmp_path / "config")]
 
-    assert "give --token" in CliRunner().invoke(main, line).stderr
-    assert CliRunner().invoke(main, [*line, "--token", "mine"]).exit_code == 0
-    assert seen == [("/api/v1/namespaces/volcano-system/services/vcsched-questions/proxy/jobs", "mine")] * 2
+    assert "user_access" in CliRunner().invoke(main, line).stderr
+    assert CliRunner().invoke(main, [*line, "--token", ISSUED]).exit_code == 0
+    assert seen == [("/api/v1/namespaces/volcano-system/services/https:vcsched-tls:https/proxy/jobs", ISSUED)] * 2
 
 
 @pytest.mark.slow

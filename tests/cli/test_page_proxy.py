@@ -7,8 +7,9 @@ import urllib.request
 import pytest
 
 from tests.cli.test_kubectl import serve  # noqa: F401
+from tests.cli.test_service_proxy import ISSUED
 from vcsched.cli.client.page_proxy import PageProxy
-from vcsched.cli.client.service_proxy import PLAIN_PAGE, ServiceProxy
+from vcsched.cli.client.service_proxy import ServiceProxy
 from vcsched.kube import keys
 from vcsched.kube.http.login import Login
 from vcsched.simulator.cluster import kubeconfig
@@ -22,12 +23,12 @@ def test_only_the_page_s_own_requests_are_sent_with_the_user_s_token(serve, tmp_
 
     api_server = serve(lambda request: (200, f"{request.path} {request.headers[keys.TOKEN_HEADER]}".encode()))
     (config := tmp_path / "config").write_text(kubeconfig(api_server))
-    send = ServiceProxy(Login.load(str(config)), "home", "mine", PLAIN_PAGE).send
+    send = ServiceProxy(Login.load(str(config)), "home", ISSUED).send
     with PageProxy(("127.0.0.1", 0), send, "team") as proxy:
         threading.Thread(target=proxy.serve_forever, args=(0.01,), daemon=True).start()
 
-        sent = get("/api/jobs?a=b").read()
-        assert sent == b"/api/v1/namespaces/home/services/vcsched-page/proxy/api/jobs?a=b&own=team mine"
+        sent = get("/api/jobs?a=b").read().decode()
+        assert sent == f"/api/v1/namespaces/home/services/https:vcsched-tls:https/proxy/api/jobs?a=b&own=team {ISSUED}"
         assert "javascript" in get("/js/app.js").headers["Content-Type"]
         for path, headers in ("/../x", {}), ("/", {"Host": "a.invalid"}), ("/api/jobs", {"Origin": "http://a.invalid"}):
             with pytest.raises(urllib.error.HTTPError):

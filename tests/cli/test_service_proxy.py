@@ -21,13 +21,11 @@ class ApiServer:
 
     def __init__(self):
         self.proxied, self.refusals, self.impersonated, self.issues_tokens = [], [], set(), True
-        self.has_old_way = True
 
     def __call__(self, path, body, headers):
         self.impersonated.add((headers["Impersonate-User"], *headers.get_all("Impersonate-Group", ())))
         if path.endswith("reviews"):
-            is_allowed = self.has_old_way and "vcsched-questions" in str(body)
-            return {"status": {"allowed": is_allowed, "userInfo": {"username": "ada"}}}
+            return {"status": {"allowed": False, "userInfo": {"username": "ada"}}}
         if path.endswith("/token"):
             return {"status": {"token": ISSUED}} if self.issues_tokens else (403, {"reason": "Forbidden"})
         self.proxied.append((path.split("/")[6], headers[TOKEN_HEADER]))
@@ -60,23 +58,14 @@ def test_the_login_token_is_not_sent_where_another_is_issued(api):
     assert api.proxied == [("https:vcsched-tls:https", ISSUED)]
 
 
-def test_an_installation_that_issues_no_token_gets_the_login_token_with_a_warning(api):
+def test_no_login_token_is_sent_where_none_is_issued_or_when_it_is_given(api):
     api.issues_tokens = False
 
-    assert (api.jobs("--as=bob").exit_code, api.proxied) == (1, [])
-    done = api.jobs()
-    assert (done.exit_code, done.stderr.count("Warning")) == (0, 1)
-    assert api.proxied == [("vcsched-questions", "login")]
-
-
-def test_the_login_token_is_not_sent_where_the_old_way_is_closed(api):
-    api.issues_tokens = api.has_old_way = False
-
-    assert (api.jobs().exit_code, api.proxied) == (1, [])
+    assert (api.jobs().exit_code, api.jobs(VCSCHED_TOKEN="login").exit_code, api.proxied) == (1, 2, [])
 
 
 def test_ui_in_the_user_s_own_namespace_is_refused_with_the_meaning_of_that_option(api):
-    api.issues_tokens = api.has_old_way = False
+    api.issues_tokens = False
 
     done = CliRunner().invoke(main, ["ui", "-n", "vision", "--port=0", f"--kubeconfig={api.kubeconfig}"])
 

@@ -1,64 +1,102 @@
-"""`vcsched ui`: the way to the leader's page."""
+"""`vcsched ui` for an administrator, and questions to a `--daemon`. The API server and the scheduler are stubs."""
 
+import json
+import signal
 import socket
+import subprocess
+import sys
 import threading
 import urllib.request
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from types import SimpleNamespace
-from typing import Any
+from urllib.parse import urlsplit
 
-import click
 import pytest
-from kubernetes.stream.ws_client import PortForward
+from click.testing import CliRunner
 
-from vcsched.cli.ui import Forwarder, leader
-
-
-def leases(holder: str | None) -> Any:
-    lease = SimpleNamespace(spec=SimpleNamespace(holder_identity=holder))
-    return SimpleNamespace(read_namespaced_lease=lambda name, namespace: lease)
-
-
-def forwarded(address: Any) -> Any:
-    """A connection in the official client's own wrapper, which is what a port-forward gives."""
-    return PortForward._Port._Socket(socket.create_connection(address))
+from tests.stub_server import serving
+from vcsched.cli.client import leader
+from vcsched.cli.client.page_proxy import PageProxy
+from vcsched.cli.main import main
+from vcsched.simulator.cluster import kubeconfig
 
 
-def test_the_leader_is_the_pod_that_holds_the_lease() -> None:
-    assert leader(leases("vcsched-scheduler-7d_x9_0c4e"), "volcano-system", "volcano") == "vcsched-scheduler-7d_x9"
-    with pytest.raises(click.ClickException, match="no scheduler leads"):
-        leader(leases(""), "volcano-system", "volcano")
+class Site:
+    """Two replicas, each of whose pages answers with its name. `holder` has the lease, and `dead` pods refuse."""
+
+    def __init__(self):
+        self.holder, self.dead, self.pages = "b", set(), {}
+
+    def api_server(self, path, *_):
+        if "/leases/" in path:
+            return {"spec": {"holderIdentity": f"{self.holder}_1"}}
+        pod = {"spec": {"containers": []}, "status": {"phase": "Running"}}
+        pods = [pod | {"metadata": {"name": name, "namespace": "home"}} for name in "ab"]
+        return {"status": {"allowed": True}, "items": pods}
+
+    def forward(self, login, namespace, name, port, timeout_s):
+        if name in self.dead or port != 8090:
+            raise ConnectionRefusedError("connection refused")
+        return socket.create_connection(("127.0.0.1", urlsplit(self.pages[name]).port))
+
+    def ui(self, *flags):
+        line = ["ui", "-n", "home", "--port=0", f"--kubeconfig={self.kubeconfig}", *flags]
+        return CliRunner().invoke(main, line, env={"VCSCHED_RETRY_SECONDS": "0"})
 
 
-def test_a_page_that_cannot_be_reached_is_one_line(capsys: pytest.CaptureFixture[str]) -> None:
-    def refused() -> socket.socket:
-        raise OSError("(0)\nReason: Handshake status 404 Not Found -+-+- {'server': 'x'} -+-+- {}")
-
-    with Forwarder(("127.0.0.1", 0), refused) as forwarder:
-        caller = socket.create_connection(forwarder.server_address[:2])
-        forwarder.handle_request()
-        assert caller.recv(1) == b""
-
-    assert capsys.readouterr().err == "the page cannot be reached: (0) Reason: Handshake status 404 Not Found\n"
+@pytest.fixture
+def site(tmp_path, monkeypatch):
+    made = Site()
+    monkeypatch.setattr(leader, "port_forward", made.forward)
+    with serving(made.api_server) as api, serving(lambda *_: "a") as a, serving(lambda *_: "b") as b:
+        made.pages, made.kubeconfig = {"a": a, "b": b}, tmp_path / "config"
+        made.kubeconfig.write_text(kubeconfig(api))
+        yield made
 
 
 @pytest.mark.slow
-def test_what_either_end_says_is_passed_on() -> None:
-    class Page(BaseHTTPRequestHandler):
-        def do_GET(self) -> None:
-            self.send_response(200)
-            self.end_headers()
-            self.wfile.write(b"x" * 300_000)
+def test_each_request_of_the_page_goes_to_the_replica_that_leads_then(site, monkeypatch):
+    answers = []
 
-        def log_message(self, *_: object) -> None:
-            """Silent."""
+    def browse(proxy):
+        for site.holder, site.dead in ("b", set()), ("a", set()), ("a", {"a"}):
+            threading.Thread(target=proxy.handle_request).start()
+            with urllib.request.urlopen(f"http://127.0.0.1:{proxy.server_port}/api/jobs") as reply:
+                answers.append(json.load(reply))
 
-    with ThreadingHTTPServer(("127.0.0.1", 0), Page) as page:
-        threading.Thread(target=page.serve_forever, daemon=True).start()
-        with Forwarder(("127.0.0.1", 0), lambda: forwarded(page.server_address[:2])) as forwarder:
-            threading.Thread(target=forwarder.serve_forever, daemon=True).start()
-            for _ in range(3):
-                with urllib.request.urlopen(f"http://127.0.0.1:{forwarder.server_address[1]}/") as reply:
-                    assert len(reply.read()) == 300_000
-            forwarder.shutdown()
-        page.shutdown()
+    monkeypatch.setattr(PageProxy, "serve_forever", browse)
+
+    assert (site.ui().exit_code, answers) == (0, ["b", "a", "b"])
+
+
+def test_a_scheduler_without_a_page_ends_the_command_and_the_flag_is_named(site):
+    done = site.ui("--page-port=1")
+
+    assert (done.exit_code, done.stdout, "--page-address" in done.stderr) == (1, "", True)
+
+
+@pytest.mark.parametrize(
+    ("daemon", "token", "sent"),
+    [
+        ("{}", "secret", ["Bearer secret"]),
+        ("{}", "secret\r\nX-More: 1", []),
+        ("http://scheduler.invalid:11251", "secret", []),
+        ("scheduler.invalid", "secret", []),
+    ],
+)
+def test_a_token_goes_over_plain_http_only_to_this_machine(daemon, token, sent):
+    seen = []
+    with serving(lambda _path, _body, headers: seen.append(headers["Authorization"]) or {"jobs": []}) as url:
+        line = ["jobs", "--output=json", f"--daemon={daemon.format(url)}", f"--token={token}"]
+        done = CliRunner().invoke(main, line, env={"HTTP_PROXY": url, "NO_PROXY": "", "no_proxy": ""})
+
+    assert (done.exit_code, seen[:1]) == (0 if sent else 2, sent)
+
+
+@pytest.mark.slow
+def test_ctrl_c_ends_a_question_that_gets_no_answer():
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        line = [sys.executable, "-m", "vcsched", "queues", f"--daemon=:{silent.getsockname()[1]}"]
+        with subprocess.Popen(line, stderr=subprocess.PIPE, text=True) as command, silent.accept()[0] as connection:
+            connection.recv(1)
+            command.send_signal(signal.SIGINT)
+
+            assert command.communicate(timeout=60)[1].split() == ["Aborted!"]

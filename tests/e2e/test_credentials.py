@@ -206,7 +206,7 @@ def test_every_login_sees_what_rbac_lets_it_list_and_nobody_gains_sight(site, ku
 
     # The old ways are closed.
     assert [fetch(f"{scheduler.url}/jobs", each)[0] for each in ("", plane.token)] == [401, 401]
-    assert "forbidden" in run(ada, "jobs --token", plane.token).stderr
+    assert "audience" in run(ada, "jobs --token", plane.token).stderr
     assert fetch(f"{scheduler.healthz}/jobs", plane.token, TOKEN_HEADER)[0] == 403
     assert fetch(f"http://127.0.0.1:{scheduler.page_port}/api/jobs", plane.token, Host=POD_IP)[0] == 403
     assert fetch(f"{scheduler.healthz}/jobs")[0] == 200  # as by port-forward
@@ -221,16 +221,15 @@ def test_every_login_sees_what_rbac_lets_it_list_and_nobody_gains_sight(site, ku
     assert fetch(f"{scheduler.url}/jobs", lasting)[0] == 403
 
 
-def test_by_default_the_old_ways_work_and_a_question_outlasts_a_failover(site, kubectl, monkeypatch):
+def test_the_page_takes_an_account_s_token_and_a_question_outlasts_a_failover(site, kubectl, monkeypatch):
     site.install()
     first, second = site.scheduler(), site.scheduler()
     site.route("vcsched-tls", first.port, second.port)
-    site.route("vcsched-page", first.page_port, name="")
     ada = site.plane.certificate_kubeconfig("ada", "team-a")
     kubectl("-n", site.a, "create", "serviceaccount", "robot")
     site.lets_list({"kind": "ServiceAccount", "name": "robot", "namespace": site.a}, site.a)
 
-    assert on_page(ada, f"--token={site.account_token(site.a, 'robot')}") == ["a"]  # a login token, in plain HTTP
+    assert on_page(ada, f"--token={site.account_token(site.a, 'robot', '--audience=vcsched')}") == ["a"]
     assert "volcano_" in first.metrics()
 
     monkeypatch.setattr(failover, "_PAUSE_S", 0.1)

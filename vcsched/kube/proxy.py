@@ -1,7 +1,7 @@
 """Which proxy a URL is reached through, by the rules of Go's `http.ProxyFromEnvironment`.
 
-libcurl, aiohttp and urllib each read the environment in their own way, so none of them is allowed to: every client
-asks this module and is given the result.
+libcurl, aiohttp and the WebSocket library each read the environment in their own way, so none of them is allowed
+to: every client asks this module and is given the result.
 """
 
 import os

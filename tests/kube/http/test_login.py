@@ -2,12 +2,10 @@
 
 import asyncio
 import base64
-import json
 from pathlib import Path
 from typing import Any
 
 import pytest
-from kubernetes.client import VersionApi
 
 from tests.kube.http.secure import (
     ALICE,
@@ -23,10 +21,11 @@ from tests.kube.http.secure import (
     plugin,
 )
 from tests.kube.stage import until
+from tests.stub_server import serving
 from vcsched.kube.http import login as login_module
 from vcsched.kube.http.errors import ApiError, LoginError
 from vcsched.kube.http.login import Login
-from vcsched.kube.http.official import api_client
+from vcsched.kube.serving import tls_context
 
 SERVER = {"server": "https://api.test"}
 
@@ -74,6 +73,33 @@ def test_an_oidc_provider_gives_its_token(tmp_path: Path) -> None:
     token = "e30." + base64.urlsafe_b64encode(b'{"exp": 99999999999}').decode().rstrip("=") + ".c2ln"
     user = {"auth-provider": {"name": "oidc", "config": {"id-token": token}}}
     assert Login.load(kubeconfig(tmp_path / "config", SERVER, user)).header == f"Bearer {token}"
+
+
+@pytest.mark.slow
+def test_an_expired_oidc_token_is_refreshed_only_at_a_trusted_issuer(tmp_path, monkeypatch):
+    asked = []
+
+    def issuer(path, *_):
+        asked.append(path)
+        return {"token_endpoint": f"{url}/token", "id_token": "new", "access_token": "a", "refresh_token": "next"}
+
+    own = issue("issuer", hosts=("127.0.0.1",))
+    (tmp_path / "tls.crt").write_text(own.pem)
+    (tmp_path / "tls.key").write_text(own.key_pem)
+    monkeypatch.setenv("SSL_CERT_FILE", str(trusted := tmp_path / "trusted"))
+    with serving(issuer, tls_context(str(tmp_path))) as url:
+        expired = "e30." + base64.urlsafe_b64encode(b'{"exp": 1000}').decode().rstrip("=") + ".c2ln"
+        settings = {"id-token": expired, "idp-issuer-url": url, "refresh-token": "secret"}
+        user = {"auth-provider": {"name": "oidc", "config": settings | {"client-id": "a", "client-secret": "b"}}}
+        config = kubeconfig(tmp_path / "config", SERVER, user)
+
+        trusted.write_text(ROOT.pem)
+        with pytest.raises(LoginError, match="certificate"):
+            Login.load(config)
+        assert asked == []
+
+        trusted.write_text(own.pem)
+        assert Login.load(config).header == "Bearer new"
 
 
 def test_outside_a_cluster_the_error_says_what_to_give(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -145,30 +171,6 @@ async def test_a_changed_kubeconfig_never_leads_to_another_cluster(tmp_path: Pat
 
         assert refused.value.status == 401
         assert (client.login.server, client.login.header) == (echo.cluster["server"], "Bearer ours")
-
-
-@pytest.mark.slow
-@pytest.mark.filterwarnings("ignore:Unverified HTTPS")
-@pytest.mark.parametrize("through_proxy", [False, True])
-async def test_the_official_client_gets_our_context_and_proxy(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, through_proxy: bool
-) -> None:
-    async with echoing(tmp_path) as echo:
-        proxy = f"http://a:b@127.0.0.1:{echo.ports['proxy']}"
-        cluster = {"server": echo.cluster["server"], "insecure-skip-tls-verify": True}
-        cluster |= {"proxy-url": proxy} if through_proxy else {}
-        first = kubeconfig(tmp_path / "first", cluster, plugin("dict(token='first')"))
-        second = kubeconfig(tmp_path / "second", cluster, {"token": "second", "as": "bob"}, "second")
-        for name, value in {"KUBECONFIG": f"{first}:{second}", "https_proxy": proxy, "no_proxy": ""}.items():
-            monkeypatch.setenv(name, value)
-
-        version = VersionApi(api_client())
-        reply = await asyncio.to_thread(lambda: version.get_code(_preload_content=False).data)
-
-        tunnel = f"127.0.0.1:{echo.ports['tls']} YTpi" if through_proxy else None
-        assert [json.loads(reply)[key] for key in ("token", "proxy")] == ["Bearer first", tunnel]
-        with pytest.raises(LoginError, match="uses `as`"):
-            api_client(context="second")
 
 
 async def test_a_rotated_ca_file_reaches_both_stacks_and_a_broken_one_changes_nothing(

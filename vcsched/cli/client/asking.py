@@ -1,13 +1,11 @@
 """Shared by the commands that query the running scheduler: their options, the HTTP request, and printing."""
 
-import base64
-import http.client
 import json
 import socket
-import urllib.error
 import urllib.parse
-import urllib.request
 from collections.abc import Callable, Iterable, Mapping
+from contextlib import suppress
+from ipaddress import ip_address
 from typing import Any
 
 import click
@@ -18,11 +16,11 @@ from vcsched.cli.client.options import CLUSTER, SCHEDULER_NAMESPACE, default_nam
 from vcsched.formats import ANSWER, too_new
 from vcsched.kube.http.errors import LoginError
 from vcsched.kube.printable import printable, printable_lines
-from vcsched.kube.proxy import proxy_for
 
 TIMEOUT_S = 90.0
 WRONG_USE = 400
 LOCAL = "http://127.0.0.1:11251"
+_MOST_BYTES = 1 << 30
 _NO_ROUTE = ("404: Not Found", "404 page not found")
 
 
@@ -58,13 +56,14 @@ DAEMON = together(
         "--daemon",
         default="",
         envvar="VCSCHED_DAEMON",
-        help="URL of a scheduler's --healthz-address. By default 127.0.0.1:11251, or the leader in the cluster.",
+        help="URL of a scheduler's --healthz-address on this machine, or of its --secure-address. By default "
+        "127.0.0.1:11251, or the leader in the cluster.",
     ),
     click.option(
         "--token",
         default="",
         envvar="VCSCHED_TOKEN",
-        help="Token to show the scheduler, as for a --daemon on another machine.",
+        help="Token for the audience vcsched, as for a --daemon on another machine.",
     ),
 )
 SCHEDULER = together(CLUSTER, DAEMON)
@@ -123,7 +122,7 @@ def ask(daemon: str, token: str, path: str, query: Mapping[str, str], body: str 
             f"the scheduler is older than this command, or is not vcsched: it has no {path}; upgrade it"
         )
     errors = {WRONG_USE: WrongUseError, 403: NotAllowedError, 404: NotFoundError, 503: UnavailableError}
-    raise errors.get(status, click.ClickException)(said)
+    raise errors.get(status, click.ClickException)(said or f"the answer has status {status} and no text")
 
 
 def _found(token: str, method: str, target: str, data: bytes | None) -> tuple[int, bytes]:
@@ -159,43 +158,33 @@ def _listens(url: str) -> bool:
 
 
 def _direct(daemon: str, token: str, method: str, target: str, data: bytes | None) -> tuple[int, bytes]:
-    url = _url(daemon)
+    from vcsched.kube.http import plain  # libcurl is slow to import
+
+    url, headers = _url(daemon), ["Content-Type: text/plain"]
+    if token:
+        _check_token(token, url)
+        headers.append(f"Authorization: Bearer {token}")
     try:
-        request = urllib.request.Request(f"{url}{target}", data, method=method)
-        if token:
-            request.add_unredirected_header("Authorization", f"Bearer {token}")
-        with urllib.request.build_opener(_GoProxy()).open(request, timeout=TIMEOUT_S) as reply:
-            return 200, reply.read()
-    except urllib.error.HTTPError as error:
-        return error.code, error.read()
-    except (OSError, ValueError, http.client.HTTPException) as error:
-        reason = getattr(error, "reason", error)
-        reason = getattr(reason, "strerror", None) or reason
+        return 200, plain.PlainClient(TIMEOUT_S, _MOST_BYTES).request(method, url + target, data, headers)
+    except plain.StatusError as error:
+        return error.status, error.body
+    except (plain.TransportError, plain.AnswerError) as error:
         raise click.ClickException(
-            printable(f"no scheduler answers at {url}: {reason}; it must run with --enable-healthz, ")
-            + "and takes a few seconds to start; without --daemon the one in the cluster of your kubeconfig is asked"
+            printable(f"no scheduler answers at {plain.without_login(url)}: {error}; it must run with --enable-healthz")
+            + ", and takes a few seconds to start; without --daemon the one in the cluster of your kubeconfig is asked"
         ) from None
 
 
-class _GoProxy(urllib.request.ProxyHandler):
-    """Chooses the proxy as kubectl does. urllib's own rules would send a token for loopback to `http_proxy`."""
-
-    def __init__(self) -> None:
-        super().__init__({})
-
-    def http_open(self, request: urllib.request.Request) -> None:
-        """Direct the request to its proxy, if it has one; the next handler sends it."""
-        if (proxy := proxy_for(request.full_url)) is None:
+def _check_token(token: str, url: str) -> None:
+    """Raise `WrongUseError` if a token cannot be a header, or would leave this machine without TLS."""
+    if not (token.isascii() and token.isprintable()):
+        raise WrongUseError("--token has a line break or another character that no token has")
+    with suppress(ValueError):  # a host name, or no URL at all
+        address = urllib.parse.urlsplit(url)
+        host = address.hostname or ""
+        if address.scheme == "https" or host == "localhost" or ip_address(host).is_loopback:
             return
-        url = urllib.parse.urlsplit(proxy)
-        if url.scheme != "http":
-            raise ValueError(f"the proxy {url.scheme}://{url.hostname} is not supported, only one with http")
-        if url.username:
-            secret = urllib.parse.unquote(f"{url.username}:{url.password or ''}").encode()
-            request.add_unredirected_header("Proxy-Authorization", f"Basic {base64.b64encode(secret).decode()}")
-        request.set_proxy(url.netloc.rpartition("@")[2], url.scheme)
-
-    https_open = http_open
+    raise WrongUseError("a token is not sent over plain HTTP; give --daemon the https:// URL of a --secure-address")
 
 
 def _url(daemon: str) -> str:

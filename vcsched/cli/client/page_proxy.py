@@ -11,6 +11,7 @@ import click
 
 from vcsched.cli.client.asking import TIMEOUT_S
 from vcsched.cli.client.failover import Answer, Request, patiently
+from vcsched.kube.printable import printable
 
 _PATH = re.compile(r"/|(/[-\w]+)+(\.\w+)?", re.ASCII)  # no "..", which would lead to other paths of the API server
 
@@ -18,12 +19,15 @@ _PATH = re.compile(r"/|(/[-\w]+)+(\.\w+)?", re.ASCII)  # no "..", which would le
 class PageProxy(ThreadingHTTPServer):
     """Passes requests on with `send`, which may raise `click.ClickException`. `own` is the user's namespace.
 
-    Only the first request waits for a failover: the page asks again by itself.
+    It asks for the page once before it listens, and raises `click.ClickException` if no scheduler answers. Only that
+    request waits for a failover: the page asks again by itself.
     """
 
     def __init__(self, address: tuple[str, int], send: Callable[[Request], Answer], own: str = "") -> None:
         self.own, self.send = own, send
-        patiently(lambda: send(Request("GET", "/", None, TIMEOUT_S)))  # a missing grant ends the command at once
+        status, body = patiently(lambda: send(Request("GET", "/", None, TIMEOUT_S)))
+        if status in (502, 503):
+            raise click.ClickException(printable(body.decode(errors="replace")))
         super().__init__(address, _Handler)
 
 
@@ -37,6 +41,7 @@ class _Handler(BaseHTTPRequestHandler):
         self.send_response(status)
         self.send_header("Content-Type", f"{kind if status == 200 else 'text/plain'}; charset=utf-8")
         self.send_header("Content-Security-Policy", "default-src 'self'; frame-ancestors 'none'")
+        self.send_header("Referrer-Policy", "no-referrer")
         self.send_header("X-Content-Type-Options", "nosniff")
         self.end_headers()
         self.wfile.write(body)

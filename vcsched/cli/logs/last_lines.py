@@ -45,8 +45,6 @@ class FailedJob:
         is_same = len(blamed) == 1 and blamed == [end.pod for end in self._first]
         if self._deleted or is_same or at(self._pods[blamed[0]], "status.phase") != "Failed":
             return
-        if not part.get("beforeFailure"):  # release 0.4.0 does not send it
-            return
         part[field] = part["beforeFailure"] + self._job.blame(self._first)
         if "pod" in part:
             part["pod"] = self._first[0].pod

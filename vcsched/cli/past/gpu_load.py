@@ -12,7 +12,7 @@ _FIELDS = ("measuredGpuHours", "gpuUtilization", "idleGpuHours", "idleWarning")
 
 def running_loads(daemon: str, token: str, **query: str) -> dict[tuple[str, str, str], dict[str, Any]]:
     """Return the load of the unfinished jobs that have one, by namespace, kind and name. Errors are ignored."""
-    with suppress(click.ClickException, KeyError):  # the scheduler may be of another version
+    with suppress(click.ClickException):
         found = ask(daemon, token, "/history/gpus", query)["jobs"]
         return {(job["namespace"], job["kind"], job["name"]): {name: job[name] for name in _FIELDS} for job in found}
     return {}

@@ -7,6 +7,7 @@ import base64
 import copy
 import math
 import os
+import ssl
 import subprocess
 import sys
 import time
@@ -145,11 +146,15 @@ def _from_provider(provider: dict[str, Any]) -> str:
     """Return the token of a legacy `auth-provider` such as oidc, which the official client refreshes."""
     from kubernetes import client, config  # slow to import, and needed for nothing else
 
+    provider = copy.deepcopy(provider)
+    if isinstance(settings := provider.get("config"), dict):  # without an authority, the client would trust any issuer
+        system = ssl.get_default_verify_paths()
+        settings.setdefault("idp-certificate-authority", system.cafile or system.openssl_cafile)
     only = {
         "current-context": "only",
         "contexts": [{"name": "only", "context": {"cluster": "only", "user": "only"}}],
         "clusters": [{"name": "only", "cluster": {}}],
-        "users": [{"name": "only", "user": {"auth-provider": copy.deepcopy(provider)}}],
+        "users": [{"name": "only", "user": {"auth-provider": provider}}],
     }
     name, made = f"auth-provider {provider.get('name')}", client.Configuration()
     load: Any = config.load_kube_config_from_dict

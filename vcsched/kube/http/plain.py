@@ -1,8 +1,10 @@
-"""Blocking HTTP requests to servers other than the API server: sources of metrics, and extenders.
+"""Blocking HTTP requests to servers other than the API server: sources of metrics, extenders, and a scheduler.
 
 libcurl limits the time of a whole request, however slowly the answer arrives, and releases the interpreter meanwhile.
 Proxies and the system's authorities are chosen as for the API server. Redirects are not followed.
 """
+
+import threading
 
 import pycurl
 
@@ -21,9 +23,9 @@ class AnswerError(Exception):
 class StatusError(AnswerError):
     """The status of the answer is not 200."""
 
-    def __init__(self, status: int, route: str) -> None:
+    def __init__(self, status: int, body: bytes, route: str) -> None:
         super().__init__(f"status {status}{route}")
-        self.status = status
+        self.status, self.body = status, body
 
 
 class PlainClient:
@@ -36,6 +38,9 @@ class PlainClient:
         curl.setopt(pycurl.PROTOCOLS, pycurl.PROTO_HTTP | pycurl.PROTO_HTTPS)
         curl.setopt(pycurl.TIMEOUT_MS, max(1, int(min(timeout_s, 86400) * 1000)) if timeout_s else 0)
         curl.setopt(pycurl.USERAGENT, "vcsched")
+        if threading.current_thread() is threading.main_thread():  # Python handles Ctrl-C only while it runs code
+            curl.setopt(pycurl.NOPROGRESS, 0)
+            curl.setopt(pycurl.XFERINFOFUNCTION, lambda *_: 0)
         set_trust(curl, verifies)
         if user:
             curl.setopt(pycurl.USERNAME, user.encode())
@@ -43,15 +48,14 @@ class PlainClient:
 
     def post(self, url: str, body: bytes, content_type: str = "application/json") -> bytes:
         """Return the body of an answer with status 200. Raises `TransportError` or `AnswerError`."""
-        self._curl.setopt(pycurl.POSTFIELDS, body)
-        return self._send(url, [f"Content-Type: {content_type}", "Expect:"])
+        return self.request("POST", url, body, [f"Content-Type: {content_type}"])
 
     def get(self, url: str) -> bytes:
         """Return the body of the answer to a GET request. Raises as `post` does."""
-        self._curl.setopt(pycurl.HTTPGET, 1)
-        return self._send(url, ["Accept: application/json"])
+        return self.request("GET", url, None, ["Accept: application/json"])
 
-    def _send(self, url: str, headers: list[str]) -> bytes:
+    def request(self, method: str, url: str, body: bytes | None, headers: list[str]) -> bytes:
+        """Send any request, and return or raise as `post` does. A header is one line, such as `Accept: text/plain`."""
         curl, answer, proxy = self._curl, bytearray(), None
 
         def take(data: bytes) -> int:
@@ -62,7 +66,9 @@ class PlainClient:
             proxy = proxy_for(url)
             set_proxy(curl, proxy)
             curl.setopt(pycurl.URL, url.encode())
-            curl.setopt(pycurl.HTTPHEADER, headers)
+            curl.setopt(*((pycurl.HTTPGET, 1) if body is None else (pycurl.POSTFIELDS, body)))
+            curl.setopt(pycurl.CUSTOMREQUEST, method)
+            curl.setopt(pycurl.HTTPHEADER, [*headers, "Expect:"])
             curl.setopt(pycurl.WRITEFUNCTION, take)
             curl.perform()
         except (pycurl.error, ValueError) as error:
@@ -72,7 +78,7 @@ class PlainClient:
         finally:
             curl.unsetopt(pycurl.WRITEFUNCTION)
         if (status := curl.getinfo(pycurl.RESPONSE_CODE)) != 200:
-            raise StatusError(status, _through(proxy))
+            raise StatusError(status, bytes(answer), _through(proxy))
         return bytes(answer)
 
 

@@ -133,6 +133,15 @@ def test_json_patch_does_all_six_operations() -> None:
         {"op": "replace", "path": "/nothing/here", "value": 1},
         {"op": "add", "path": "/spec/containers/x", "value": 1},
         {"op": "grow", "path": "/spec"},
+        {"op": "move", "path": "/spec"},
+        {"op": "copy", "from": 7, "path": "/spec"},
+        {"op": "add", "path": "/metadata/labels/b"},
+        {"op": "add", "path": "/metadata/labels/a/deeper", "value": 1},
+        {"op": "add", "path": "/spec/containers/9", "value": 1},
+        {"op": "add", "path": "spec", "value": 1},
+        {"op": "remove", "path": 7},
+        "remove",
+        None,
     ],
 )
 def test_a_json_patch_that_does_not_hold_is_refused(operation: dict) -> None:

@@ -5,8 +5,10 @@ keys of the lists that the scheduler, kubectl and the stand-ins touch; every oth
 lists without a patch strategy are.
 """
 
-import copy
 from typing import Any
+
+import jsonpatch
+import jsonpointer
 
 from vcsched.simulator.storage.errors import ApiError
 
@@ -80,27 +82,15 @@ def strategic_merge(target: Any, patch: dict[str, Any]) -> dict[str, Any]:
 
 
 def json_patch(target: Any, operations: Any) -> Any:
-    """RFC 6902. ApiError 422 if a path or test does not hold."""
+    """RFC 6902. ApiError 400 if the patch is malformed, and 422 if a path or test does not hold."""
     if not isinstance(operations, list):
         raise ApiError(400, "a JSON patch is a list of operations")
-    box = {"": copy.deepcopy(target)}
-    for operation in operations:
-        kind = operation.get("op")
-        steps = _steps(operation.get("path", ""))
-        if kind in ("add", "replace"):
-            _put(box, steps, copy.deepcopy(operation.get("value")), replace=kind == "replace")
-        elif kind == "remove":
-            _take(box, steps)
-        elif kind == "test":
-            if _look(box, steps) != operation.get("value"):
-                raise ApiError(422, f"the test operation failed: {operation.get('path')}")
-        elif kind == "move":
-            _put(box, steps, _take(box, _steps(operation["from"])), replace=False)
-        elif kind == "copy":
-            _put(box, steps, copy.deepcopy(_look(box, _steps(operation["from"]))), replace=False)
-        else:
-            raise ApiError(400, f"unknown JSON patch operation {kind!r}")
-    return box[""]
+    try:
+        return jsonpatch.apply_patch(target, operations)
+    except jsonpatch.InvalidJsonPatch as error:
+        raise ApiError(400, f"invalid JSON patch: {error}") from None
+    except (jsonpatch.JsonPatchException, jsonpointer.JsonPointerException) as error:
+        raise ApiError(422, f"the JSON patch cannot be applied: {error}") from None
 
 
 # -------------------------------------------------------------------- strategic lists
@@ -138,41 +128,3 @@ def _reorder(field: str, items: list[Any], order: list[Any]) -> list[Any]:
         items,
         key=lambda item: next((places[key, item.get(key)] for key in keys if (key, item.get(key)) in places), 1 << 30),
     )
-
-
-# -------------------------------------------------------------------- JSON pointers
-
-
-def _steps(path: str) -> list[str]:
-    return [step.replace("~1", "/").replace("~0", "~") for step in path.split("/")]
-
-
-def _look(box: Any, steps: list[str]) -> Any:
-    try:
-        for step in steps:
-            box = box[int(step)] if isinstance(box, list) else box[step]
-    except KeyError, IndexError, ValueError, TypeError:
-        raise ApiError(422, f"the path {'/'.join(steps)} does not exist") from None
-    return box
-
-
-def _put(box: Any, steps: list[str], value: Any, *, replace: bool) -> None:
-    home, last = _look(box, steps[:-1]), steps[-1]
-    if replace:
-        _look(home, [last])
-    try:
-        if not isinstance(home, list):
-            home[last] = value
-        elif replace:
-            home[int(last)] = value
-        else:
-            home.insert(len(home) if last == "-" else int(last), value)
-    except ValueError, TypeError:
-        raise ApiError(422, f"nothing can be put at {'/'.join(steps)}") from None
-
-
-def _take(box: Any, steps: list[str]) -> Any:
-    value = _look(box, steps)
-    home, last = _look(box, steps[:-1]), steps[-1]
-    del home[int(last) if isinstance(home, list) else last]
-    return value

@@ -1,4 +1,4 @@
-"""Label selectors as kubectl's `-l` takes them."""
+"""Label selectors as kubectl's `-l` and the API server's `labelSelector` take them."""
 
 import re
 

@@ -3,22 +3,23 @@
 Field selectors accept any path; the real server knows a few per kind. A field that is absent counts as "".
 """
 
-import re
 from collections.abc import Callable
 from typing import Any
 
+from vcsched.kube.objects import LabelSelectorRequirement
+from vcsched.kube.selector_text import parse_selector
 from vcsched.simulator.storage.errors import ApiError
 
 Obj = dict[str, Any]
 Test = Callable[[Obj], bool]
 
-_SET = re.compile(r"^\s*(\S+)\s+(in|notin)\s*\(([^)]*)\)\s*$")
-_SPLIT = re.compile(r",(?![^(]*\))")
-
 
 def selector(labels: str, fields: str) -> Test | None:
     """The test for both selectors, or None if every object passes. ApiError 400 if one cannot be read."""
-    tests = [_label_test(part) for part in _SPLIT.split(labels) if part.strip()]
+    try:
+        tests = [_label_test(term) for term in parse_selector(labels.strip()).match_expressions]
+    except ValueError as error:
+        raise ApiError(400, f"unable to parse requirement: {error}") from None
     tests += [_field_test(part) for part in fields.split(",") if part.strip()]
     if not tests:
         return None
@@ -39,25 +40,9 @@ def matches(selector: Obj | None, labels: dict[str, str]) -> bool:
     )
 
 
-def _label_test(text: str) -> Test:
-    key, operator, values = _parse(text)
+def _label_test(term: LabelSelectorRequirement) -> Test:
+    key, operator, values = term.key, term.operator.lower(), set(term.values)
     return lambda obj: _holds(obj["metadata"].get("labels") or {}, key, operator, values)
-
-
-def _parse(text: str) -> tuple[str, str, set[str]]:
-    if found := _SET.match(text):
-        key, operator, values = found.groups()
-        return key, operator, {value.strip() for value in values.split(",")}
-    text = text.strip()
-    for sign, operator in (("!=", "notin"), ("==", "in"), ("=", "in")):
-        key, hit, value = text.partition(sign)
-        if hit:
-            return key.strip(), operator, {value.strip()}
-    if text.startswith("!"):
-        return text[1:].strip(), "doesnotexist", set()
-    if re.fullmatch(r"[\w./-]+", text):
-        return text, "exists", set()
-    raise ApiError(400, f"unable to parse requirement: {text!r} is no label selector")
 
 
 def _holds(labels: dict[str, str], key: str, operator: str, values: set[str]) -> bool:

@@ -9,7 +9,6 @@ from vcsched.cli.client.leader import NoSchedulerError
 from vcsched.cli.client.service_proxy import NoAccessError
 from vcsched.cli.wait.results import Result
 from vcsched.kube.http.errors import ApiError, LoginError
-from vcsched.kube.http.plain import TransportError
 
 
 class Error(Exception):
@@ -52,7 +51,7 @@ _BY_CLASS: tuple[tuple[tuple[type[BaseException], ...], type[Error]], ...] = (
     ((click.UsageError, asking.WrongUseError), InvalidError),
     ((asking.NotFoundError,), NotFoundError),
     ((asking.NotAllowedError, NoAccessError, LoginError), AccessError),
-    ((asking.UnavailableError, NoSchedulerError, OSError, TransportError), UnavailableError),
+    ((asking.UnavailableError, NoSchedulerError, OSError), UnavailableError),
 )
 
 
@@ -60,7 +59,7 @@ def class_of(error: BaseException | None, otherwise: type[Error]) -> type[Error]
     """Return the class for a command's error. One that only has a message is judged by the error that it words."""
     if isinstance(error, click.BadParameter) and error.param is not None and error.param.name == "kubeconfig":
         return _KubeconfigPathError
-    while isinstance(error, click.ClickException | LoginError | OSError | TransportError):
+    while isinstance(error, click.ClickException | LoginError | OSError):
         if found := next((ours for theirs, ours in _BY_CLASS if isinstance(error, theirs)), None):
             return found
         error = error.__context__

@@ -12,7 +12,7 @@ from vcsched.kube.http.curl_options import set_proxy, set_trust
 from vcsched.kube.proxy import proxy_for
 
 
-class TransportError(Exception):
+class TransportError(OSError):
     """The server could not be reached, or did not answer in time."""
 
 

@@ -9,7 +9,7 @@ from click.testing import CliRunner
 
 from vcsched.cli.client.asking import UnavailableError
 from vcsched.cli.explain import command
-from vcsched.cli.explain.words import age
+from vcsched.conf.duration import age
 from vcsched.daemon.http.asker import Asker
 from vcsched.daemon.http.questions import question_routes
 from vcsched.daemon.http.server import Asked

@@ -8,7 +8,7 @@ from click.testing import CliRunner
 
 from vcsched.cli import maintenance, record
 from vcsched.cli.main import main
-from vcsched.cli.text.durations import duration_s
+from vcsched.conf.duration import duration_s
 
 
 def parsed(line):

@@ -40,7 +40,9 @@ def test_no_selector_is_no_test() -> None:
     assert selector("", "") is None
 
 
-@pytest.mark.parametrize(("labels", "fields"), [("a b", ""), ("a=b c", ""), ("=b", ""), ("a in (b", ""), ("", "spec.nodeName")])
+@pytest.mark.parametrize(
+    ("labels", "fields"), [("a b", ""), ("a=b c", ""), ("=b", ""), ("a in (b", ""), ("", "spec.nodeName")]
+)
 def test_what_cannot_be_read_is_refused(labels: str, fields: str) -> None:
     with pytest.raises(ApiError, match="selector"):
         selector(labels, fields)

@@ -8,11 +8,11 @@ import logging
 from math import floor, inf
 from typing import TYPE_CHECKING, Final
 
+from vcsched.conf.duration import wait_text
 from vcsched.kube.keys import GPU_PRODUCT
 from vcsched.kube.printable import printable
 from vcsched.model import readiness
 from vcsched.model.scale_up import BACK_OFF, DAY_S, Phase
-from vcsched.model.waiting.words import wait_text
 
 if TYPE_CHECKING:
     from vcsched.autoscaling.room import Room

@@ -8,11 +8,10 @@ import click
 from vcsched.cli.client import suggestions
 from vcsched.cli.client.asking import ask, asks, namespace_or_default, show
 from vcsched.cli.client.options import ALL_NAMESPACES, NAMESPACE, SELECTOR
-from vcsched.cli.explain.words import age
 from vcsched.cli.past.gpu_load import load_cells, load_titles, running_loads
 from vcsched.cli.past.times import period_options
 from vcsched.cli.text.tables import table
-from vcsched.history.durations import length
+from vcsched.conf.duration import age, length
 from vcsched.model.waiting.codes import DEPENDENCY
 
 _LIVE = ("pending", "running", "suspended")

@@ -12,9 +12,9 @@ from vcsched.cli.client.asking import ask, asks, show
 from vcsched.cli.client.cluster import Cluster, connected
 from vcsched.cli.client.options import SELECTOR, checked_name
 from vcsched.cli.explain.words import listed
-from vcsched.cli.text.durations import distance_s, duration_s
 from vcsched.cli.text.notes import say
 from vcsched.cli.text.tables import table
+from vcsched.conf.duration import distance_s, duration_s
 from vcsched.kube.keys import MAINTENANCE
 from vcsched.kube.objects import KINDS, Node
 from vcsched.kube.printable import printable

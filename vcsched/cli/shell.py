@@ -15,13 +15,13 @@ from click.core import ParameterSource
 from vcsched.cli.client import suggestions
 from vcsched.cli.client.cluster import connected
 from vcsched.cli.client.options import checked_name, default_namespace, kubectl_flags
-from vcsched.cli.explain.words import age
 from vcsched.cli.logs.command import find_job, kind_and_name
 from vcsched.cli.logs.progress import Progress, say
 from vcsched.cli.submit import launcher, manifest, options
 from vcsched.cli.submit.creation import create, say_start
 from vcsched.cli.submit.directives import CommandForSlurmUsers
 from vcsched.cli.workloads.finding import Found
+from vcsched.conf.duration import age
 from vcsched.kube import keys
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.workloads.outline import Obj, at

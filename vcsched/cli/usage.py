@@ -15,8 +15,8 @@ from vcsched.cli.past.questions import warn_of_gaps
 from vcsched.cli.past.times import moment, month_bounds, period_options
 from vcsched.cli.text.gpu_types import type_advice
 from vcsched.cli.text.tables import table
+from vcsched.conf.duration import length
 from vcsched.history.bill import Coverage, as_csv, gaps_text, keys_of
-from vcsched.history.durations import length
 from vcsched.kube.printable import printable
 
 _HOURS = {"gpuHours": "GPU-HOURS", "cpuHours": "CPU-HOURS", "lostGpuHours": "LOST-GPU-H", "lostCpuHours": "LOST-CPU-H"}

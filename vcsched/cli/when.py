@@ -6,9 +6,10 @@ from typing import Any
 import click
 
 from vcsched.cli.client.asking import ask, asks, show
-from vcsched.cli.explain.words import age, ahead, number, row
+from vcsched.cli.explain.words import ahead, number, row
 from vcsched.cli.jobs import show_jobs
 from vcsched.cli.workloads.targets import TARGET, Target, answer_about, target
+from vcsched.conf.duration import age
 from vcsched.model.waiting import codes
 
 _STATUS_OF_ENDED = {"completed": 0, "failed": 1}

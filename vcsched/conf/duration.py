@@ -1,12 +1,13 @@
-"""Durations as Go writes them: `300ms`, `1m30s`, `1h`, `0` (spec 02 §1.1).
+"""Reads and writes durations.
 
-Flags, plugin arguments (`sla-waiting-time`, `tdm.evict.period`, …) and the log-level socket all take this
-form. A bare number other than 0 has no unit and is an error. Settings that Volcano does not have also take days and
-weeks.
+Flags, plugin arguments and annotations take Go's notation: `300ms`, `1m30s`, `1h`, `0` (spec 02 §1.1). Settings that
+Volcano does not have also take days and weeks. The options of commands take those and Slurm's `1-12:00:00`.
 """
 
 import re
+from contextlib import suppress
 from fractions import Fraction
+from math import ceil
 
 _UNIT_NS = {
     "ns": 1,
@@ -21,6 +22,8 @@ _UNIT_NS = {
     "w": 7 * 86400 * 10**9,
 }
 _TERM = re.compile(r"(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|μs|ms|s|m|h|d|w)", re.ASCII)
+_CLOCK = re.compile(r"(\d{1,6}):(\d{1,4}):(\d{1,4})", re.ASCII)
+_WITH_DAYS = re.compile(r"(\d{1,3})-(\d{1,3})(?::(\d\d?)(?::(\d\d?))?)?", re.ASCII)
 _LONGEST_NS = 2**63 - 1
 
 
@@ -29,15 +32,37 @@ def parse_duration(text: str, *, with_days: bool = False) -> float:
     sign, rest = (-1, text[1:]) if text.startswith("-") else (1, text.removeprefix("+"))
     if rest == "0":
         return 0.0
-    total_ns, at = 0, 0
-    while (term := _TERM.match(rest, at)) and (with_days or term[2] not in ("d", "w")):
-        total_ns += int(Fraction(term[1].rstrip(".")) * _UNIT_NS[term[2]])
-        at = term.end()
-    if at == 0 or at != len(rest):
+    if (total_ns := _nanoseconds(rest, with_days)) is None:
         raise ValueError(f'"{text}" is not a duration; write it like 300ms, 1m30s or 1h')
     if total_ns > _LONGEST_NS:
         raise ValueError(f'"{text}" is longer than any duration can be (292 years)')
     return sign * total_ns / 10**9
+
+
+def _nanoseconds(text: str, with_days: bool) -> int | None:
+    """Return the sum of terms such as `1h30m`, or None if the text is anything else."""
+    total_ns, at = 0, 0
+    while (term := _TERM.match(text, at)) and (with_days or term[2] not in ("d", "w")):
+        total_ns += int(Fraction(term[1].rstrip(".")) * _UNIT_NS[term[2]])
+        at = term.end()
+    return total_ns if 0 < at == len(text) else None
+
+
+def duration_s(text: str) -> float | None:
+    """Return the seconds of a command's option, or None. `30` and `1:30` are rejected, since their unit is unclear."""
+    if found := _WITH_DAYS.fullmatch(text) or _CLOCK.fullmatch(text):
+        parts = zip(found.groups()[::-1], (1, 60, 3600, 86400), strict=False)
+        return sum(int(part or 0) * unit_s for part, unit_s in parts)
+    with suppress(ValueError, OverflowError):  # hundreds of digits
+        if (total_ns := _nanoseconds(text.removeprefix("+"), with_days=True)) is not None:
+            return total_ns / 10**9
+    return None
+
+
+def distance_s(text: str) -> float | None:
+    """Parse a duration for an option that also takes a date; None for `08:00:00` or `12-24`, which look like one."""
+    is_ambiguous = ("-" in text) != (":" in text)
+    return None if is_ambiguous else duration_s(text)
 
 
 def format_duration(seconds: float) -> str:
@@ -63,6 +88,32 @@ def short_duration(seconds: float, *, with_days: bool = False) -> str:
         days, rest_s = divmod(seconds, 86400)
         return f"{int(days)}d{short_duration(rest_s) if rest_s else ''}"
     return re.sub(r"(?<=[hm])0[ms]", "", format_duration(seconds))
+
+
+def length(seconds: float) -> str:
+    """Return a duration in its two largest units, such as `1h30m`, for the history's tables and timelines."""
+    left, parts = max(0, round(seconds)), list[str]()
+    for unit in "dhms":
+        count, left = divmod(left, _UNIT_NS[unit] // 10**9)
+        if count or parts:
+            parts.append(f"{count}{unit}" if count else "")
+    return "".join(parts[:2]) or "0s"
+
+
+def age(seconds: int | None) -> str:
+    """Return `12m` or `2h56m`: only a small number has a second unit, as in kubectl. `?` stands for None."""
+    if seconds is None:
+        return "?"
+    for unit, unit_s, smaller, smaller_s in (("d", 86400, "h", 3600), ("h", 3600, "m", 60), ("m", 60, "s", 1)):
+        whole, rest = seconds // unit_s, seconds % unit_s // smaller_s
+        if whole >= 2:
+            return f"{whole}{unit}" + (f"{rest}{smaller}" if rest and whole < 10 else "")
+    return f"{seconds}s"
+
+
+def wait_text(seconds: float) -> str:
+    """Return "45 s" or "12 minutes", rounded up, for use in a sentence."""
+    return f"{ceil(seconds)} s" if seconds < 120 else f"{ceil(seconds / 60):,} minutes"
 
 
 def _decimal(nanos: int, size: int) -> str:

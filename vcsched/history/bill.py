@@ -8,9 +8,9 @@ from typing import Any
 
 import msgspec
 
+from vcsched.conf.duration import length
 from vcsched.history.answers import Gap
 from vcsched.history.coverage import missing_parts
-from vcsched.history.durations import length
 from vcsched.kube.printable import printable
 
 _NUMBERS = (

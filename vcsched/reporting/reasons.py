@@ -14,13 +14,14 @@ from typing import TYPE_CHECKING, Final
 from vcsched.cache.devices.reporting import about_devices
 from vcsched.cache.gangs.job_states import awaits_resume
 from vcsched.cache.volumes.reporting import about_claims, about_their_nodes
+from vcsched.conf.duration import wait_text
 from vcsched.model.amounts.resources import dearest_first
 from vcsched.model.job_names import kind_and_name
 from vcsched.model.waiting import codes, messages
 from vcsched.model.waiting.diagnosis import Diagnosis
 from vcsched.model.waiting.notes import Why
 from vcsched.model.waiting.texts import first_unfit
-from vcsched.model.waiting.words import counted, wait_text
+from vcsched.model.waiting.words import counted
 from vcsched.reporting import preconditions, progress
 from vcsched.reporting.capability import over_capabilities, would_get_a_raise
 from vcsched.reporting.closed_nodes import closed_nodes, would_suffice

@@ -6,7 +6,7 @@ from tests.week.clock import HOUR, MINUTE
 from tests.week.faults import test_autoscaled_queues
 from tests.week.faults.test_autoscalers import PURCHASE_S, running
 from tests.week.scaling.cloud import Pool
-from vcsched.cli.explain.words import age
+from vcsched.conf.duration import age
 from vcsched.kube.keys import AFTER
 
 pytestmark = pytest.mark.slow

@@ -6,12 +6,12 @@ from typing import TYPE_CHECKING, Final
 
 from vcsched.cache.health.failures import REPEATED, PodFailures
 from vcsched.cache.health.set_aside import within_limit
+from vcsched.conf.duration import wait_text
 from vcsched.conf.node_health import HealthPolicy
 from vcsched.kube.keys import DISRUPTION_TARGET
 from vcsched.model.health import HEALTHY, PODS_FAIL, REJECTS_PODS, UNEXPOSED, Exposure, Health
 from vcsched.model.maintenance import MARGIN_S, Window, window_of
 from vcsched.model.outages import outage_of
-from vcsched.model.waiting.words import wait_text
 from vcsched.model.work_kinds import SERVICE
 
 if TYPE_CHECKING:

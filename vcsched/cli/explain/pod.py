@@ -3,6 +3,7 @@
 from typing import Any
 
 from vcsched.cli.explain import words
+from vcsched.conf.duration import age
 
 
 def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
@@ -16,7 +17,7 @@ def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
     if answer["node"]:
         head += f" on {answer['node']}"
     if answer["ageSeconds"] is not None:
-        head += f"  age {words.age(answer['ageSeconds'])}"
+        head += f"  age {age(answer['ageSeconds'])}"
     shown = [head]
     if answer["status"] == "Pending":
         shown += words.reason(answer["why"], answer["nodes"])

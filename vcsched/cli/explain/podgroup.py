@@ -3,6 +3,7 @@
 from typing import Any
 
 from vcsched.cli.explain import words
+from vcsched.conf.duration import age
 
 SHOWN = 3  # nodes of a reservation that are named
 
@@ -13,7 +14,7 @@ def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
     head = f"{name}  queue {answer['queue']}  priority {answer['priority']}"
     head += f"  {answer.get('state') or answer['phase']}" + (f"  phase {answer['phase']}" if wide else "")
     if answer["ageSeconds"] is not None:
-        head += f"  age {words.age(answer['ageSeconds'])}"
+        head += f"  age {age(answer['ageSeconds'])}"
     shown = [
         head,
         words.gang(answer["gang"]),
@@ -27,7 +28,7 @@ def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
     ]
     kept = answer["reservation"]
     if kept is not None:
-        names, when = kept["nodes"], words.age(kept["inSeconds"])
+        names, when = kept["nodes"], age(kept["inSeconds"])
         when += " (a guess, because run times are unknown)" if kept.get("isGuessed") else ""
         listed = words.listed(names, len(names) if wide else SHOWN)
         what = words.number(len(names), "node") if names else "a part of the queue's capability"

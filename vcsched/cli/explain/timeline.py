@@ -13,7 +13,7 @@ from vcsched.cli.past.questions import first_submission, warn_of_gaps
 from vcsched.cli.past.times import moment
 from vcsched.cli.text.tables import table
 from vcsched.cli.workloads.targets import Target
-from vcsched.history.durations import length
+from vcsched.conf.duration import length
 
 
 def find_timeline(about: Target | None, own_namespace: str, daemon: str, token: str) -> Any:

@@ -3,6 +3,7 @@
 from typing import Any
 
 from vcsched.cli.explain import words
+from vcsched.conf.duration import age
 
 _TITLES = ("NAME", "QUEUE", "AGE", "PODS", "STAGE", "WHY")
 
@@ -28,7 +29,7 @@ def _cells(each: dict[str, Any]) -> tuple[str, ...]:
     return (
         each.get("name") or each["podGroup"],
         each.get("queue", "?"),
-        words.age(each.get("ageSeconds")),
+        age(each.get("ageSeconds")),
         amount,
         (each["why"] or {}).get("stage", "-"),
         words.sentence(each["why"]),

@@ -16,17 +16,6 @@ def row(title: str, text: str) -> str:
     return f"{title:<6} {text}"
 
 
-def age(seconds: int | None) -> str:
-    """`12m` or `2h56m`: a small number has a second unit, as in kubectl. `?` if it is not known."""
-    if seconds is None:
-        return "?"
-    for unit, length, smaller, part in (("d", 86400, "h", 3600), ("h", 3600, "m", 60), ("m", 60, "s", 1)):
-        whole, rest = seconds // length, seconds % length // part
-        if whole >= 2:
-            return f"{whole}{unit}" + (f"{rest}{smaller}" if rest and whole < 10 else "")
-    return f"{seconds}s"
-
-
 def number(count: int, one: str) -> str:
     """`1 pod`, `2,000 pods`."""
     return f"{count:,} {one}" if count == 1 else f"{count:,} {one}s"

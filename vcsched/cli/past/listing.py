@@ -13,8 +13,8 @@ from vcsched.cli.past.gpu_load import load_cells, load_titles
 from vcsched.cli.past.questions import first_submission, paged, warn_of_gaps
 from vcsched.cli.past.times import moment
 from vcsched.cli.text.tables import table
+from vcsched.conf.duration import length
 from vcsched.history.answers import ENDED
-from vcsched.history.durations import length
 
 _ROUNDING_S = 2.0
 _PROGRESS = re.compile(r"[\d,]+ of ([\d,]+) tasks succeeded[^;]*")

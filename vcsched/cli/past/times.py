@@ -6,7 +6,7 @@ from datetime import datetime
 import click
 
 from vcsched.cli.client.options import Decorator, together
-from vcsched.cli.text.durations import distance_s
+from vcsched.conf.duration import distance_s
 
 
 def _unix_time(_: click.Context, __: click.Parameter, text: str) -> str:

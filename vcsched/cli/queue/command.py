@@ -10,9 +10,9 @@ from vcsched.cli.client.cluster import Cluster, connected
 from vcsched.cli.client.options import CLUSTER, checked_name, together
 from vcsched.cli.client.polling import poll
 from vcsched.cli.queue import checks, settings
-from vcsched.cli.text.durations import duration_s
 from vcsched.cli.workloads.finding import COMMAND, send_command
 from vcsched.cli.workloads.targets import kind_of
+from vcsched.conf.duration import duration_s
 from vcsched.kube.keys import PROTECTION_LIMIT
 from vcsched.kube.objects import KINDS, Queue
 from vcsched.kube.printable import printable
@@ -56,7 +56,7 @@ def _limit(ctx: click.Context, _: click.Parameter, text: str | None) -> Obj:
     if text == "none":
         return {"annotations": {PROTECTION_LIMIT: None}} if ctx.command.name == "set" else {}
     if parse_duration(text) is None and (length_s := duration_s(text)) is not None:
-        text = f"{length_s:.0f}s" if length_s % 3600 else f"{length_s // 3600:.0f}h"  # every release reads this
+        text = f"{length_s:.0f}s" if length_s % 3600 else f"{length_s // 3600:.0f}h"  # the annotation has no days
     if (seconds := parse_duration(text)) is None or seconds < 0:
         raise click.BadParameter(f"{text!r} is not a duration such as 30m or 24h, or none")
     return {"annotations": {PROTECTION_LIMIT: text}}

@@ -10,8 +10,8 @@ import click
 from vcsched.cli.client.cluster import Cluster
 from vcsched.cli.client.options import together
 from vcsched.cli.past.gpu_load import running_loads
-from vcsched.cli.text.durations import duration_s, whole_seconds
-from vcsched.conf.duration import short_duration
+from vcsched.cli.text.durations import whole_seconds
+from vcsched.conf.duration import duration_s, short_duration
 from vcsched.kube import keys
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.objects import KINDS, Queue

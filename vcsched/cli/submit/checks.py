@@ -10,7 +10,7 @@ import click
 
 from vcsched.cli.client.asking import ask
 from vcsched.cli.client.cluster import Cluster
-from vcsched.cli.explain.words import age
+from vcsched.conf.duration import age
 from vcsched.kube import keys
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.objects import KINDS, Node, Queue

@@ -4,6 +4,7 @@
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
+from vcsched.conf.duration import wait_text
 from vcsched.daemon.questions.waiting import is_under_way
 from vcsched.eviction.victims import gangs
 from vcsched.eviction.victims.candidates import is_critical
@@ -13,7 +14,7 @@ from vcsched.model.amounts.resources import dearest_first
 from vcsched.model.protection import is_waived
 from vcsched.model.status import EVICTABLE
 from vcsched.model.waiting import codes, messages
-from vcsched.model.waiting.words import named, wait_text
+from vcsched.model.waiting.words import named
 
 if TYPE_CHECKING:
     from vcsched.model.job import Job

@@ -3,8 +3,8 @@
 import time
 from datetime import UTC, datetime
 
+from vcsched.conf.duration import length
 from vcsched.history.collect.catalogue import Catalogue
-from vcsched.history.durations import length
 from vcsched.history.idle.units import Unit
 from vcsched.kube.http.client import Client
 from vcsched.kube.link import Reference

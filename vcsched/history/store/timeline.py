@@ -6,6 +6,7 @@ import msgspec
 from msgspec.structs import replace
 from sqlalchemy import func, select
 
+from vcsched.conf.duration import wait_text
 from vcsched.history.answers import COMPLETED, FAILED, UNKNOWN, Entry, Run, Timeline
 from vcsched.history.records import DELETED, EVICTED, LOST_NODE, OPEN, JobRecord, ending_text, read_ending
 from vcsched.history.store.arrays import blame_lowest_tasks, failed_tasks
@@ -17,7 +18,6 @@ from vcsched.history.store.tables import jobs, runs
 from vcsched.history.task_lists import failed_tasks_text
 from vcsched.kube.keys import DISRUPTION_TARGET, REASON_EVICTION_API, REASON_NODE_LOST, REASON_PREEMPTION
 from vcsched.kube.workloads.failures import Exit, failed_first, failures_text, is_text_of
-from vcsched.model.waiting.words import wait_text
 from vcsched.model.work import hours_text
 
 MOST_RUNS = 1_000

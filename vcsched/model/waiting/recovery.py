@@ -3,10 +3,10 @@
 from math import inf
 from typing import Final
 
+from vcsched.conf.duration import wait_text
 from vcsched.kube.keys import KEEP_BROKEN_GANG, SAFE_TO_FORCE_DELETE, TAINT_OUT_OF_SERVICE
 from vcsched.model.waiting import codes
 from vcsched.model.waiting.notes import Message
-from vcsched.model.waiting.words import wait_text
 
 POD_STRANDED: Final = Message(codes.INCOMPLETE, "pod {pod} is on node {node}, which is not ready; {remedy}")
 IF_HARMLESS: Final = "if a second copy does no harm"

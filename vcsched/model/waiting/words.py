@@ -1,7 +1,6 @@
 """How reasons write counts, times, resources and the names of other jobs."""
 
 from datetime import UTC, datetime
-from math import ceil
 from typing import TYPE_CHECKING, Final
 
 from vcsched.model.amounts.gpu_types import split_name
@@ -28,11 +27,6 @@ def time_text(at: float, now: float) -> str:
     """Return a unix time as "02:05 UTC", with its date unless that is today's."""
     is_today = at // 86_400 == now // 86_400
     return as_datetime(at).strftime("%H:%M UTC" if is_today else "%H:%M UTC on %Y-%m-%d")
-
-
-def wait_text(seconds: float) -> str:
-    """Return "45 s" or "12 minutes", rounded up."""
-    return f"{ceil(seconds)} s" if seconds < 120 else f"{ceil(seconds / 60):,} minutes"
 
 
 def unit(resource: str) -> str:

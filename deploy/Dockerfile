@@ -1,4 +1,4 @@
-# docker build -f deploy/Dockerfile -t vcsched:0.5.0 --build-arg VERSION=0.5.0 \
+# docker build -f deploy/Dockerfile -t vcsched:0.6.0 --build-arg VERSION=0.6.0 \
 #     --build-arg REVISION=$(git rev-parse --short HEAD) --build-arg DATE=$(date -u +%FT%TZ) .
 #
 # Without Docker: buildah bud --ignorefile deploy/Dockerfile.dockerignore -f deploy/Dockerfile, and the same arguments.

@@ -16,4 +16,4 @@ configMapGenerator:
 images:
   - name: vcsched
     newName: vcsched # where your registry keeps the image built from deploy/Dockerfile
-    newTag: 0.5.0
+    newTag: 0.6.0

@@ -10,4 +10,4 @@ resources:
 images:
   - name: vcsched
     newName: vcsched # where your registry keeps the image built from deploy/Dockerfile
-    newTag: 0.5.0
+    newTag: 0.6.0

@@ -1,12 +1,18 @@
 """Serves the history that a release stored, and compares answers with those that it gave."""
 
+import json
 import shutil
 from contextlib import contextmanager
 
+import msgspec
 import pytest
+from click.testing import CliRunner
 
 from tests.e2e.installation import as_installed
 from tests.history.served import served
+from vcsched.cli.main import main
+from vcsched.daemon.questions.answers import answers
+from vcsched.daemon.trials.branch import Branch
 from vcsched.history.records import Batch
 from vcsched.simulator.cluster import ApiServer
 
@@ -21,6 +27,18 @@ def scheduler_with_history(database, folder):
         as_installed(server.write_kubeconfig(folder / "kubeconfig"), f"--history-url={url}") as daemon,
     ):
         yield daemon.healthz
+
+
+def printed(command):
+    done = CliRunner().invoke(main, command, catch_exceptions=False)
+    assert done.exit_code == 0, done.output
+    return done.stdout
+
+
+def live_answer(world, question, args, folder):
+    """Return the JSON with which a world's scheduler answers a question."""
+    answer = answers(str(folder))[question](world.cache, world.scheduler, args)
+    return json.loads(msgspec.json.encode(answer.answer(120.0) if isinstance(answer, Branch) else answer))
 
 
 def assert_has(answer, stored, path=""):

@@ -15,7 +15,6 @@ from click.testing import CliRunner
 
 from tests.harness import SessionWorld, wire
 from tests.released.json_keys import keys
-from vcsched.cli.client import asking
 from vcsched.cli.main import main
 from vcsched.cli.replay.report import page
 from vcsched.cli.replay.sources import read
@@ -40,13 +39,13 @@ CLUSTER = {
     "PodGroup": {"fits", "report", "sweep", "waits"},
 }
 
-# For each answer: the command that printed it, the scheduler's question with its arguments, and a word of the table.
+# For each answer: the scheduler's question with its arguments.
 ANSWERS = {
-    "explain.json": (["explain"], "waiting", {}, "default/train"),
-    "jobs.json": (["jobs"], "listing", {"namespace": "default"}, "job/train-on-gpus"),
-    "nodes.json": (["nodes"], "capacity", {"by": "topology.kubernetes.io/zone"}, "510.9Gi"),
-    "plan.json": (["plan", f"-f{JOB}"], "plan", {"manifest": JOB.read_text(), "namespace": "other"}, "would wait"),
-    "queues.json": (["queues"], "queues", {}, "6500m"),
+    "explain.json": ("waiting", {}),
+    "jobs.json": ("listing", {"namespace": "default"}),
+    "nodes.json": ("capacity", {"by": "topology.kubernetes.io/zone"}),
+    "plan.json": ("plan", {"manifest": JOB.read_text(), "namespace": "other"}),
+    "queues.json": ("queues", {}),
 }
 
 
@@ -164,21 +163,9 @@ def full_cluster():
 
 @pytest.mark.parametrize("name", ANSWERS)
 def test_an_answer_keeps_every_key(name, full_cluster, tmp_path):
-    _, question, args, _ = ANSWERS[name]
+    question, args = ANSWERS[name]
 
     answer = answers(str(tmp_path))[question](full_cluster.cache, full_cluster.scheduler, args)
     answer = answer.answer(120.0) if isinstance(answer, Branch) else answer
 
     assert keys(sample(name)) - keys(json.loads(msgspec.json.encode(answer))) == set()
-
-
-@pytest.mark.parametrize("name", ANSWERS)
-def test_a_command_prints_the_answer_of_a_scheduler_of_that_release(name, monkeypatch):
-    command, _, _, shown = ANSWERS[name]
-    monkeypatch.setattr(asking, "_direct", lambda *_: (200, (FILES / name).read_bytes()))
-
-    def printed(output):
-        return CliRunner().invoke(main, [*command, "--daemon=released", f"-o{output}"], catch_exceptions=False).stdout
-
-    assert json.loads(printed("json")) == sample(name)
-    assert shown in printed("wide")

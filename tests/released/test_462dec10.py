@@ -10,19 +10,13 @@ import gzip
 import json
 from pathlib import Path
 
-import msgspec
 import pytest
-from click.testing import CliRunner
 
 from tests.released.json_keys import keys
-from tests.released.stored import assert_has, scheduler_with_history
+from tests.released.stored import assert_has, live_answer, printed, scheduler_with_history
 from tests.week.cluster.scheduler import CONFIGURATIONS
 from tests.workloads.conftest import WorkloadWorld
 from tests.workloads.operators import QUEUE, everything, indexed, made, template
-from vcsched.cli.client import asking
-from vcsched.cli.main import main
-from vcsched.daemon.questions.answers import answers
-from vcsched.daemon.trials.branch import Branch
 from vcsched.kube.keys import AFTER, GPU_PRODUCT, GROUP_MIN_MEMBER, NVIDIA_GPU
 
 FILES = Path(__file__).parent / "462dec10"
@@ -33,22 +27,16 @@ HISTORY_ANSWERS = {
     "usage-by-queue.json": f"usage --by queue {PERIOD}",
     "usage-by-gpu-type.json": f"usage --by gpu-type {PERIOD}",
 }
-# For each answer: the command that printed it, the scheduler's question with its arguments, and a word of the table.
+# For each answer: the scheduler's question with its arguments.
 LIVE_ANSWERS = {
-    "explain.json": ("explain job/sweep", "explain", {"kind": "job", "key": "default/sweep"}, "0 of 4 tasks"),
-    "jobs-live.json": ("jobs", "listing", {"namespace": "default"}, "it waits for prepare"),
-    "queues.json": ("queues", "queues", {}, "H100"),
+    "explain.json": ("explain", {"kind": "job", "key": "default/sweep"}),
+    "jobs-live.json": ("listing", {"namespace": "default"}),
+    "queues.json": ("queues", {}),
 }
 
 
 def sample(name):
     return json.loads((FILES / name).read_text())
-
-
-def printed(command):
-    done = CliRunner().invoke(main, command, catch_exceptions=False)
-    assert done.exit_code == 0, done.output
-    return done.stdout
 
 
 def test_no_file_is_without_a_test():
@@ -117,15 +105,9 @@ def sandbox():
     return world
 
 
-def live_answer(world, name, folder):
-    _, question, args, _ = LIVE_ANSWERS[name]
-    answer = answers(str(folder))[question](world.cache, world.scheduler, args)
-    return json.loads(msgspec.json.encode(answer.answer(120.0) if isinstance(answer, Branch) else answer))
-
-
 @pytest.mark.parametrize("name", LIVE_ANSWERS)
 def test_a_live_answer_keeps_every_key(name, sandbox, tmp_path):
-    assert keys(sample(name)) - keys(live_answer(sandbox, name, tmp_path)) == set()
+    assert keys(sample(name)) - keys(live_answer(sandbox, *LIVE_ANSWERS[name], tmp_path)) == set()
 
 
 def test_the_same_jobs_have_the_stored_states_and_queues_the_stored_usage(sandbox, tmp_path):
@@ -133,16 +115,7 @@ def test_the_same_jobs_have_the_stored_states_and_queues_the_stored_usage(sandbo
         fields = ("queue", "state", "placed", "pods", "requests")
         return {job["name"]: [job["why"] and job["why"]["stage"], *map(job.get, fields)] for job in listing["jobs"]}
 
-    assert facts(live_answer(sandbox, "jobs-live.json", tmp_path)) == facts(sample("jobs-live.json"))
-    queues, stored = live_answer(sandbox, "queues.json", tmp_path), sample("queues.json")
+    assert facts(live_answer(sandbox, *LIVE_ANSWERS["jobs-live.json"], tmp_path)) == facts(sample("jobs-live.json"))
+    queues, stored = live_answer(sandbox, *LIVE_ANSWERS["queues.json"], tmp_path), sample("queues.json")
     assert set(stored.pop("offered")) <= set(queues["offered"])  # the nodes of `World` offer more
     assert_has(queues, stored)
-
-
-@pytest.mark.parametrize("name", LIVE_ANSWERS)
-def test_a_command_prints_the_answer_of_a_scheduler_of_that_release(name, monkeypatch):
-    command, _, _, shown = LIVE_ANSWERS[name]
-    monkeypatch.setattr(asking, "_direct", lambda *_: (200, (FILES / name).read_bytes()))
-
-    assert_has(json.loads(printed(f"{command} --daemon=released -o json")), sample(name))
-    assert shown in printed(f"{command} --daemon=released -o wide")

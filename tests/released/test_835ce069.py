@@ -30,7 +30,7 @@ ANSWERS = {
 # Jobs, pods, GPU-hours of the queue `vision` and the share of GPUs in use, as 0.3.0 replays them.
 REPLAYS = {"vcsched-1798505306.rec.gz": (13, 24, 44.7, 0.75), "snapshot-1798505810.json": (1, 4, 128, 1)}
 # The release that was installed with these values, and the image tag that they select.
-VALUES = {"values-444572a.yaml": ("444572a", VERSION), "values.yaml": "test"}
+VALUES = {"values-444572a.yaml": VERSION, "values.yaml": "test"}
 
 
 def test_no_file_is_without_a_test():

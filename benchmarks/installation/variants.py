@@ -84,7 +84,7 @@ def _history(folder: Path, account: Path, flags: list[str]) -> Iterator[tuple[in
         address, metrics = ports_of([stack.enter_context(each) for each in reserve_ports(2)])
         command = [sys.executable, "-m", "vcsched", "history", *flags, f"--kubeconfig={account}"]
         command += [f"--address=127.0.0.1:{address}", f"--listen-address=127.0.0.1:{metrics}"]
-        command += [f"--database=sqlite:///{folder}/history.db"]
+        command += ["--secure-address=127.0.0.1:0", f"--database=sqlite:///{folder}/history.db"]
         log = folder / "history.log"
         process = stack.enter_context(subprocess.Popen(command, stderr=stack.enter_context(log.open("wb"))))
         stack.callback(process.kill)

@@ -140,9 +140,8 @@ user_access:
 
 # Port 11253 of each pod serves questions, the page and metrics over TLS (docs/reference/security.md#tls).
 tls:
-  enable: false # a grant, `required` and `secret` also turn it on
-  # Close the ways of release 0.4.0: plain HTTP, metrics without a token, and questions with a login token.
-  required: false
+  enable: false # a grant, network_policy.questions_from, `required` and `secret` also turn it on
+  required: false # serve metrics only there, with a token, and not over plain HTTP
   secret: "" # a Secret with tls.crt and tls.key, which may be rotated; default: each pod makes a self-signed certificate
 
 service:
@@ -157,7 +156,7 @@ network_policy:
   # NetworkPolicy peers. The kubelet's probes and `kubectl port-forward` need no rule.
   metrics_from:
     - namespaceSelector: {}
-  questions_from: [] # who may reach /explain, /when and /plan over the network
+  questions_from: [] # who may reach /explain, /when and /plan over the network, on the TLS port
   egress: [] # if given, all other egress is denied: include the API server, and DNS, PostgreSQL and Prometheus for the history
 
 monitoring:

@@ -373,12 +373,12 @@ def test_an_impersonated_administrator_gets_the_page_of_the_leader_by_port_forwa
     assert stage.forwards[-1] == "volcano-system/scheduler-b:8090"
 
 
-def test_a_proxied_question_is_judged_by_its_token_even_from_this_machine(stage):
+def test_a_proxied_question_is_refused_on_plain_http_even_from_this_machine(stage):
     request = urllib.request.Request(f"{stage.daemon.healthz}/jobs", headers={keys.TOKEN_HEADER: "unknown"})
 
     with pytest.raises(urllib.error.HTTPError) as refused:
         urllib.request.urlopen(request)
-    assert "token" in json.load(refused.value)["message"]
+    assert (refused.value.code, "TLS" in json.load(refused.value)["message"]) == (403, True)
 
 
 @pytest.mark.parametrize(

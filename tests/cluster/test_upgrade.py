@@ -185,7 +185,7 @@ def test_without_hooks_an_old_image_says_so_in_its_pods_and_the_running_release_
     wait_for_image(IMAGE)
 
 
-def test_old_and_new_commands_of_a_user_work_until_the_old_ways_are_closed(follow, tmp_path):
+def test_old_and_new_commands_of_a_user_work_before_and_after_an_upgrade(follow, tmp_path):
     def ask():
         """Return the exit code of the previous release's command and of this one's, and whether the latter warns."""
         command = [*user.command, "queues"]
@@ -195,12 +195,10 @@ def test_old_and_new_commands_of_a_user_work_until_the_old_ways_are_closed(follo
 
     with granted(tmp_path / "kubeconfig", SMALL, checkout=PREVIOUS, image=PREVIOUS_IMAGE) as user:
         trains("first")
-        assert ask() == (0, 0, True)
+        assert ask() == (0, 0, False)
         follow("Upgrade with Helm")
         wait_for_image(IMAGE)
         assert ask() == (0, 0, False)
-        follow("Close the old ways")
-        assert ask() == (1, 0, False)
 
 
 def name_image(deploy, image):

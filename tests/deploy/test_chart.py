@@ -99,7 +99,11 @@ def test_the_package_knows_the_flags_and_the_configuration_of_a_default_installa
     configuration = objects["ConfigMap/vcsched-scheduler-configmap"]["data"]["volcano-scheduler.conf"]
 
     *flags, level = shipped.scheduler_flags()
-    history = "--history-url=http://vcsched-history.volcano-system.svc:11252", "--history-token-file=/history/token"
+    history = (
+        "--history-url=https://vcsched-history.volcano-system.svc:11253",
+        "--history-skip-tls-verify=true",
+        "--history-token-file=/history/token",
+    )
     assert container(objects[SCHEDULER])["args"] == [*flags, *history, level]
     assert container(objects[THE_CONTROLLERS])["args"] == shipped.controllers_flags()
     assert yaml.safe_load(configuration) == yaml.safe_load(shipped.CONFIGURATION.read_text())
@@ -314,21 +318,18 @@ def test_a_grant_opens_the_questions_and_no_port_forward():
     subjects = [{"kind": "Group", "name": "team"}]
     objects = chart(user_access={"grants": [{"namespace": "vision", "subjects": subjects}]})
     rule, token = objects["Role/vcsched-user-questions"]["rules"]
-    service = objects[f"Service/{rule['resourceNames'][0]}"]["spec"]
+    service = objects[f"Service/{rule['resourceNames'][0].split(':')[1]}"]["spec"]
 
     assert rule["resources"] == ["services/proxy"]
     assert (token["resources"], token["resourceNames"]) == (["serviceaccounts/token"], ["vcsched-caller"])
     assert service["selector"] == objects[SCHEDULER]["spec"]["selector"]["matchLabels"]
     assert objects["RoleBinding/vcsched-user"]["metadata"]["namespace"] == "vision"
-    assert {"ports": [{"port": 11251}]} in objects["NetworkPolicy/vcsched-scheduler"]["spec"]["ingress"]
+    assert {"ports": [{"port": 11253}]} in objects["NetworkPolicy/vcsched-scheduler"]["spec"]["ingress"]
 
 
-def test_a_grant_opens_the_page_and_a_shell():
+def test_a_grant_opens_a_shell():
     objects = chart(user_access={"grants": [{"namespace": "vision", "subjects": [{"kind": "Group", "name": "team"}]}]})
-    ports = objects["Service/vcsched-page"]["spec"]["ports"]
 
-    assert f"--page-address=:{ports[0]['port']}" in container(objects[SCHEDULER])["args"]
-    assert {"ports": ports} in objects["NetworkPolicy/vcsched-scheduler"]["spec"]["ingress"]
     assert "pods/exec" in {resource for _, resource, *_ in rights(objects["ClusterRole/vcsched-user"])}
 
 
@@ -452,7 +453,7 @@ def test_any_release_name_gives_valid_services_that_alerts_and_webhooks_find(rel
     (volume,) = objects[f"Deployment/{release}-controllers"]["spec"]["template"]["spec"]["volumes"]
 
     assert all(re.fullmatch("[a-z][-a-z0-9]{0,62}", name) for name in services)
-    (history,) = re.findall(r"--history-url=http://([^.]+)", str(objects[f"Deployment/{release}-scheduler"]))
+    (history,) = re.findall(r"--history-url=https://([^.]+)", str(objects[f"Deployment/{release}-scheduler"]))
     assert services == {webhooks[0]["clientConfig"]["service"]["name"], history, *re.findall(r'job=\\"([^\\]+)', rules)}
     assert f"Secret/{volume['secret']['secretName']}" in objects
 

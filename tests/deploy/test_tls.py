@@ -3,7 +3,7 @@
 import pytest
 
 from tests.deploy.rendering import chart, rights
-from tests.deploy.test_chart import MONITORING, container
+from tests.deploy.test_chart import MONITORING, SCHEDULER, container
 
 pytestmark = pytest.mark.slow
 
@@ -15,11 +15,31 @@ def of_kind(objects, kind):
     return [each["spec"] for each in objects.values() if each["kind"] == kind]
 
 
-def test_a_grant_adds_tls_and_keeps_the_ports_and_scrapers_of_earlier_releases():
-    objects = chart(MONITORING, user_access=GRANTED, tls=None)  # as after `helm upgrade --reuse-values`
+def admitted(objects, name):
+    return {
+        port["port"] for rule in objects[f"NetworkPolicy/vcsched-{name}"]["spec"]["ingress"] for port in rule["ports"]
+    }
+
+
+@pytest.mark.parametrize(
+    "values", [{"user_access": GRANTED}, {"network_policy": {"questions_from": [{"podSelector": {}}]}}]
+)
+def test_questions_from_the_network_reach_only_the_tls_port(values):
+    objects = chart(custom={"scheduler_metrics_enable": False}, **values)
+
+    assert admitted(objects, "scheduler") == admitted(objects, "history") == {11253}
+    assert {"--secure-address=:11253", "--page-address=127.0.0.1:8090"} <= set(container(objects[SCHEDULER])["args"])
+    assert {port["targetPort"] for each in of_kind(objects, "Service") for port in each["ports"]} <= {
+        "https",
+        "metrics",
+    }
+
+
+def test_a_grant_adds_tls_and_keeps_plain_metrics():
+    objects = chart(MONITORING, user_access=GRANTED)
 
     proxied = {name for _, resource, _, name in rights(objects["Role/vcsched-user-questions"]) if "proxy" in resource}
-    assert proxied == {"vcsched-questions", "vcsched-page", "https:vcsched-tls:https"}
+    assert proxied == {"https:vcsched-tls:https"}
     for name in COMPONENTS:
         assert [each["name"] for each in objects[f"Service/vcsched-{name}-service"]["spec"]["ports"]] == [
             "metrics",

@@ -23,6 +23,8 @@ ROOT = Path(__file__).parents[2]
 DEPLOY = ROOT / "deploy"
 CONFIGURATION = shipped.CONFIGURATION.read_text()
 READY_WITHIN_S = 120.0
+TLS_PORT = "--secure-address=:11253"
+"""The chart's flag. The process then listens at `Daemon.secure_url` instead."""
 ENVIRONMENT = {"PATH": "/usr/bin:/bin", "PYTHONPATH": str(ROOT)}
 
 
@@ -45,8 +47,9 @@ class Daemon:
         self.configure(configuration)
         name = "volcano-scheduler.conf"
         (self._mount / name).symlink_to(Path("..data") / name)
-        self._reserved = reserve_ports(2)
-        metrics, healthz = ports_of(self._reserved)
+        self._reserved = reserve_ports(3)
+        metrics, healthz, secure = ports_of(self._reserved)
+        self.secure_url = f"https://127.0.0.1:{secure}"
         self.healthz = f"http://127.0.0.1:{healthz}"
         self._metrics = f"http://127.0.0.1:{metrics}/metrics"
         self._log = self.folder / "log"
@@ -60,6 +63,7 @@ class Daemon:
             "--page-address=127.0.0.1:0",
             "--schedule-period=100ms",
             *flags,
+            *([f"--secure-address=127.0.0.1:{secure}"] if TLS_PORT in flags else []),
             "2>&1",  # the stock manifests pass this as an argument
         ]
         environment = {**ENVIRONMENT, "DEBUG_SOCKET_DIR": str(self.folder), **environment}

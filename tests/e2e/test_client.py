@@ -26,9 +26,9 @@ pytestmark = pytest.mark.controlplane
 def user(site, cluster, tmp_path):  # noqa: F811
     """The kubeconfig of a user of one namespace, whose jobs run. The scheduler has a history."""
     site.install(required=True)
-    plane, port, name = site.plane, site.port(), "vcsched-history"
+    plane, name = site.plane, "vcsched-history"
     site.apply(*(site.objects[f"{kind}/{name}"] for kind in ("ServiceAccount", "ClusterRole", "ClusterRoleBinding")))
-    flags = *container(site.objects[f"Deployment/{name}"])["args"], f"--secure-address=127.0.0.1:{port}"
+    flags = container(site.objects[f"Deployment/{name}"])["args"]
     history = History(plane.service_account_kubeconfig(SYSTEM, name), tmp_path, f"sqlite:///{tmp_path}/db", *flags)
     (tmp_path / "token").write_text(site.account_token(SYSTEM, OUR_ACCOUNT, f"--audience={name}"))
     site.kubectl("-n", site.a, "delete", "pod/a-0", "podgroups.scheduling.volcano.sh/a")
@@ -38,7 +38,7 @@ def user(site, cluster, tmp_path):  # noqa: F811
         programs_as_pods(cluster, tmp_path),
     ):
         history.start()
-        scheduler = site.scheduler(f"--history-url=https://127.0.0.1:{port}", f"--history-token-file={tmp_path}/token")
+        scheduler = site.scheduler(f"--history-url={history.secure_url}", f"--history-token-file={tmp_path}/token")
         site.route("vcsched-tls", scheduler.port)
         kubeconfig = plane.certificate_kubeconfig("ada", "team-a")
         site.kubectl("config", "set-context", "--current", f"--namespace={site.a}", kubeconfig=kubeconfig)

@@ -6,6 +6,7 @@ import sys
 import urllib.error
 import urllib.request
 from contextlib import closing
+from urllib.parse import urlsplit
 
 import pytest
 import yaml
@@ -82,18 +83,17 @@ class Site:
 
     def scheduler(self, *flags):
         """Start a replica with the chart's flags for access."""
-        port, plain = self.port(), self.port()
-        addresses = f"--secure-address=127.0.0.1:{port}", f"--page-address=127.0.0.1:{plain}"
-        made = self._daemon(*self.flags(SCHEDULER), *addresses, *flags)
-        made.port, made.url, made.page_port = port, f"https://127.0.0.1:{port}", plain
+        plain = self.port()
+        made = self._daemon(*self.flags(SCHEDULER), f"--page-address=127.0.0.1:{plain}", *flags)
+        made.port, made.page_port = urlsplit(made.secure_url).port, plain
         return made
 
-    def route(self, service, *ports, name="https"):
+    def route(self, service, *ports):
         """Make the Endpoints of a Service, and the slices that the proxy reads from 1.37 on. It demands a pod, too."""
         pod = {"containers": [{"name": "a", "image": "a"}], "schedulerName": "none"}
         meta = {"name": service, "namespace": SYSTEM}
         address = {"ip": POD_IP, "targetRef": {"kind": "Pod", **meta}}
-        subsets = [{"addresses": [address], "ports": [{"name": name, "port": port}]} for port in ports]
+        subsets = [{"addresses": [address], "ports": [{"name": "https", "port": port}]} for port in ports]
         labels = {"labels": {"kubernetes.io/service-name": service}}
         slices = [
             {"apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSlice", "addressType": "IPv4"}
@@ -162,7 +162,7 @@ def on_page(kubeconfig, *flags):
 
 
 def test_every_login_sees_what_rbac_lets_it_list_and_nobody_gains_sight(site, kubectl):
-    site.install(required=True)
+    site.install()
     scheduler, plane = site.scheduler(), site.plane
     site.route("vcsched-tls", scheduler.port)
     ada = plane.certificate_kubeconfig("ada", "team-a")
@@ -192,7 +192,7 @@ def test_every_login_sees_what_rbac_lets_it_list_and_nobody_gains_sight(site, ku
     # The API server issues only a short-lived token with the whole and true identity, and takes that for no login.
     me = json.loads(kubectl("auth", "whoami", "-o=json", kubeconfig=ada).stdout)["status"]["userInfo"]
     token = site.token(ada, me)
-    assert fetch(f"{scheduler.url}/jobs", token)[0] == 200
+    assert fetch(f"{scheduler.secure_url}/jobs", token)[0] == 200
     assert fetch(f"{plane.url}/api", token)[0] == 401
     lies = {"username": "auditor"}, {"groups": [*me["groups"], "team-b"]}, {"groups": []}, {"uid": "0"}, {"extra": {}}
     for lie in (*lies, {"extra": me["extra"] | {"more": ["1"]}}):
@@ -201,14 +201,17 @@ def test_every_login_sees_what_rbac_lets_it_list_and_nobody_gains_sight(site, ku
 
     # An account of the same name in a team's namespace is only itself, whomever its token names.
     audiences = "--audience=vcsched", "--audience=vcsched:user:auditor", "--duration=10m"
-    assert fetch(f"{scheduler.url}/jobs", site.account_token(site.a, caller_tokens.ACCOUNT, *audiences))[0] == 403
+    assert (
+        fetch(f"{scheduler.secure_url}/jobs", site.account_token(site.a, caller_tokens.ACCOUNT, *audiences))[0] == 403
+    )
     assert seen(ada, f"--token={site.account_token(site.a, 'robot', *audiences)}") == "b"
 
-    # The old ways are closed.
-    assert [fetch(f"{scheduler.url}/jobs", each)[0] for each in ("", plane.token)] == [401, 401]
+    # No port takes a login token, and plain HTTP takes no token at all.
+    assert [fetch(f"{scheduler.secure_url}/jobs", each)[0] for each in ("", plane.token)] == [401, 401]
     assert "audience" in run(ada, "jobs --token", plane.token).stderr
-    assert fetch(f"{scheduler.healthz}/jobs", plane.token, TOKEN_HEADER)[0] == 403
-    assert fetch(f"http://127.0.0.1:{scheduler.page_port}/api/jobs", plane.token, Host=POD_IP)[0] == 403
+    for each in plane.token, token:
+        assert fetch(f"{scheduler.healthz}/jobs", each, TOKEN_HEADER)[0] == 403
+        assert fetch(f"http://127.0.0.1:{scheduler.page_port}/api/jobs", each, Host=POD_IP)[0] == 403
     assert fetch(f"{scheduler.healthz}/jobs")[0] == 200  # as by port-forward
 
     # Without the policy anybody with a grant can forge a token, which the scheduler refuses.
@@ -216,9 +219,9 @@ def test_every_login_sees_what_rbac_lets_it_list_and_nobody_gains_sight(site, ku
     forged = wait(lambda: site.token(ada, {"username": "auditor"}))
     lasting = site.token(ada, {"username": "auditor"}, expirationSeconds=3600)
     assert lasting
-    assert fetch(f"{scheduler.url}/jobs", forged)[0] == 403
-    site.install(required=True)
-    assert fetch(f"{scheduler.url}/jobs", lasting)[0] == 403
+    assert fetch(f"{scheduler.secure_url}/jobs", forged)[0] == 403
+    site.install()
+    assert fetch(f"{scheduler.secure_url}/jobs", lasting)[0] == 403
 
 
 def test_the_page_takes_an_account_s_token_and_a_question_outlasts_a_failover(site, kubectl, monkeypatch):
@@ -239,7 +242,7 @@ def test_the_page_takes_an_account_s_token_and_a_question_outlasts_a_failover(si
 
 def test_with_tls_required_all_metrics_need_the_scraper_s_token_and_usage_is_answered(site, tmp_path):
     site.install(required=True)
-    plane, ports = site.plane, [site.port(), site.port()]
+    plane, port = site.plane, site.port()
     kinds = "ServiceAccount", "ClusterRole", "ClusterRoleBinding"
     role = site.objects["ClusterRole/vcsched-controllers"] | {"metadata": {"name": "with-tls"}}
     binding = site.objects["ClusterRoleBinding/vcsched-controllers"] | {"metadata": role["metadata"]}
@@ -249,7 +252,7 @@ def test_with_tls_required_all_metrics_need_the_scraper_s_token_and_usage_is_ans
         plane.service_account_kubeconfig(SYSTEM, ACCOUNT),
         tmp_path / "controllers.log",
         *site.flags("Deployment/vcsched-controllers"),
-        f"--secure-address=127.0.0.1:{ports[0]}",
+        f"--secure-address=127.0.0.1:{port}",
         "--leader-elect=false",
         is_forked=True,
     )
@@ -258,19 +261,18 @@ def test_with_tls_required_all_metrics_need_the_scraper_s_token_and_usage_is_ans
         tmp_path,
         f"sqlite:///{tmp_path}/history.db",
         *container(site.objects["Deployment/vcsched-history"])["args"],
-        f"--secure-address=127.0.0.1:{ports[1]}",
     )
     (tmp_path / "token").write_text(site.account_token(SYSTEM, OUR_ACCOUNT, "--audience=vcsched-history"))
     with closing(controllers), closing(history):
         history.start()
         controllers.start()
-        urls = [f"https://127.0.0.1:{port}" for port in ports]
+        urls = f"https://127.0.0.1:{port}", history.secure_url
         scheduler = site.scheduler(f"--history-url={urls[1]}", f"--history-token-file={tmp_path}/token")
         site.route("vcsched-tls", scheduler.port)
         tokens = [site.account_token(SYSTEM, "vcsched-scraper", *each) for each in ([], ["--audience=vcsched"])]
         tokens += ["", "unknown", site.account_token(SYSTEM, OUR_ACCOUNT)]
 
-        for url in scheduler.url, *urls:
+        for url in scheduler.secure_url, *urls:
             assert [fetch(f"{url}/metrics", each)[0] for each in tokens] == [200, 200, 401, 403, 403], url
         with pytest.raises(urllib.error.HTTPError, match="404"):
             controllers.get("/metrics")

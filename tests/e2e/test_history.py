@@ -14,12 +14,13 @@ from tests.deploy.test_chart import container
 from tests.e2e.cluster import SYSTEM
 from tests.e2e.conftest import OUR_ACCOUNT
 from tests.e2e.controllers.process import wait
+from tests.e2e.daemon import TLS_PORT
 from tests.e2e.evicting import ADMIT_ALL, runs
-from tests.history.process import History, fetch
+from tests.e2e.test_credentials import fetch
+from tests.history.process import History
 from tests.programs import program
 from tests.workloads.operators import template
 from vcsched.history.access import AUDIENCE
-from vcsched.kube.keys import TOKEN_HEADER
 from vcsched.simulator.storage.registry import stamp_of
 
 pytestmark = pytest.mark.controlplane
@@ -45,8 +46,9 @@ def test_a_reclaim_is_recorded_and_its_beneficiary_named_to_who_may_see_it(clust
     def token(namespace, account, *flags):
         return kubectl("create", "token", account, "-n", namespace, *flags).stdout.strip()
 
-    def evictions(**headers):
-        status, text = fetch(f"{scheduler.healthz}/history/job?namespace={home}&name=borrower", **headers)
+    def evictions(token=""):
+        url = scheduler.secure_url if token else scheduler.healthz
+        status, text = fetch(f"{url}/history/job?namespace={home}&name=borrower", token)
         entries = json.loads(text)["entries"] if status == 200 else []
         return [(each["reason"], each["beneficiary"]) for each in entries if each["what"] == "evicted"]
 
@@ -60,7 +62,12 @@ def test_a_reclaim_is_recorded_and_its_beneficiary_named_to_who_may_see_it(clust
     kubectl("-n", home, "create", "role", "ada", "--verb=list", "--resource=podgroups.scheduling.volcano.sh")
     kubectl("-n", home, "create", "rolebinding", "ada", "--role=ada", f"--serviceaccount={home}:ada")
     (tmp_path / "token").write_text(token(SYSTEM, OUR_ACCOUNT, audience))
-    flags = f"--history-url={history.url}", f"--history-token-file={tmp_path}/token"
+    flags = (
+        TLS_PORT,
+        f"--history-url={history.secure_url}",
+        "--history-skip-tls-verify=true",
+        f"--history-token-file={tmp_path}/token",
+    )
     scheduler = daemon(*flags, configuration=ADMIT_ALL)
     cluster.wait(lambda: runs(cluster, "borrower") == 2)
 
@@ -72,7 +79,7 @@ def test_a_reclaim_is_recorded_and_its_beneficiary_named_to_who_may_see_it(clust
         cluster.api.delete_all("Pod", other, gracePeriodSeconds="0")
         cluster.api.delete_all("PodGroup", other)
 
-    assert evictions(**{TOKEN_HEADER: token(home, "ada")}) == [("reclaim", "another job")]
+    assert evictions(token(home, "ada", "--audience=vcsched")) == [("reclaim", "another job")]
     for wrong in ("", token(home, "ada", audience), token(SYSTEM, OUR_ACCOUNT)):
         assert history.post("jobs", Authorization=f"Bearer {wrong}")[0] == 403
 

@@ -5,8 +5,6 @@ import os
 import re
 import subprocess
 import sys
-import urllib.error
-import urllib.request
 from pathlib import Path
 
 import pytest
@@ -14,6 +12,8 @@ import yaml
 from click.testing import CliRunner
 
 from tests.deploy.rendering import chart
+from tests.e2e.daemon import TLS_PORT
+from tests.e2e.test_credentials import fetch
 from tests.programs import program
 from vcsched.cli.main import main
 from vcsched.kube.keys import TOKEN_HEADER
@@ -28,7 +28,7 @@ def test_a_user_of_one_namespace_submits_asks_and_cancels(installed, cluster, da
     cluster.gang("mine", cpu=1)
     cluster.gang("theirs", cpu=1, namespace="default")
     cluster.submit()
-    scheduler = daemon()
+    scheduler = daemon(TLS_PORT)
     subjects = [{"kind": "ServiceAccount", "name": "user", "namespace": home}]
     rendered = chart(user_access={"grants": [{"namespace": home, "subjects": subjects}]})
     granted = [obj for name, obj in rendered.items() if re.search("/vcsched-(user|tls|caller)", name)]
@@ -62,14 +62,11 @@ def test_a_user_of_one_namespace_submits_asks_and_cancels(installed, cluster, da
 
         # The proxy lets the user in, and has no pod to send to: this control plane runs none.
         assert "no endpoints available" in run(f"jobs -n {home}").stderr
-        token = yaml.safe_load(user.read_text())["users"][0]["user"]["token"]
-        with urllib.request.urlopen(
-            urllib.request.Request(f"{scheduler.healthz}/jobs", headers={TOKEN_HEADER: token})
-        ) as reply:
-            assert [job["name"] for job in json.load(reply)["jobs"]] == ["mine"]
-        with pytest.raises(urllib.error.HTTPError, match="403") as refused:
-            urllib.request.urlopen(urllib.request.Request(f"{scheduler.healthz}/jobs", headers={TOKEN_HEADER: "other"}))
-        assert b"the cluster does not know this token" in refused.value.read()
+        token = kubectl("create", "token", "user", "-n", home, "--audience=vcsched").stdout.strip()
+        jobs = json.loads(fetch(f"{scheduler.secure_url}/jobs", token, TOKEN_HEADER)[1])["jobs"]
+        assert [job["name"] for job in jobs] == ["mine"]
+        status, text = fetch(f"{scheduler.secure_url}/jobs", token[:-8], TOKEN_HEADER)
+        assert (status, "the cluster does not know this token" in text) == (403, True)
 
         create = f"queue create q --guarantee cpu=1 --weight 2 --daemon {scheduler.healthz}"
         assert run(create, installed.admin).exit_code == 0

@@ -25,10 +25,13 @@ class History:
     """It listens on the same ports after each `start`."""
 
     def __init__(self, kubeconfig, folder, database, *flags):
-        self._reserved = reserve_ports(2)
-        answers, metrics = (f"127.0.0.1:{port}" for port in ports_of(self._reserved))
+        self._reserved = reserve_ports(3)
+        answers, metrics, secure = (f"127.0.0.1:{port}" for port in ports_of(self._reserved))
         self.url, self.metrics_url = f"http://{answers}", f"http://{metrics}/metrics"
         self._flags = [*flags, f"--kubeconfig={kubeconfig}", f"--address={answers}", f"--listen-address={metrics}"]
+        if any(each.startswith("--secure-address") for each in flags):  # as the chart's flags do
+            self.secure_url = f"https://{secure}"
+            self._flags.append(f"--secure-address={secure}")
         self._environment = {"VCSCHED_HISTORY_DATABASE": database}
         self.log = folder / "history.log"
 

@@ -56,12 +56,12 @@ def command(url):
 
 @pytest.fixture
 def usage_at(engine, serve):  # noqa: F811
-    """Return `usage` as it runs on a day, with these keys removed from the history's answer."""
+    """Return `usage` as it runs on a day."""
 
-    def at(today, without=()):
+    def at(today):
         def answer(request):
             sums = msgspec.to_builtins(ask(engine, "usage", now=day(today), **parameters(request)))
-            return 200, msgspec.json.encode({key: sums[key] for key in sums if key not in without})
+            return 200, msgspec.json.encode(sums)
 
         return command(serve(answer))
 
@@ -142,13 +142,12 @@ def test_many_short_gaps_neither_hide_a_long_one_nor_overflow_its_cell(engine, u
 
 
 @SQLITE_ONLY
-@pytest.mark.parametrize(("without", "storage"), [((), "persistent"), (("complete", "temporaryStorage"), "unknown")])
-def test_the_history_of_any_release_gives_a_coverage_but_only_a_new_one_its_storage(engine, usage_at, without, storage):
+def test_a_bill_gives_its_coverage_and_storage(engine, usage_at):
     record(engine, 16)
 
-    row, _ = rows_of(usage_at(40, without)(f"{MARCH} -o csv"))
+    row, _ = rows_of(usage_at(40)(f"{MARCH} -o csv"))
 
-    assert (row["coverage"], row["storage"]) == ("incomplete", storage)
+    assert (row["coverage"], row["storage"]) == ("incomplete", "persistent")
 
 
 @pytest.mark.slow

@@ -26,7 +26,7 @@ from tests.programs import program
 from tests.workloads import operators
 from vcsched.daemon.questions import node_map
 from vcsched.daemon.questions.schema import Estimate, Outside, Reason
-from vcsched.kube.keys import GPU_PRODUCT, GROUP_MIN_MEMBER
+from vcsched.kube.keys import GPU_PRODUCT, GROUP_MIN_MEMBER, TOKEN_HEADER
 from vcsched.simulator.cluster import ApiServer, Settings
 from vcsched.simulator.workers.kubelet import Pace
 from vcsched.simulator.world import World
@@ -233,12 +233,22 @@ def test_whoever_is_not_known_is_asked_for_a_token(page: Page, address: str) -> 
 
     page.route("**/api/**", guard)
     page.goto(f"{address}/#/jobs")
-    page.get_by_label("A token of the API server").fill("t0ken ")
+    page.get_by_label("A token for vcsched").fill("t0ken ")
     assert Axe().run(page).violations_count == 0
 
     page.get_by_role("button", name="Show what I may see").click()
 
     page.wait_for_selector(".job")
+
+
+def test_plain_http_from_another_machine_is_not_asked_for_a_token(browser: Browser, address: str) -> None:
+    with browser.new_context(extra_http_headers={TOKEN_HEADER: "proxied"}) as context:  # counts as from elsewhere
+        page = context.new_page()
+
+        page.goto(f"{address}/#/jobs")
+
+        expect(page.locator("main")).to_contain_text("TLS port")
+        expect(page.locator("#token")).to_have_count(0)
 
 
 def test_running_jobs_are_listed_with_their_domain_and_devices(page: Page, address: str) -> None:

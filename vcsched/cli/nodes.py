@@ -37,8 +37,7 @@ def _lines(answer: dict[str, Any], wide: bool) -> list[str]:
     if not answer["groups"]:
         return ["No nodes found."]
     columns = [(name, part) for name in answer["resources"] for part in ("free", "used", "total")[: 2 + wide]]
-    if "held" in answer["groups"][0]:  # older schedulers do not tell
-        columns.insert(2, (answer["resources"][0], "held"))
+    columns.insert(2, (answer["resources"][0], "held"))
     titles = ["GPU-TYPE", answer["by"].rpartition("/")[2].upper(), "NODES", "IDLE", "DOWN"]
     titles += [f"{name.rpartition('/')[2]}-{part}".upper() for name, part in columns]
     rows = (

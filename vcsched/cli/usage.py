@@ -16,7 +16,7 @@ from vcsched.cli.past.times import moment, month_bounds, period_options
 from vcsched.cli.text.gpu_types import type_advice
 from vcsched.cli.text.tables import table
 from vcsched.conf.duration import length
-from vcsched.history.bill import Coverage, as_csv, gaps_text, keys_of
+from vcsched.history.bill import Coverage, as_csv, gaps_text
 from vcsched.kube.printable import printable
 
 _HOURS = {"gpuHours": "GPU-HOURS", "cpuHours": "CPU-HOURS", "lostGpuHours": "LOST-GPU-H", "lostCpuHours": "LOST-CPU-H"}
@@ -92,7 +92,7 @@ def usage(
     else:
         show(answer, output, partial(_lines, remarks=_remarks(coverage)))
     warn_of_gaps(answer, query["since"])
-    if answer.get("temporaryStorage"):
+    if answer["temporaryStorage"]:
         click.echo(f"Warning: {_TEMPORARY}", err=True)
 
 
@@ -140,5 +140,5 @@ def _total(rows: list[dict[str, Any]]) -> dict[str, Any]:
 
 def _cells(row: dict[str, Any]) -> tuple[object, ...]:
     waits = (length(row[name]) if row["started"] else "-" for name in _WAITS)
-    keys = (key or "<none>" for key in keys_of(row))
+    keys = (key or "<none>" for key in row["keys"])
     return *keys, row["jobs"], *(f"{row[name]:,.2f}" for name in _HOURS), row["evictions"], *waits

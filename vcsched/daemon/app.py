@@ -20,7 +20,7 @@ from vcsched.daemon.http import access
 from vcsched.daemon.http.asker import Asker
 from vcsched.daemon.http.history import HistoryProxy
 from vcsched.daemon.http.log_level import LogLevelSocket
-from vcsched.daemon.http.page.routes import page_routes
+from vcsched.daemon.http.page.routes import api_routes, file_routes
 from vcsched.daemon.http.questions import dump_route, question_routes
 from vcsched.daemon.http.routes import health_routes, metrics_routes
 from vcsched.daemon.http.server import Server, serve, server_tls
@@ -118,13 +118,10 @@ async def _serve_all(
     stack: AsyncExitStack, options: Options, verbosity: Verbosity, scheduling: SchedulingThread
 ) -> None:
     """Start what listens; it is closed again with the stack."""
-
-    def plain(routes: access.Routes) -> access.Routes:
-        return access.only_local(routes) if options.secure_only else routes
-
     exposition = scheduling.exposition if options.enable_metrics else None
     if options.enable_metrics or options.enable_pprof:
-        routes = plain(metrics_routes(exposition, sys.argv if options.enable_pprof else None))
+        routes = metrics_routes(exposition, sys.argv if options.enable_pprof else None)
+        routes = access.only_local(routes) if options.secure_only else routes
         try:
             stack.push_async_callback((await serve(routes, options.listen_address)).close)
         except (OSError, ValueError) as error:
@@ -137,19 +134,16 @@ async def _serve_all(
     questions = {**question_routes(ask, asker.see), **history.routes()}
     if options.cache_dumper:
         questions["/dump"] = dump_route(ask)
-
-    def page() -> access.Routes:
-        return {**page_routes(ask, asker.see, asker.shown.news), **history.routes("/api")}
-
+    page_api = {**api_routes(ask, asker.see, asker.shown.news), **history.routes("/api")}
     if options.secure_address:  # before the probes, so that a Ready pod answers here
-        server = await _serve_secure(options, scheduling, {**questions, **page()}, metrics_routes(exposition))
+        server = await _serve_secure(options, scheduling, {**questions, **page_api}, metrics_routes(exposition))
         stack.push_async_callback(server.close)
     if options.enable_healthz:
-        server = await _serve_health(options, {**health_routes(scheduling.lacking), **plain(questions)})
+        server = await _serve_health(options, {**health_routes(scheduling.lacking), **access.only_local(questions)})
         stack.push_async_callback(server.close)
     if options.page_address:
         try:
-            server = await serve(plain(page()), options.page_address)
+            server = await serve({**file_routes(), **access.only_local(page_api)}, options.page_address)
         except (OSError, ValueError) as error:
             raise StartError(f"--page-address {options.page_address}: {error}") from error
         log.info("the page is on http://%s", server.address)
@@ -171,10 +165,8 @@ def _ask(options: Options, scheduling: SchedulingThread, asker: Asker) -> Ask:
 async def _serve_secure(
     options: Options, scheduling: SchedulingThread, questions: access.Routes, metrics: access.Routes
 ) -> Server:
-    if options.secure_only:
-        questions = access.without_login_tokens(questions)
     scrapers = Scrapers(lambda token: asyncio.to_thread(scheduling.io.may_scrape, token))
-    routes = {**access.never_local(questions), **access.for_scrapers(metrics, scrapers)}
+    routes = {**file_routes(), **access.for_callers(questions), **access.for_scrapers(metrics, scrapers)}
     try:
         return await serve(routes, options.secure_address, tls_context(options.secure_cert_dir))
     except (OSError, ValueError) as error:

@@ -31,7 +31,7 @@ class Coverage:
         self.until: float = answer["until"]
         gaps = msgspec.convert(answer["gaps"], list[Gap])
         self.missing = missing_parts(since, until, recorded=(answer["recordedSince"], self.until), gaps=gaps)
-        self.storage = {True: "temporary", False: "persistent", None: "unknown"}[answer.get("temporaryStorage")]
+        self.storage = "temporary" if answer["temporaryStorage"] else "persistent"
 
     def cells(self) -> list[str]:
         """Return the values of its columns. All are text, so that no sum of a sheet's numbers includes them."""
@@ -57,13 +57,8 @@ def as_csv(answer: dict[str, Any], coverage: Coverage) -> str:
     for row in rows:
         numbers = [round(row.get(name, 0), 4) for name in _NUMBERS]
         measured = [round(row[name], 4) if name in row else "" for name in load]
-        writer.writerow([*map(_inert, keys_of(row)), *numbers, *covered, *measured])
+        writer.writerow([*map(_inert, row["keys"]), *numbers, *covered, *measured])
     return text.getvalue()
-
-
-def keys_of(row: dict[str, Any]) -> list[str]:
-    """Return a row's value for each grouping. A history of release 0.4.0 or earlier sends only `key`."""
-    return list(row.get("keys") or [row["key"]])
 
 
 def gaps_text(count: int) -> str:

@@ -280,7 +280,7 @@ subjects: {{ toJson $subjects }}
 {{- define "vcsched.surroundings" -}}
 {{- $values := .root.Values }}
 {{- $metrics := index $values.custom (print .prefix "_metrics_enable") }}
-{{- $isClosed := ($values.tls).required }}
+{{- $isClosed := $values.tls.required }}
 {{- $ports := dict }}
 {{- if not $isClosed }}{{ $_ := set $ports "metrics" .port }}{{ end }}
 {{- if include "vcsched.hasTls" .root }}{{ $_ := set $ports "https" 11253 }}{{ end }}

@@ -1,4 +1,3 @@
-{{/* Every history_* value has its default in the templates, since `helm upgrade --reuse-values` omits new ones. */}}
 {{- define "vcsched.hasHistory" -}}
 {{- $custom := .Values.custom }}
 {{- if $custom.scheduler_enable }}

@@ -18,7 +18,7 @@ cannot start.
 ---
 {{ include "vcsched.hook" (merge (dict "events" "pre-upgrade" "annotations" (dict "helm.sh/hook-weight" "-1")) $this) }}
       {{- include "vcsched.checkImage" $this | nindent 6 }}
-      {{- with ($.Values.tls).secret }}
+      {{- with $.Values.tls.secret }}
       volumeMounts: [{ name: certificate, mountPath: /certificate }]
   volumes: [{ name: certificate, secret: { secretName: {{ quote . }}, items: [{ key: tls.crt, path: tls.crt }] } }]
       {{- end }}

@@ -26,13 +26,13 @@ data:
             {{- if $custom.controller_config_override }}
             - --configmap={{ .Release.Name }}-controllers-configmap
             {{- end }}
-            {{- if or (not $custom.controller_metrics_enable) (.Values.tls).required }}
+            {{- if or (not $custom.controller_metrics_enable) .Values.tls.required }}
             - --listen-address=
             {{- end }}
             {{- if and $custom.controller_metrics_enable (include "vcsched.hasTls" .) }}
             {{- include "vcsched.tlsFlags" . | nindent 12 }}
             {{- end }}
-            {{- if (.Values.tls).required }}
+            {{- if .Values.tls.required }}
             - --secure-only=true
             {{- end }}
             {{- range $flag, $key := dict "kube-api-qps" "kube_api_qps" "kube-api-burst" "kube_api_burst" "worker-threads" "worker_threads" "v" "log_level" }}
@@ -57,7 +57,7 @@ data:
             - { name: healthz, containerPort: 11251 }
 {{- $ingress := list }}
 {{- $secrets := dict }}
-{{- with (.Values.tls).secret }}{{ $_ := set $secrets "certificate" . }}{{ end }}
+{{- with .Values.tls.secret }}{{ $_ := set $secrets "certificate" . }}{{ end }}
 {{- if include "vcsched.servesWebhook" . }}
 {{- /* From anywhere: the API server's address is not known. */}}
 {{- $ingress = list (dict "ports" (list (dict "port" 8443))) }}

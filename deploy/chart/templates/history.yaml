@@ -10,7 +10,6 @@
 {{- end }}
 {{- $root := dict "Values" $values "Release" .Release "Chart" .Chart "Files" .Files "Capabilities" .Capabilities }}
 {{- $this := dict "root" $root "component" "history" "prefix" "history" }}
-{{- $port := (.Values.tls).required | default false | ternary 11253 11252 }}
 {{- $claim := include "vcsched.historyClaim" . }}
 {{- with $claim }}
 apiVersion: v1
@@ -30,11 +29,7 @@ spec:
   selector:
     {{- include "vcsched.selector" $this | nindent 4 }}
   ports:
-    {{- if (.Values.tls).required }}
     - { name: answers, port: 11253, targetPort: https }
-    {{- else }}
-    - { name: http, port: 11252, targetPort: healthz }
-    {{- end }}
 ---
 {{ include "vcsched.deployment" $this }}
       containers:
@@ -43,12 +38,10 @@ spec:
           args:
             - --address=:11252
             - --reader=system:serviceaccount:{{ .Release.Namespace }}:{{ .Release.Name }}-scheduler
-            {{- if and $custom.history_metrics_enable (not (.Values.tls).required) }}
+            {{- if and $custom.history_metrics_enable (not .Values.tls.required) }}
             - --listen-address=:8081
             {{- end }}
-            {{- if include "vcsched.hasTls" . }}
             {{- include "vcsched.tlsFlags" . | nindent 12 }}
-            {{- end }}
             {{- if not (or $claim $custom.history_database_secret) }}
             - --temporary-storage
             {{- end }}
@@ -87,7 +80,10 @@ spec:
             - { name: VCSCHED_HISTORY_DATABASE, value: "sqlite:////data/history.db" }
             {{- end }}
           ports:
-            {{- include "vcsched.metricsPorts" (dict "root" . "port" 8081) | trim | nindent 12 }}
+            {{- if not .Values.tls.required }}
+            - { name: metrics, containerPort: 8081 }
+            {{- end }}
+            - { name: https, containerPort: 11253 }
             - { name: healthz, containerPort: 11252 }
           volumeMounts:
             - { name: {{ empty $claim | ternary "scratch" "data" }}, mountPath: /data }
@@ -95,7 +91,7 @@ spec:
             {{- if $custom.history_database_secret }}
             - { name: database, mountPath: /database }
             {{- end }}
-            {{- if (.Values.tls).secret }}
+            {{- if .Values.tls.secret }}
             - { name: certificate, mountPath: /certificate }
             {{- end }}
       volumes:
@@ -108,11 +104,11 @@ spec:
         {{- with $custom.history_database_secret }}
         - { name: database, secret: { secretName: {{ quote . }}, items: [{ key: uri, path: uri }] } }
         {{- end }}
-        {{- with (.Values.tls).secret }}
+        {{- with .Values.tls.secret }}
         - { name: certificate, secret: { secretName: {{ quote . }} } }
         {{- end }}
 {{- $scheduler := dict "podSelector" (dict "matchLabels" (include "vcsched.selector" (dict "root" . "component" "scheduler") | fromYaml)) }}
-{{- $ingress := list (dict "from" (list $scheduler) "ports" (list (dict "port" $port))) }}
+{{- $ingress := list (dict "from" (list $scheduler) "ports" (list (dict "port" 11253))) }}
 {{ include "vcsched.surroundings" (merge (dict "port" 8081 "ingress" $ingress) $this) }}
 {{- if and .Values.network_policy.enable .Values.network_policy.egress }}
 ---
@@ -124,6 +120,6 @@ spec:
   policyTypes: [Egress]
   egress:
     - to: [{ podSelector: { matchLabels: {{ include "vcsched.selector" $this | fromYaml | toJson }} } }]
-      ports: [{ port: {{ $port }} }]
+      ports: [{ port: 11253 }]
 {{- end }}
 {{- end }}

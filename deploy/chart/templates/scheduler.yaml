@@ -1,7 +1,6 @@
 {{- if .Values.custom.scheduler_enable }}
 {{- $custom := .Values.custom }}
 {{- $this := dict "root" . "component" "scheduler" "prefix" "scheduler" }}
-{{- $isClosed := (.Values.tls).required }}
 {{- $names := include "vcsched.schedulerNames" . | fromJsonArray }}
 {{- if and $custom.scheduler_plugins_configmap (not $custom.scheduler_plugins_dir) }}
 {{- fail "custom.scheduler_plugins_configmap is set; set custom.scheduler_plugins_dir to where it is to be mounted" }}
@@ -41,11 +40,11 @@ data:
             {{- if $custom.scheduler_pprof_enable }}
             - --enable-pprof=true
             {{- end }}
-            - --page-address={{ if or $isClosed (not .Values.user_access.grants) }}127.0.0.1{{ end }}:8090
+            - --page-address=127.0.0.1:8090
             {{- if include "vcsched.hasTls" . }}
             {{- include "vcsched.tlsFlags" . | nindent 12 }}
             {{- end }}
-            {{- if $isClosed }}
+            {{- if .Values.tls.required }}
             - --secure-only=true
             {{- end }}
             {{- if .Values.user_access.grants }}
@@ -82,12 +81,8 @@ data:
             {{- end }}
             {{- if include "vcsched.hasHistory" . }}
             {{- $host := printf "%s.%s.svc" (include "vcsched.serviceName" (dict "root" . "ending" "history")) .Release.Namespace }}
-            {{- if $isClosed }}
             - --history-url=https://{{ $host }}:11253
             - --history-skip-tls-verify=true
-            {{- else }}
-            - --history-url=http://{{ $host }}:11252
-            {{- end }}
             - --history-token-file=/history/token
             {{- end }}
             {{- with $custom.logging_format }}
@@ -108,7 +103,7 @@ data:
           volumeMounts:
             - { name: config, mountPath: /volcano.scheduler }
             - { name: tmp, mountPath: /tmp }
-            {{- if (.Values.tls).secret }}
+            {{- if .Values.tls.secret }}
             - { name: certificate, mountPath: /certificate }
             {{- end }}
             {{- if include "vcsched.hasHistory" . }}
@@ -120,7 +115,7 @@ data:
       volumes:
         - { name: config, configMap: { name: {{ print .Release.Name "-scheduler-configmap" | quote }} } }
         - { name: tmp, emptyDir: {} }
-        {{- with (.Values.tls).secret }}
+        {{- with .Values.tls.secret }}
         - { name: certificate, secret: { secretName: {{ quote . }} } }
         {{- end }}
         {{- if include "vcsched.hasHistory" . }}
@@ -130,17 +125,12 @@ data:
         - { name: plugins, configMap: { name: {{ quote . }} } }
         {{- end }}
 {{- $ingress := list }}
-{{- $ports := list }}
-{{- if not $isClosed }}{{ $ports = append $ports (dict "port" 11251) }}{{ end }}
-{{- if include "vcsched.hasTls" . }}{{ $ports = append $ports (dict "port" 11253) }}{{ end }}
-{{- with .Values.network_policy.questions_from }}
-{{- $ingress = list (dict "from" . "ports" $ports) }}
-{{- end }}
+{{- $ports := list (dict "port" 11253) }}
 {{- if .Values.user_access.grants }}
 {{- /* No selector names the API server. A question over the network needs a token that may list PodGroups. */}}
-{{- if not $isClosed }}{{ $ports = append $ports (dict "port" 8090) }}{{ end }}
-{{- $ingress = list }}
-{{- range $ports }}{{ $ingress = append $ingress (dict "ports" (list .)) }}{{ end }}
+{{- $ingress = list (dict "ports" $ports) }}
+{{- else if .Values.network_policy.questions_from }}
+{{- $ingress = list (dict "from" .Values.network_policy.questions_from "ports" $ports) }}
 {{- end }}
 {{ include "vcsched.surroundings" (merge (dict "port" 8080 "ingress" $ingress) $this) }}
 {{- end }}

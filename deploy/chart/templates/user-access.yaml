@@ -9,34 +9,25 @@ proxy of a Service, and not by port-forward, which would show them every namespa
 {{- end }}
 {{- $user := dict "root" . "component" "user" }}
 {{- $name := print .Release.Name "-user" }}
-{{- $services := dict "vcsched-tls" (dict "name" "https" "port" 443 "targetPort" "https") }}
-{{- $proxied := list "https:vcsched-tls:https" }}
-{{- if not (.Values.tls).required }}
-{{- /* Clients of release 0.4.0 send their login token to these, over plain HTTP. */}}
-{{- $services = merge $services (dict "vcsched-questions" (dict "port" 11251) "vcsched-page" (dict "port" 8090)) }}
-{{- $proxied = concat (list "vcsched-questions" "vcsched-page") $proxied }}
-{{- end }}
-{{- range $service, $port := $services }}
 ---
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $service }}
-  namespace: {{ $.Release.Namespace | quote }}
+  name: vcsched-tls
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "vcsched.labels" $user | nindent 4 }}
 spec:
   selector:
-    {{- include "vcsched.selector" (dict "root" $ "component" "scheduler") | nindent 4 }}
+    {{- include "vcsched.selector" (dict "root" . "component" "scheduler") | nindent 4 }}
   ports:
-    - {{ toJson $port }}
-{{- end }}
+    - { name: https, port: 443, targetPort: https }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 {{ include "vcsched.metadata" (merge (dict "suffix" "-questions") $user) }}
 rules:
-  - { apiGroups: [""], resources: [services/proxy], resourceNames: {{ toJson $proxied }}, verbs: [get, create] }
+  - { apiGroups: [""], resources: [services/proxy], resourceNames: ["https:vcsched-tls:https"], verbs: [get, create] }
   # caller.yaml
   - { apiGroups: [""], resources: [serviceaccounts/token], resourceNames: [vcsched-caller], verbs: [create] }
 ---

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from tests.harness import SessionWorld
-from vcsched.daemon.http.page.routes import page_routes
+from vcsched.daemon.http.page.routes import api_routes
 from vcsched.daemon.http.questions import question_routes
 from vcsched.daemon.http.server import Asked
 from vcsched.daemon.http.sight import Sights
@@ -35,7 +35,7 @@ class Caller:
         self._answers = answers("")
         self.reviews = 0
         see = Sights(self._listable, partial(self._ask, "namespaces", {})).of
-        self._routes = {**question_routes(self._ask, see), **page_routes(self._ask, see, lambda: (1, 0.0))}
+        self._routes = {**question_routes(self._ask, see), **api_routes(self._ask, see, lambda: (1, 0.0))}
 
     def __call__(self, path: str, token: str = "of research", body: str = "", **query: str) -> tuple[int, Any]:
         asked = Asked(query, is_local=token == "here", token=token.replace("none", ""), body=body)

@@ -1,36 +1,38 @@
-"""Guards around routes, for the TLS port and for `--secure-only`. `sight` decides what an admitted caller sees."""
+"""Guards around routes: who may use the plain ports, and who the TLS port. `sight` decides what a caller sees."""
 
 from collections.abc import Awaitable, Callable, Mapping
 from functools import partial
 
+from vcsched.daemon.http.questions import Refused
 from vcsched.daemon.http.server import Asked, Reply, Route
 from vcsched.kube.caller_tokens import AUDIENCE, is_for_vcsched
 from vcsched.kube.serving import Scrapers
 
 Routes = Mapping[str, Route]
 
-
-def never_local(routes: Routes) -> Routes:
-    """Treat every request as one from another machine, so that questions need a token."""
-    return _guarded(routes, lambda route, asked: route(asked._replace(is_local=False)))
+_ONLY_LOCAL = (
+    "this port answers only its own machine and port-forwards; ask with a token on the TLS port, --secure-address"
+)
+_NO_LOGIN = f"give a token for vcsched, not a login token: kubectl create token SERVICEACCOUNT --audience {AUDIENCE}"
 
 
 def only_local(routes: Routes) -> Routes:
-    """Refuse requests from other machines. A port-forward arrives from this one."""
+    """Refuse requests from other machines, whatever token they have. A port-forward arrives from this one."""
 
     async def guard(route: Route, asked: Asked) -> Reply:
-        return await route(asked) if asked.is_local else Reply("this port is closed; use the TLS port\n", 403)
+        return await route(asked) if asked.is_local else Refused(_ONLY_LOCAL, 403).reply_to(asked)
 
     return _guarded(routes, guard)
 
 
-def without_login_tokens(routes: Routes) -> Routes:
-    """Refuse tokens that are not for vcsched's audience, so that nobody gets used to sending them."""
+def for_callers(routes: Routes) -> Routes:
+    """Require a token for vcsched's audience, also from this machine. Login tokens are refused, so that nobody gets
+    used to sending them."""
 
     async def guard(route: Route, asked: Asked) -> Reply:
         if asked.token and not is_for_vcsched(asked.token):
-            return Reply(f"give a token for vcsched: kubectl create token SERVICEACCOUNT --audience {AUDIENCE}\n", 401)
-        return await route(asked)
+            return Refused(_NO_LOGIN, 401).reply_to(asked)
+        return await route(asked._replace(is_local=False))
 
     return _guarded(routes, guard)
 

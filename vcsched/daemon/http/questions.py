@@ -49,6 +49,13 @@ class Refused(Exception):
         if status == 429:
             self.reply = self.reply._replace(headers=RETRY_AFTER)
 
+    def reply_to(self, asked: Asked) -> Reply:
+        """Return the reply. A client of the API server's proxy reads errors as the API server writes them, in JSON."""
+        if not asked.is_proxied:
+            return self.reply
+        body = msgspec.json.encode({"message": str(self).strip()})
+        return self.reply._replace(body=body, content_type="application/json")
+
 
 def in_json(work: Callable[[Asked], Awaitable[Any]]) -> Route:
     """The route that gives what `work` returns, or why it was refused."""
@@ -57,10 +64,7 @@ def in_json(work: Callable[[Asked], Awaitable[Any]]) -> Route:
         try:
             return Reply(msgspec.json.encode(await work(asked)), content_type="application/json")
         except Refused as refused:
-            if asked.is_proxied:  # its client reads errors as the API server writes them
-                body = msgspec.json.encode({"message": str(refused).strip()})
-                return refused.reply._replace(body=body, content_type="application/json")
-            return refused.reply
+            return refused.reply_to(asked)
 
     return route
 

@@ -155,9 +155,7 @@ FLAGS: tuple[Flag, ...] = (
     Flag("history-skip-tls-verify", BOOL, False, "accept any certificate from an https --history-url"),
     Flag("secure-address", STRING, "", "address of questions, page and metrics over TLS, for callers with a token"),
     Flag("secure-cert-dir", STRING, "", "folder with its tls.crt and tls.key; default: a self-signed certificate"),
-    Flag(
-        "secure-only", BOOL, False, "refuse login tokens for questions, and plain HTTP from other machines but probes"
-    ),
+    Flag("secure-only", BOOL, False, "serve --listen-address only to this machine and port-forwards"),
     Flag("caller-namespace", STRING, "", "namespace of the ServiceAccount vcsched-caller, whose tokens name a user"),
     Flag("enable-metrics", BOOL, False, "serve /metrics"),
     Flag("enable-pprof", BOOL, False, "serve /debug/pprof"),

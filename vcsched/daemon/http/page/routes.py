@@ -35,8 +35,13 @@ News = Callable[[], tuple[int, float]]
 """A number that grows with everything that changes, and how many ms the last session took."""
 
 
-def page_routes(ask: Ask, see: See, news: News) -> Mapping[str, Route]:
-    """The files, and below /api the answers, in JSON."""
+def file_routes() -> Mapping[str, Route]:
+    """Return a route for each file of the page. They hold nothing about the cluster, so anybody may read them."""
+    return _files(files(__package__) / "files")
+
+
+def api_routes(ask: Ask, see: See, news: News) -> Mapping[str, Route]:
+    """Return the routes below /api, which answer the page's questions in JSON."""
     questions = question_routes(ask, see)
     api: dict[str, Route] = {
         name: _answer(ask, see, question)
@@ -46,7 +51,7 @@ def page_routes(ask: Ask, see: See, news: News) -> Mapping[str, Route]:
     api["job"] = lambda asked: questions["/explain"](asked._replace(query={**asked.query, "kind": "podgroup"}))
     api |= {name: questions[f"/{name}"] for name in ("helps", "when", "plan")}
     api["changes"] = partial(_changes, see, news)
-    return {**_files(files(__package__) / "files"), **{f"/api/{name}": route for name, route in api.items()}}
+    return {f"/api/{name}": route for name, route in api.items()}
 
 
 def _answer(ask: Ask, see: See, question: str) -> Route:

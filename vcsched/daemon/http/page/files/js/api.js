@@ -3,6 +3,9 @@
 // Whoever comes over the network needs a token. It is forgotten with the tab.
 export const identify = (token) => sessionStorage.setItem("token", token.trim());
 
+// Only the TLS port asks for a token, with 401. Plain HTTP refuses with 403, and must never be sent one.
+export const wantsToken = ({ status }) => status === 401 || (status === 403 && sessionStorage.getItem("token") !== null);
+
 async function ask(path, options) {
   const token = sessionStorage.getItem("token");
   let reply;

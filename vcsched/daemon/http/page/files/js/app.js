@@ -1,7 +1,7 @@
 // Which view is shown, and when it is drawn anew.
 
 import { html, render } from "../lib/lit-html.js";
-import { follow, identify } from "./api.js";
+import { follow, identify, wantsToken } from "./api.js";
 import { history } from "./history.js";
 import { jobs } from "./jobs.js";
 import { log } from "./log.js";
@@ -46,7 +46,7 @@ async function show() {
   try {
     if (put(await VIEWS[name]({ path, query, again: draw }))) main.dataset.shows = asked;
   } catch (error) {
-    put(error.status === 401 || error.status === 403 ? who(error.message) : html`<p class="first">${error.message}</p>`);
+    put(wantsToken(error) ? who(error.message) : html`<p class="first">${error.message}</p>`);
   }
 }
 
@@ -60,7 +60,7 @@ function who(refusal) {
     <section class="sheet form">
       <form @submit=${enter}>
         <p>${refusal}</p>
-        <label for="token">A token of the API server, such as kubectl create token NAME --audience vcsched gives</label>
+        <label for="token">A token for vcsched, from kubectl create token NAME --audience vcsched</label>
         <input id="token" type="password" autocomplete="off" required />
         <button>Show what I may see</button>
       </form>

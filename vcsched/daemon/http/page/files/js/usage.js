@@ -49,8 +49,7 @@ export async function usage({ query }) {
   `;
 }
 
-// A history of release 0.4.0 or earlier sends only `key`.
-const nameOf = (row) => (row.keys ?? [row.key]).map((key) => key || "(none)").join(", ");
+const nameOf = (row) => row.keys.map((key) => key || "(none)").join(", ");
 
 // This month and the twelve before it, in the browser's time zone.
 function lastMonths() {

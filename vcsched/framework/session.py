@@ -25,6 +25,7 @@ from vcsched.framework.points import Points
 from vcsched.framework.refusals import Refusals
 from vcsched.framework.search_budget import SearchBudget
 from vcsched.framework.statement import Ledgers, Statement, dismiss_expected, settle
+from vcsched.framework.unaccepted_victims import UnacceptedVictims
 from vcsched.kube.link import Event
 from vcsched.kube.printable import printable
 from vcsched.model.amounts.reserve import admission_minimum
@@ -155,6 +156,7 @@ class Session(Points):
         self.plugin_state = cache.plugin_state
         self._plugins = plugins
         self.refusals = Refusals(self)
+        self.unaccepted_victims = UnacceptedVictims(self)
         self.topology = topology_of(self)
 
     # ------------------------------------------------------------------ life

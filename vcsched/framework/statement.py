@@ -7,6 +7,7 @@ so several open statements can be undone in any order.
 
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.columns.journal import ALLOCATE, COMMITTED, EVICT, OPEN, PIPELINE, UNDONE, Op, Refused
 from vcsched.model.status import ALLOCATED, BOUND, PIPELINED, RELEASING, RUNNING
 from vcsched.model.task import Attempt
@@ -67,7 +68,10 @@ class Statement:
 
     def allocate(self, task: Task, node: Node) -> str:
         """Place a pending task on idle resources. Returns "", or the reason why a ledger refused, in which case nothing
-        has changed."""
+        has changed. The task is only pipelined while it needs a part of a limit that victims may still keep."""
+        ssn = self._ssn
+        if ssn.cache.evictor.unanswered and ssn.unaccepted_victims.delay(task, node):
+            return self.pipeline(task, node, after_eviction=nominated_node_name(task) == node.name)
         return self._do(Op(ALLOCATE, task, node), ALLOCATED)
 
     def pipeline(self, task: Task, node: Node, *, after_eviction: bool = False) -> str:

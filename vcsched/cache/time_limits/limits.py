@@ -106,6 +106,8 @@ class TimeLimits:
             if live and times.default_s < inf:
                 run = old.pop(key, None) or self._parked.pop(key, None) or _recovered(tasks, now)
                 if (limit_s := self._limit_s(live, times)) < inf or run.is_stopped:  # its pods then have a deadline
+                    if run.is_stopped and run.allowed_s == inf:  # the pod that recorded its limit is gone
+                        run.allowed_s = times.default_s if limit_s == inf else limit_s
                     runs[key] = run
                     self._advance(job, run, live, limit_s, now)
                     limits.update({task: run.limit_of(task, now) for task in live})

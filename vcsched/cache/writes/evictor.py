@@ -77,6 +77,7 @@ class Evictor:
         self.sent = 0
         self.failed = 0
         self.pause = ""
+        self.unanswered: dict[int, Task] = {}  # the victims of evictions that await their result, by write number
         self.ledger = EvictionLedger()
         self.overtaken = OvertakenJobs(cluster_state)
         self.partings = Partings(outbox, cluster_state, steady)
@@ -119,6 +120,7 @@ class Evictor:
             self.overtaken.freed(task.node, winner)
         task.assumed = True
         task.write = number = self._outbox.number(self._ended, (task, task.job, entry, whom, self._readiness(task)))
+        self.unanswered[number] = task
         purpose = _FOR_ITS_GANG if entry.action == RELEASE else "preempting to accommodate a higher priority pod"
         conditions = (
             Condition(POD_READY, "False", REASON_EVICT, message),
@@ -140,6 +142,12 @@ class Evictor:
         self.sent += 1
         log.log(_V3, "evicting pod %s of queue %s: %s%s", task.key, entry.queue, reason, whom)
 
+    def unaccepted_victims(self) -> list[Task]:
+        """Return the victims whose deletion neither an answer of the API server nor the watch has shown yet."""
+        tasks = self._cluster_state.tasks
+        self.unanswered = {no: task for no, task in self.unanswered.items() if task.write == no and task.uid in tasks}
+        return list(self.unanswered.values())
+
     def _limited_grace_s(self, task: Task, winner: Job | None) -> int | None:
         """Return the shorter grace period of a pod that is evicted for another queue, or None if it keeps its own."""
         if task.job is None or winner is None or winner.queue is task.job.queue:
@@ -149,6 +157,7 @@ class Evictor:
 
     def _ended(self, about: tuple[Task, Job | None, Evicted, str, PodCondition | None], wrote: Wrote) -> None:
         task, loser, entry, whom, was_ready = about
+        self.unanswered.pop(wrote.no, None)
         if wrote.ok:
             self._deleted(task, loser, entry, entry.reason + whom)
         else:

@@ -1,0 +1,80 @@
+"""Keeps victims counted against the limits of queues until the API server has accepted their deletion.
+
+A victim leaves its queue's sums when its eviction is committed, so that nothing more is evicted for the same purpose.
+But the deletion may fail, or the scheduler may crash before it is sent, and the victim then goes on running. So a pod
+that fits a limit only without such victims is pipelined instead of bound, like one that waits for a node to be freed.
+"""
+
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.node import Node
+    from vcsched.model.task import Task
+    from vcsched.queues.limits import Capability
+
+
+class UnacceptedVictims:
+    """Judges the placements of one session. It caches what the victims hold under each capability, by resource column,
+    until the next eviction."""
+
+    def __init__(self, ssn: Session) -> None:
+        self._ssn = ssn
+        self._evictions = -1
+        self._by_job: dict[Job, list[Task]] = {}
+        self._held: dict[Capability, dict[int, float]] = {}
+
+    def delay(self, task: Task, node: Node) -> bool:
+        """Return whether a pending task would exceed a limit on this node if the victims went on running."""
+        self._update()
+        job = task.job
+        if job is None or not self._by_job:
+            return False
+        return self._fill_a_capability(job, task, node) or self._fill_a_node_limit(job, task)
+
+    def _fill_a_capability(self, job: Job, task: Task, node: Node) -> bool:
+        request = task.request
+        if request.types is not None:
+            request = self._ssn.cluster_state.gpu_types.on_node(task, request, node)
+        for capability in self._ssn.limits.over(job):
+            if (held := self._held.get(capability)) is None:
+                held = self._held[capability] = self._held_under(capability)
+            for column, amount in [*request.items, *capability.per_job(job).items()]:
+                if amount > 0 and column in held and amount + held[column] > capability.unused(column):
+                    return True
+        return False
+
+    def _fill_a_node_limit(self, job: Job, task: Task) -> bool:
+        """Ask the plugins that limit a queue on some nodes, such as in a node group, with its victims counted."""
+        ssn = self._ssn
+        if not ssn.limited_by_node:
+            return False
+        victims = [each for other, tasks in self._by_job.items() if other.queue is job.queue for each in tasks]
+        self._count(victims, 1.0)
+        try:
+            return bool(victims) and any(is_limited(task) for is_limited in ssn.limited_by_node)
+        finally:
+            self._count(victims, -1.0)
+
+    def _count(self, victims: list[Task], sign: float) -> None:
+        for ledger in self._ssn.ledgers.active:
+            for victim in victims:
+                ledger.count(victim, sign)
+
+    def _update(self) -> None:
+        evictor = self._ssn.cache.evictor
+        if self._evictions != evictor.sent:
+            self._evictions, self._by_job, self._held = evictor.sent, {}, {}
+            for victim in evictor.unaccepted_victims():
+                if victim.job is not None:
+                    self._by_job.setdefault(victim.job, []).append(victim)
+
+    def _held_under(self, capability: Capability) -> dict[int, float]:
+        held: dict[int, float] = {}
+        for job, victims in self._by_job.items():
+            if capability.covers(job):
+                amounts = [item for victim in victims for item in victim.request.items]
+                for column, amount in [*amounts, *capability.per_job(job).items()]:
+                    held[column] = held.get(column, 0.0) + amount
+        return held

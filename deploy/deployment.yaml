@@ -34,6 +34,7 @@ spec:
           args:
             - --logtostderr
             - --scheduler-conf=/volcano.scheduler/volcano-scheduler.conf
+            - --disable-default-scheduler-config
             - --enable-healthz=true
             - --enable-metrics=true
             # For `vcsched ui`, which arrives on the loopback.

@@ -117,7 +117,7 @@ def test_the_sandbox_changes_only_addresses_and_paths_of_the_chart_s_flags() -> 
 def test_the_commands_for_the_simulator_schedule_as_the_chart_does() -> None:
     text = SIMULATOR_PAGE.read_text()
     commands = re.findall(r"(?m)^vcsched ((?:run|controllers) .*) &$", text.replace("\\\n", " "))
-    harmless = ADDRESSES | {"page_address", "scheduler_conf", "enable_metrics", "v"}
+    harmless = ADDRESSES | {"page_address", "scheduler_conf", "enable_metrics", "v", "disable_default_scheduler_config"}
 
     assert [differences(command.split()) - harmless for command in commands] == [set(), set()]
 

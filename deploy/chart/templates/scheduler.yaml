@@ -32,6 +32,7 @@ data:
           args:
             - --logtostderr
             - --scheduler-conf=/volcano.scheduler/volcano-scheduler.conf
+            - --disable-default-scheduler-config
             {{- range $names }}
             - {{ print "--scheduler-name=" . | quote }}
             {{- end }}

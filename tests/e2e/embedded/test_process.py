@@ -7,6 +7,7 @@ import signal
 import subprocess
 import sys
 from collections import Counter
+from contextlib import closing
 from pathlib import Path
 
 import psutil
@@ -14,10 +15,11 @@ import pytest
 
 from tests.e2e.cluster import Cluster
 from tests.e2e.conftest import StartDaemon
-from tests.e2e.daemon import Daemon
+from tests.e2e.daemon import CONFIGURATION, Daemon
 from tests.e2e.installation import WITH_AND_WITHOUT_CONTROLLERS
 from vcsched.daemon.session_thread import NICENESS
 from vcsched.simulator.cluster import ApiServer
+from vcsched.simulator.world import World
 
 pytestmark = pytest.mark.slow
 
@@ -169,6 +171,19 @@ def vcsched(*arguments: str, daemon: Daemon) -> subprocess.CompletedProcess[str]
 
 def program(name: str) -> str:
     return str(Path(sys.executable).with_name(name))
+
+
+def test_as_it_is_installed_the_daemon_binds_nothing_with_a_typing_error_in_its_configuration(server, kubeconfig):
+    world = World()
+    world.nodes(1, cpu=2)
+    world.gang("waits", cpu=1)
+    server.load(world.objects())
+
+    with closing(Daemon(kubeconfig, configuration=CONFIGURATION + "- plugins: [{name: nodegroup}\n")) as daemon:
+        assert daemon.wait() == 255
+        assert "volcano-scheduler.conf cannot be used" in daemon.log
+
+    assert [pod["spec"].get("nodeName") for pod in server.objects("Pod")] == [None]
 
 
 def test_without_a_good_configuration_a_strict_daemon_ends(server: ApiServer, kubeconfig: Path, tmp_path: Path) -> None:

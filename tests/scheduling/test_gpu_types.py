@@ -631,3 +631,13 @@ def test_a_gang_without_a_type_reclaims_the_one_that_it_is_guaranteed(plugin, ev
     world.submit("a", pods=3)
 
     assert (world.pods_by_type("a"), len(world.victims())) == ({"h100": 3}, 24 // gpus)
+
+
+@pytest.mark.timeout(20)
+def test_without_the_plugin_gang_a_job_that_fits_only_on_two_types_starts():
+    conf = 'actions: "enqueue, allocate"\ntiers: [{{plugins: [{{name: predicates}}, {{name: {plugin}}}]}}]'
+    world = Mixed(conf=conf, h100=1, t4=1).teams()
+
+    world.submit("a-train", pods=2)
+
+    assert world.pods_by_type("a-train") == {"h100": 1, "t4": 1}

@@ -55,7 +55,7 @@ class GangPlacer:
         first.statement.rollback()
         for some in uniform:
             other = GangPlacer(ssn, ALLOCATE_NOW)._place(job, deque(pending), some)
-            if other.statement is not None:
+            if other.statement is not None and other.statement.ops:  # without `gang`, a job is ready with no pod
                 tasks.clear()
                 tasks.extend([task for task in pending if task.status == PENDING])
                 return Placement(other.statement, Reasons())

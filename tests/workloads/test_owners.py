@@ -28,6 +28,7 @@ from vcsched.kube import keys
 from vcsched.kube.link import Bind, Event, PodGroupStatus, PodStatus, QueueStatus
 from vcsched.kube.workloads import kinds
 from vcsched.model.job_names import called
+from vcsched.model.waiting import codes
 from vcsched.model.work import min_runtime_s
 
 EVICTING = (Path(__file__).parents[2] / "deploy/volcano-scheduler.conf").read_text().replace("backfill", "preempt")
@@ -161,6 +162,7 @@ def test_subgroups_of_a_leader_worker_set_are_segments(world):
     world.create(*everything(obj))
 
     assert world.gang_of().obj.metadata.annotations == {keys.SEGMENT_SIZE: "2", keys.SEGMENT_TOPOLOGY_REQUIRED: "rack"}
+    assert world.scheduler.diagnoser.diagnose(world.gang_of()).code == codes.UNFIT  # the cluster has no node
 
 
 def test_a_later_stage_starts_after_the_pods_of_an_earlier_one_are_collected(world):

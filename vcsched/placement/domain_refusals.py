@@ -36,7 +36,7 @@ def explain_miss(ssn: Session, reasons: Reasons, gang: GangPart, tasks: list[Tas
     reasons.clear()
     for pods in miss.demand.shapes:
         if (record := _fits_nowhere(ssn, pods)) is not None:
-            reasons.fits = {task: record for task in tasks if task.shape is pods.ask.shape}
+            reasons.fits = {task: record for task in tasks if ssn.search.shapes.of(task) is pods.ask.shape}
             reasons.conditions.append(None)
             return
     reasons.topology = _reason(ssn, miss)

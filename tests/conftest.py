@@ -4,7 +4,13 @@ import pytest
 
 from tests.harness import SessionWorld
 
-pytest_plugins = ["tests.collector", "tests.seeds", "tests.cases.reporting", "tests.queues.moved_limits"]
+pytest_plugins = [
+    "tests.collector",
+    "tests.job_faults",
+    "tests.seeds",
+    "tests.cases.reporting",
+    "tests.queues.moved_limits",
+]
 
 
 @pytest.fixture

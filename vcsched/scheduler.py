@@ -8,6 +8,7 @@ import logging
 import random
 import time
 import uuid
+from math import inf
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from vcsched.cache.writes.evictions import DELETED
@@ -16,18 +17,20 @@ from vcsched.conf.eviction_policy import EvictionPolicy
 from vcsched.conf.node_health import health_policy
 from vcsched.framework.blocked_jobs import BlockedJobs
 from vcsched.framework.combining import Opening
-from vcsched.framework.faults import FAULTS, Faults
+from vcsched.framework.faults import Faults
 from vcsched.framework.plugin import Plugin
 from vcsched.framework.registry import Registry
 from vcsched.framework.search_budget import SearchBudget
 from vcsched.framework.session import Session
 from vcsched.metrics.metrics import Metrics
+from vcsched.model.job_faults import FAULTS
 from vcsched.plugins._automatic.autoscaling import Autoscaling
 from vcsched.plugins._automatic.health_rules import HealthRules
 from vcsched.plugins._automatic.pod_limit import PodLimit
 from vcsched.plugins._automatic.protected_share import ProtectedShare
 from vcsched.plugins._automatic.queue_gates import QueueGates
 from vcsched.plugins._automatic.shard_rules import ShardRules
+from vcsched.reporting.job_faults import report_faults, retry_faults
 from vcsched.reporting.node_health import HealthReporter
 from vcsched.reporting.notices import Reminders
 from vcsched.reporting.queue_statuses import QueueStatuses
@@ -58,11 +61,12 @@ def _always(switch: str) -> bool:
 
 
 class Report(NamedTuple):
-    """What one session did."""
+    """What one session did. `error` is the type of an exception that ended one of its actions early."""
 
     seconds: float
     bound: int
     evicted: int
+    error: str = ""
 
 
 class Scheduler:
@@ -119,6 +123,8 @@ class Scheduler:
             plugins.append((Opening(QueueGates.name, len(configuration.tiers), _always), self._queue_gates))
         for job in self.cache.cluster_state.placeable.values():
             job.deferral = job.reserved = None
+        faults = self.cache.cluster_state.job_faults
+        faults.retry_at = dict.fromkeys(faults.retry_at, -inf)  # the cause may have been a plugin
         names = {opening.plugin for opening, _ in plugins}
         for name in self.cache.plugin_state.keys() - names:
             del self.cache.plugin_state[name]
@@ -194,6 +200,7 @@ class Scheduler:
 
     def open_session(self) -> Session:
         """Return a new session with its plugins opened."""
+        retry_faults(self.cache)
         health = self.cache.cluster_state.health
         self._health_reporter.refresh(self.metrics)
         plugins: list[tuple[Opening, Plugin]] = [self._health_rules] if health.is_active else []
@@ -237,7 +244,7 @@ class Scheduler:
             self.wake = None
         if not cache.cluster_state.uses_caches:
             self._drop_caches()
-        ssn = self.open_session()
+        ssn, failure = self.open_session(), ""
         try:
             for action in self.actions:
                 began = time.perf_counter()
@@ -245,9 +252,12 @@ class Scheduler:
                     action.execute(ssn)
                 except FAULTS as error:
                     self.faults.caught(error, f"action {action.name} ends here; what it left undone is taken back")
+                    failure = type(error).__name__
                 self.metrics.observe_action(action.name, time.perf_counter() - began)
         finally:
             ssn.close()
+        report_faults(cache, self.faults)
+        cache.outbox.flush()
         # jobs that wait for a time are skipped until then, so an earlier session's time still applies
         self.wake = min((at for at in (self.wake, ssn.wake) if at is not None), default=None)
         self.metrics.tried("unschedulable", len(ssn.refusals.fits))
@@ -262,4 +272,4 @@ class Scheduler:
             self.metrics.queues.evicted(entry.queue, entry.to_queue, entry.action, entry.outcome == DELETED)
         seconds = time.perf_counter() - start
         self.metrics.observe_cycle(seconds)
-        return Report(seconds, cache.binder.sent - bound, cache.evictor.sent - evicted)
+        return Report(seconds, cache.binder.sent - bound, cache.evictor.sent - evicted, failure)

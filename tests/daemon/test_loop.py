@@ -6,19 +6,27 @@ import math
 import threading
 from collections.abc import Mapping
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
 
 from tests.harness import SessionWorld
 from vcsched.daemon.at_once import AtOnce
-from vcsched.daemon.loop import Loop
+from vcsched.daemon.loop import FAILURES_IN_A_ROW, Loop
+from vcsched.daemon.questions.explain import explain
 from vcsched.daemon.questions.questions import Failed, Questions, ask
 from vcsched.daemon.reload import InForce
+from vcsched.daemon.trials.ahead import ahead
+from vcsched.daemon.trials.listing import listing
+from vcsched.daemon.trials.outcome import what_helps
+from vcsched.daemon.trials.when import when
 from vcsched.daemon.watchdog import Watchdog
 from vcsched.framework.registry import PluginLoadError, Registry
 from vcsched.kube.link import Deleted, Question, Synced, Unwatched
 from vcsched.kube.objects import Pod, Queue
+from vcsched.model.job_faults import RETRY_S
+from vcsched.model.waiting import codes
 
 
 def loop_of(world: SessionWorld, conf: str = "", plugins: str = "", answers: Mapping[str, Any] | None = None) -> Loop:
@@ -249,3 +257,73 @@ def test_nothing_is_bound_while_pods_are_not_watched(world: SessionWorld) -> Non
     world.cache.link.put(Synced(Pod))
     loop.once()
     assert world.cache.binder.sent == 2
+
+
+def waiting_jobs_reason(world: SessionWorld) -> str:
+    return explain(world.cache, world.scheduler, {"kind": "podgroup", "key": "default/one"}).why.stage
+
+
+@pytest.mark.usefixtures("job_faults_expected")
+@pytest.mark.parametrize("broken_part", ["the session", "an action"])
+def test_while_sessions_keep_failing_the_probe_the_metric_and_answers_say_so(world, monkeypatch, broken_part):
+    world.nodes(1, cpu=2)
+    world.gang("one", pods=2, cpu=1)
+    loop = loop_of(world)
+    with monkeypatch.context() as broken:
+        if broken_part == "an action":
+            broken.setattr(world.scheduler, "actions", [SimpleNamespace(name="allocate", execute=lambda _: 1 / 0)])
+        else:
+            broken.setattr(world.scheduler, "open_session", lambda: 1 / 0)
+        for _ in range(FAILURES_IN_A_ROW):
+            assert loop.outage is None
+            loop.once()
+
+        assert loop.outage.facts == {"error": "ZeroDivisionError"}
+        assert b"vcsched_sessions_failing 1.0" in world.scheduler.metrics.exposition()
+        assert waiting_jobs_reason(world) == codes.ERROR
+        assert when(world.cache, world.scheduler, {"key": "default/one"}).why.stage == codes.ERROR
+        assert ahead(world.cache, world.scheduler, {"key": "default/one"}) is None
+        assert what_helps(world.cache, world.scheduler, {"key": "default/one"}).found == []
+        (row,) = listing(world.cache, world.scheduler, {"start": True}).jobs
+        assert (row.why.stage, row.starts_in_seconds) == (codes.ERROR, None)
+
+    loop.once()
+
+    assert (loop.outage, world.cache.binder.sent) == (None, 2)
+    assert b"vcsched_sessions_failing 0.0" in world.scheduler.metrics.exposition()
+
+
+def test_answers_say_that_nothing_starts_while_pods_are_not_watched(world):
+    world.nodes(1, cpu=2)
+    world.gang("one", pods=2, cpu=1)
+    loop = loop_of(world)
+    world.cache.link.put(Unwatched(Pod, "403"))
+
+    loop.once()
+
+    assert waiting_jobs_reason(world) == codes.ERROR
+
+
+@pytest.mark.inside
+@pytest.mark.usefixtures("job_faults_expected")
+def test_a_job_with_an_error_is_stopped_and_counted_and_starts_when_the_error_has_passed(world, monkeypatch):
+    world.nodes(1, cpu=4)
+    world.gang("one", pods=2, cpu=1)
+    world.gang("other", pods=2, cpu=1)
+    loop = loop_of(world)
+    with monkeypatch.context() as broken:
+        broken.setattr("vcsched.cache.cache.contribution", lambda job, _: 1 / 0 if job.name == "one" else ())
+        for _ in range(FAILURES_IN_A_ROW):
+            loop.once()
+    world.writes.extend(world.cache.link.take())
+
+    assert (world.bound("one"), world.bound("other"), loop.outage) == (0, 2, None)
+    assert [event.about.name for event in world.events("SchedulerError")] == ["one"]
+    assert waiting_jobs_reason(world) == codes.ERROR
+    assert b'vcsched_refused_objects{kind="job"} 1.0' in world.scheduler.metrics.exposition()
+
+    world.now += RETRY_S
+    loop.once()
+
+    assert world.cache.binder.sent == 4
+    assert b'vcsched_refused_objects{kind="job"} 0.0' in world.scheduler.metrics.exposition()

@@ -29,6 +29,7 @@ MEMORY = {"vcsched_memory_bytes": ("90x10 70x30", "90x40"), "vcsched_memory_limi
 SERIES = {
     "VcschedSchedulerDown": {"up": ("1x40", "0x40")},
     "VcschedNotScheduling": {f"{SESSIONS}_count": ("0+60x40", "7x40")},
+    "VcschedSessionsFailing": {"vcsched_sessions_failing": ("0x30 1x1 0x9", "0x30 1x10")},
     "VcschedSchedulerRestarting": RESTARTS,
     "VcschedSchedulerMemoryNearLimit": MEMORY,
     "VcschedConfigurationRefused": {"vcsched_configuration_valid": ("1x40", "0x40")},

@@ -174,6 +174,7 @@ def test_a_job_without_a_place_among_the_others_comes_last(
     assert ("plugin broken failed" in caplog.text) is is_fault
 
 
+@pytest.mark.usefixtures("job_faults_expected")
 def test_a_fault_is_told_once_with_its_traceback_and_then_counted(caplog: pytest.LogCaptureFixture) -> None:
     now = [0.0]
     faults = Faults(clock=lambda: now[0])

@@ -106,7 +106,7 @@ def test_resources_freed_outside_of_a_node_set_retry_nobody(monkeypatch):
     assert set(world.binds().values()) == {"in"}
 
 
-@pytest.mark.parametrize("keywords", [("hint", "lack"), ("hint", None), (None, None)])
+@pytest.mark.parametrize("keywords", [("hint", "hint"), ("hint", None), (None, None)])
 def test_a_job_is_not_retried_while_no_node_has_free_resources(keywords):
     world, tried = world_of(*map(Pools, ("pool", "rack"), keywords, strict=False))
     world.node("n", cpu=2)

@@ -15,7 +15,7 @@ from tests.soak.script import PLUGINS, QUIET
 from vcsched.simulator.cluster import ApiServer, Settings
 from vcsched.simulator.workers.kubelet import Pace
 
-FAILED = "a session failed"
+FAILED = "a session failed", "the scheduler failed"
 
 
 class Server(Protocol):
@@ -105,7 +105,7 @@ class Replica:
                 process.send_signal(signal.SIGCONT)
         log = self.daemon.log
         (self._stage.folder / f"scheduler-{self.daemon.pid}.log").write_text(log)
-        self.failed_sessions += [log[at : at + 3000] for at in _places(log, FAILED)]
+        self.failed_sessions += [log[at : at + 3000] for text in FAILED for at in _places(log, text)]
         self.daemon.close()
 
 

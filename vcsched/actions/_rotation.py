@@ -101,7 +101,8 @@ class QueueRotation:
             job = waiting.pop()
             self._fresh.pop(job, None)
             if (job.blocked is None or not job.blocked.stands()) and job not in self._done:
-                self._borrows = self._is_shared and borrows(self._ssn, job)
+                with self._ssn.isolate(job):
+                    self._borrows = self._is_shared and borrows(self._ssn, job)
                 if not (self._borrows and self._postpones):
                     return job
                 self._postponed.setdefault(queue, []).append(job)

@@ -43,8 +43,9 @@ class Allocate:
             for job in list(ssn.cluster_state.waiting_admission.values()):
                 ssn.accounting.set_phase(job, "Inqueue")
         retry_candidates = ssn.blocked_jobs.retry_candidates(self.name)
-        untried = [job for job in retry_candidates.untried if job.placeable and is_due(ssn, job)]
-        first = [job for job in untried if job.partially_bound or has_nomination(job)] + retry_candidates.partial_gangs
+        select = ssn.cluster.job_faults.select
+        untried = select(retry_candidates.untried, lambda job: job.placeable and is_due(ssn, job))
+        first = select(untried, lambda job: job.partially_bound or has_nomination(job)) + retry_candidates.partial_gangs
         work = {job: tasks for job in first if (tasks := self._begin(ssn, job))}
         self._ssn, self._placer, self._trials = ssn, GangPlacer(ssn), DomainTrials(ssn)
         place_on_nominated_nodes(ssn, work, _to_complete(ssn, work), lambda gang: self._could_be_whole(ssn, gang, work))
@@ -54,7 +55,7 @@ class Allocate:
                 ssn,
                 partially_bound,
                 work,
-                [job for job in retry_candidates.jobs() if job.placeable and is_due(ssn, job) and job not in done],
+                select(retry_candidates.jobs(), lambda job: job.placeable and is_due(ssn, job) and job not in done),
             )
         else:
             left = [job for job in untried if job not in done] if done else untried

@@ -60,7 +60,8 @@ class ScaleUps:
         """Start a session, and mark the jobs whose attempt or pause needs a check, so that `judge` runs for them."""
         self._ssn = ssn
         for job in ssn.cluster_state.departed.values():
-            self._drop(job)
+            with ssn.isolate(job):
+                self._drop(job)
         while self._giving_way:
             if (gang := self._giving_way.pop()) in self._states:
                 ssn.reconsider(gang)
@@ -166,19 +167,22 @@ class ScaleUps:
         for job, state in self._states.items():
             if (task := state.task) is None:
                 continue
-            state.has_pool = task.form in with_pool
-            if state.is_open:
-                self._observe(job, state, task)
-            is_paused = state.cause and not state.is_open and (keeps_arrivals(job) or not state.asks)
-            may_fit = is_paused and attempts.follow_pause(ssn, job, state, self._rooms.of(ssn, job, task, state.label))
-            if may_fit or any(could_use(task, labels) for labels in changed):
-                self._forget(job, state)
-            may_ask = job.reserved is not None or state.keeps_asking
-            if state.due <= ssn.steady or (may_ask and state.asks != self._asks(job, state)):
-                ssn.cluster_state.touched[job.key] = job
-            queue = job.queue if state.cause and job.queue and job.queue.obj.spec.guarantee.resource else None
-            if queue is not None and sum(self._rooms.of(ssn, job, task, "").capacity.values()) >= state.pods:
-                exhausted.update(ssn.queue_table.guaranteed_columns(queue.row, task.request.items, state.pods))
+            with ssn.isolate(job):
+                state.has_pool = task.form in with_pool
+                if state.is_open:
+                    self._observe(job, state, task)
+                is_paused = state.cause and not state.is_open and (keeps_arrivals(job) or not state.asks)
+                may_fit = is_paused and attempts.follow_pause(
+                    ssn, job, state, self._rooms.of(ssn, job, task, state.label)
+                )
+                if may_fit or any(could_use(task, labels) for labels in changed):
+                    self._forget(job, state)
+                may_ask = job.reserved is not None or state.keeps_asking
+                if state.due <= ssn.steady or (may_ask and state.asks != self._asks(job, state)):
+                    ssn.cluster_state.touched[job.key] = job
+                queue = job.queue if state.cause and job.queue and job.queue.obj.spec.guarantee.resource else None
+                if queue is not None and sum(self._rooms.of(ssn, job, task, "").capacity.values()) >= state.pods:
+                    exhausted.update(ssn.queue_table.guaranteed_columns(queue.row, task.request.items, state.pods))
         full = [state.task for state in self._states.values() if state.headroom == 0 and state.task is not None]
         self._at_maximum = list({task.form: task for task in full}.values())
         if exhausted != autoscaler.exhausted:

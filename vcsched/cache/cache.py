@@ -70,7 +70,8 @@ from vcsched.kube.link import (
     Upsert,
     Wrote,
 )
-from vcsched.kube.objects import KINDS, Object, Pod, key_of
+from vcsched.kube.objects import KINDS, Object, Pod, PodGroup, key_of
+from vcsched.kube.printable import printable
 from vcsched.model.job import Job
 from vcsched.model.node import Node
 from vcsched.model.task import Task
@@ -197,12 +198,24 @@ class SchedulerCache:
     def _upsert(self, obj: Any) -> None:
         """Take in one object. An error in it affects that object only."""
         try:
-            flaw = self._handlers[type(obj)].upsert(self, obj) or ""
+            self._read(obj)
         except Exception as error:
             kind, key = KINDS[type(obj)].kind, key_of(obj)
-            log.exception("%s %s could not be processed", kind, key)
-            self.judge(kind, key, f"could not be processed: {error!r}")
-            return
+            if (job := self._job_of(type(obj), key, obj.metadata.uid)) is not None:
+                self.cluster_state.job_faults.add(job, error)
+            if self.judge(kind, key, flaw := f"could not be processed: {error!r}"):
+                log.exception("%s %s could not be processed", kind, key)
+                self._tell(_reference_to(obj), printable(flaw))
+
+    def _job_of(self, kind: type, key: str, uid: str) -> Job | None:
+        """Return the job of a PodGroup or a pod."""
+        if kind is PodGroup:
+            return self.cluster_state.jobs.get(key)
+        task = self.cluster_state.tasks.get(uid)
+        return None if task is None else task.job
+
+    def _read(self, obj: Any) -> None:
+        flaw = self._handlers[type(obj)].upsert(self, obj) or ""
         annotations: Any = getattr(obj.metadata, "annotations", None)  # some kinds are read without them
         if isinstance(annotations, dict) and (self.dependencies.waiting or AFTER in annotations):
             self.dependencies.arrived(obj)
@@ -219,6 +232,15 @@ class SchedulerCache:
         if self.judge(resource.kind, key_of(obj), flaw) and type(obj) is not Pod:  # a pod has it in its condition
             self._tell(_reference_to(obj), flaw)
 
+    def read_job_again(self, job: Job) -> None:
+        """Take in a job's objects once more, and mark the job as changed."""
+        self.accounting.touch(job)
+        if job.obj is not None and job.derived is None:
+            self._upsert(job.obj)
+        for task in [task for task in job.tasks.values() if not task.is_placeholder]:
+            self._upsert(task.pod)
+        self.derived.outdate(job)
+
     def _read_node_again(self, node: Node) -> None:
         self._upsert(node.obj)
 
@@ -232,12 +254,17 @@ class SchedulerCache:
     def _delete(self, message: Deleted) -> None:
         self.refused.pop((KINDS[message.kind].kind, message.key), None)
         self._terms.forget(message.uid)
+        job = self._job_of(message.kind, message.key, message.uid)
         try:
-            if self.dependencies.waiting:
-                self.dependencies.leaves(message)
-            self._handlers[message.kind].delete(self, message.key, message.uid)
-        except Exception:
+            try:
+                if self.dependencies.waiting:
+                    self.dependencies.leaves(message)
+            finally:  # or a pod would hold its node for ever
+                self._handlers[message.kind].delete(self, message.key, message.uid)
+        except Exception as error:
             log.exception("deletion of %s %s could not be processed", KINDS[message.kind].kind, message.key)
+            if job is not None:
+                self.cluster_state.job_faults.add(job, error)
 
     def _wrote(self, message: Wrote) -> bool:
         """Handle the result of a write. If the reply contains the object, it is taken in like a watch event."""
@@ -325,11 +352,12 @@ class SchedulerCache:
         if self.autoscaler.is_on:
             self.autoscaler.refresh()
         cluster_state.review()
-        cluster_state.lengths.observe(cluster_state.touched.values(), self.clock())
+        cluster_state.lengths.observe(cluster_state.touched.values(), self.clock(), cluster_state.job_faults)
         stale = cluster_state.stale_contributions
         for job in stale.values():
             if job.queue is not None:
-                self.accounting.set_contribution(job, contribution(job, cluster_state))
+                with cluster_state.job_faults.isolate(job):
+                    self.accounting.set_contribution(job, contribution(job, cluster_state))
         stale.clear()
 
     def set_bare_pods(self, wanted: bool) -> None:

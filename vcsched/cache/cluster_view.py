@@ -20,6 +20,7 @@ if TYPE_CHECKING:
     from vcsched.model.amounts.charge import DividedCharge
     from vcsched.model.form import Form
     from vcsched.model.job import Job
+    from vcsched.model.job_faults import JobFaults
     from vcsched.model.lengths import Lengths
     from vcsched.model.load import NodeLoad
     from vcsched.model.node import Node
@@ -89,6 +90,8 @@ class ClusterView(Cluster, Protocol):
 
     @property
     def counters(self) -> PodCounts: ...
+    @property
+    def job_faults(self) -> JobFaults: ...
     @property
     def numa(self) -> PinnedCpus: ...
     @property

@@ -2,7 +2,7 @@
 
 One session starts `--schedule-period` after the end of the last (spec 02 §7), or earlier (`at_once`). During the pause
 the thread takes in events and answers questions, so that these do not wait for a whole period. An error in a session is
-logged and the next one starts as usual: a single bad object does not end the daemon.
+logged and the next one starts as usual. While sessions keep failing, the probe, a metric and all answers say so.
 """
 
 import logging
@@ -16,6 +16,8 @@ from vcsched.daemon.huge_pages import ask_for_huge_pages, use_huge_pages
 from vcsched.daemon.questions.questions import Questions
 from vcsched.daemon.task_counts import TaskCounts
 from vcsched.kube.link import Question
+from vcsched.kube.objects import KINDS
+from vcsched.model.waiting import messages
 from vcsched.scheduler import Report
 
 if TYPE_CHECKING:
@@ -23,16 +25,21 @@ if TYPE_CHECKING:
     from vcsched.daemon.at_once import AtOnce
     from vcsched.daemon.reload import InForce
     from vcsched.daemon.watchdog import Watchdog
+    from vcsched.model.waiting.notes import Why
     from vcsched.scheduler import Scheduler
 
 log = logging.getLogger(__name__)
 _V3 = logging.INFO - 3
 
+FAILURES_IN_A_ROW = 3
+"""After so many failed sessions in a row, the scheduler counts as not working."""
+
 _GATHER_S = 0.02  # in the pause, events are taken in at most this often
 
 
 class Loop:
-    """Runs sessions until `stop`. `last_end` is the monotonic time at which the last session ended."""
+    """Runs sessions until `stop`. `last_end` is the monotonic time at which the last session ended, and
+    `outage` the reason while sessions keep failing."""
 
     def __init__(
         self,
@@ -58,6 +65,8 @@ class Loop:
         self._task_counts = TaskCounts()
         self._kinds_refused: set[str] = set()
         self._failed = 0  # binds, as counted in the metrics
+        self._failures = 0  # sessions in a row
+        self.outage: Why | None = None
         self.last_end = 0.0
         self.latest = Report(0.0, 0, 0)
         self.on_session: Callable[[Report], object] | None = None
@@ -92,17 +101,19 @@ class Loop:
         cache, scheduler = self._cache, self._scheduler
         self._watchdog.work()
         began, cpu_before = time.monotonic(), time.thread_time()
+        scheduler.diagnoser.outage = None
         try:
             if self._in_force.refresh():
                 scheduler.configure(self._in_force.configuration)
                 self._on_reload()
             cache.drain()
             if cache.unwatched:  # with an outdated cluster state a session would overfill nodes
+                kinds = " and ".join([KINDS[kind].plural for kind in cache.unwatched])
+                scheduler.diagnoser.outage = messages.NOT_WATCHED(kinds=kinds)
                 self.last_end = time.monotonic()
                 return
             self.announce()
             report = self.latest = scheduler.run_once()
-            cache.outbox.flush()
             self.publish()
             if self.on_session is not None:
                 self.on_session(report)
@@ -114,11 +125,20 @@ class Loop:
                     report.bound,
                     report.evicted,
                 )
-        except Exception:
+            self._count_failures(report.error)
+        except Exception as error:
             log.exception("a session failed; the next one starts as usual")
+            self._count_failures(type(error).__name__)
         self.last_end = time.monotonic()
         if self._at_once is not None:
             self._at_once.ran(began, self.last_end, time.thread_time() - cpu_before)
+
+    def _count_failures(self, error: str) -> None:
+        """Note the type of a session's error, or "". Its message is left out, since it may name any team's objects."""
+        self._failures = self._failures + 1 if error else 0
+        self.outage = messages.SESSIONS_FAIL(error=error) if self._failures >= FAILURES_IN_A_ROW else None
+        self._scheduler.diagnoser.outage = self.outage
+        self._scheduler.metrics.set_sessions_failing(self.outage is not None)
 
     def _rest(self) -> None:
         """Sleep a period, taking in what arrives meanwhile; less if a session is due at once."""
@@ -153,7 +173,8 @@ class Loop:
         seen = self._scheduler.metrics.jobs.seen
         for job in self._cache.cluster_state.touched.values():
             if job.obj is not None:
-                seen(job.key, job.queue_name, job.created)
+                with self._cache.cluster_state.job_faults.isolate(job):
+                    seen(job.key, job.queue_name, job.created)
 
     def publish(self) -> None:
         """Update metrics: finished binds, series of deleted jobs and queues, and the number of refused objects."""
@@ -174,8 +195,9 @@ class Loop:
         metrics.observe_tasks("Watched", cache.cluster_state.arrived, now)
         cache.cluster_state.arrived.clear()
         for job in cache.gone_jobs:
-            metrics.jobs.gone(job.key)
-            metrics.waiting.over(job.key)
+            with cache.cluster_state.job_faults.isolate(job):
+                metrics.jobs.gone(job.key)
+                metrics.waiting.over(job.key)
         for queue in cache.gone_queues:
             metrics.queues.gone(queue)
         cache.gone_jobs.clear()
@@ -183,6 +205,8 @@ class Loop:
         counts = dict.fromkeys(self._kinds_refused, 0)
         for kind, _ in cache.refused:
             counts[kind] = counts.get(kind, 0) + 1
+        if stopped := len(cache.cluster_state.job_faults.retry_at):
+            counts["job"] = stopped
         for kind, count in counts.items():
             metrics.set_refused_objects(kind, count)
         self._kinds_refused.update(counts)

@@ -140,6 +140,8 @@ class SchedulingThread:
         unwatched = dict(self.cache.unwatched)
         if unwatched:
             return [f"nothing is bound while {KINDS[k].plural} are not watched: {why}" for k, why in unwatched.items()]
+        if (outage := loop.outage) is not None:
+            return [outage.sentence]
         age_s = time.monotonic() - loop.last_end
         if age_s > STALE_SESSIONS_S + self._options.schedule_period:
             return [f"the last session ended {age_s:.0f} s ago"]

@@ -31,13 +31,14 @@ class TaskCounts:
             self._sums = {queue: self._sums.get(queue) or [0] * STATUSES for queue in state.queues.values()}
             moved.update(self._sums)
         for job in [*self._counted, *state.attached.values()] if changed is None else changed:
-            old, new = self._counted.pop(job, None), None
-            if job.queue is not None:
-                new = self._counted[job] = job.queue, job.counts[:STATUSES]
-            for counted, sign in ((old, -1), (new, 1)) if old != new else ():
-                if counted is not None and (sums := self._sums.get(counted[0])) is not None:
-                    sums[:] = [total + sign * count for total, count in zip(sums, counted[1], strict=True)]
-                    moved.add(counted[0])
+            with state.job_faults.isolate(job):
+                old, new = self._counted.pop(job, None), None
+                if job.queue is not None:
+                    new = self._counted[job] = job.queue, job.counts[:STATUSES]
+                for counted, sign in ((old, -1), (new, 1)) if old != new else ():
+                    if counted is not None and (sums := self._sums.get(counted[0])) is not None:
+                        sums[:] = [total + sign * count for total, count in zip(sums, counted[1], strict=True)]
+                        moved.add(counted[0])
         for queue in moved:
             for label, count in zip(_LABELS, self._sums[queue], strict=True):
                 series.set((queue.name, label), count)

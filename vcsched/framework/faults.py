@@ -7,11 +7,11 @@ The traceback identifies the plugin, so calls to plugins need no handler each: a
 import logging
 import time
 from collections.abc import Callable, Iterable
-from types import TracebackType
 from typing import TYPE_CHECKING
 
 from vcsched.columns.journal import OPEN
 from vcsched.framework.statement import undo
+from vcsched.model.job_faults import FAULTS, PluginError, error_text
 
 if TYPE_CHECKING:
     from vcsched.framework.plugin import Plugin
@@ -19,9 +19,6 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
 
 log = logging.getLogger(__name__)
-
-FAULTS = (Exception, SystemExit)
-"""The exceptions that a plugin may raise without ending the daemon."""
 
 COUNTED_EVERY_S = 60.0
 
@@ -39,8 +36,8 @@ class Faults:
     def caught(self, error: BaseException, consequence: str, plugin: str = "") -> str:
         """Log an exception and its consequence, and return a sentence for the affected job. If `plugin` is not given,
         it is taken from the traceback."""
-        plugin = plugin or self._culprit(error.__traceback__)
-        what = f"{type(error).__name__}: {error}" if str(error) else type(error).__name__
+        plugin = plugin or self.culprit(error)
+        what = error_text(error)
         sentence = f"plugin {plugin} failed: {what}" if plugin else f"the scheduler failed: {what}"
         now = self._clock()
         if sentence not in self._said_at:
@@ -53,8 +50,11 @@ class Faults:
             self._said_at[sentence], self._counts[sentence] = now, 0
         return sentence
 
-    def _culprit(self, traceback: TracebackType | None) -> str:
-        """Return the name of the first plugin in a traceback, or "" if there is none."""
+    def culprit(self, error: BaseException) -> str:
+        """Return the name of the plugin that caused an error, by default the first in its traceback; "" if none did."""
+        if isinstance(error, PluginError):
+            return error.plugin
+        traceback = error.__traceback__
         while traceback is not None:
             module = traceback.tb_frame.f_globals.get("__name__", "")
             while module:

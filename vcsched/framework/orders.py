@@ -5,10 +5,11 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from functools import cmp_to_key, partial
 from itertools import chain
 from numbers import Real
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final
 
 from vcsched.columns.live import JoinedQueue, KeyedQueue, Line, LiveQueue, Waiting
 from vcsched.framework.combining import CurrentPlugin, Named, Point, Registered
+from vcsched.model.job_faults import FAULTS, JobFaults
 
 if TYPE_CHECKING:
     from vcsched.framework.points import Points
@@ -84,7 +85,7 @@ class Order[T](Point[Callable[[T, T], int]]):
                 answer = entry.function(a, b)
                 if answer:
                     return 1 if answer > 0 else -1
-            except (Exception, SystemExit) as error:
+            except FAULTS as error:
                 if self._turn.faults is None:
                     raise
                 self._turn.faults.caught(error, "it has no say in this comparison", entry.plugin)
@@ -93,7 +94,7 @@ class Order[T](Point[Callable[[T, T], int]]):
     def _checked(self, plugin: str, key: Callable[[T], Any], item: T) -> tuple[Any, ...]:
         try:
             return 0, _comparable(key(item))
-        except (Exception, SystemExit) as error:
+        except FAULTS as error:
             if self._turn.faults is None:
                 raise
             self._turn.faults.caught(error, "what it gives no place comes last", plugin)
@@ -171,7 +172,7 @@ def job_queue(ssn: Session, refused: Sequence[tuple[RetryCondition, Line[Job]]] 
     if key is None:
         waiting = LiveQueue(partial(job_less, ssn))
     else:
-        place = _with_defaults(key)
+        place = _with_defaults(key, ssn.cluster.job_faults)
         if refused and ssn.job_order.lasts:
             return JoinedQueue(
                 place, [_while_open(condition, line.in_order(place).copy()) for condition, line in refused]
@@ -182,12 +183,30 @@ def job_queue(ssn: Session, refused: Sequence[tuple[RetryCondition, Line[Job]]] 
     return waiting
 
 
-def _with_defaults(key: Callable[[Job], tuple[Any, ...]]) -> Callable[[Job], tuple[Any, ...]]:
-    """Return a sort key for jobs: the plugins' `key`, then creation time and job key."""
+class _Last:
+    """A part of a sort key that is greater than any other."""
+
+    def __lt__(self, other: object) -> bool:
+        return False
+
+    def __gt__(self, other: object) -> bool:
+        return True
+
+
+_LAST: Final = _Last()
+
+
+def _with_defaults(key: Callable[[Job], tuple[Any, ...]], faults: JobFaults) -> Callable[[Job], tuple[Any, ...]]:
+    """Return a sort key for jobs: the plugins' `key`, then creation time and job key. A job whose key raises an error
+    is stopped, and comes last."""
 
     def place(job: Job) -> tuple[Any, ...]:
         last: tuple[Any, ...] = job.created, job.key
-        return key(job) + last
+        try:
+            return key(job) + last
+        except FAULTS as error:
+            faults.add(job, error)
+            return _LAST, *last
 
     return place
 
@@ -210,7 +229,11 @@ def first_pending(ssn: Session, accepts: Callable[[Job], bool], of: Callable[[Qu
     def offer(job: Job) -> bool:
         queue = job.queue
         is_pending = job.key in cluster.placeable or job.key in cluster.waiting_admission
-        if queue is None or not is_pending or not accepts(job):
+        try:
+            if queue is None or not is_pending or job.fault or not accepts(job):
+                return False
+        except FAULTS as error:
+            cluster.job_faults.add(job, error)
             return False
         if queue not in first or job_less(ssn, job, first[queue]):
             first[queue] = job
@@ -219,7 +242,7 @@ def first_pending(ssn: Session, accepts: Callable[[Job], bool], of: Callable[[Qu
     for job in cluster.untried:
         if job.queue is not None and of(job.queue):
             offer(job)
-    place = _with_defaults(key) if key is not None and ssn.job_order.lasts else None
+    place = _with_defaults(key, cluster.job_faults) if key is not None and ssn.job_order.lasts else None
     revalidate_lines(ssn)
     best: dict[Queue, tuple[Any, ...]] = {}
     for queue, line in ssn.blocked_jobs.lines():

@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from vcsched.framework.faults import FAULTS
 from vcsched.kube.keys import QUEUE_ALLOCATION_GATE
+from vcsched.model.job_faults import FAULTS
 from vcsched.model.status import Fit
 from vcsched.model.waiting import codes, messages
 from vcsched.model.waiting.fit_errors import FitRecord, everywhere
@@ -95,8 +95,13 @@ class Refusals:
         )
 
     def by_fault(self, job: Job, error: BaseException) -> None:
-        """Record that a plugin raised an error about a job. This replaces the job's other reasons."""
+        """Record that a plugin raised an error about a job, in place of the job's other reasons. An error of the
+        scheduler itself stops the job."""
         job.fit_errors = {}
+        if not self._ssn.faults.culprit(error):
+            self._ssn.cluster.job_faults.add(job, error)
+            self._ssn.touched[job.key] = job
+            return
         sentence = self._ssn.faults.caught(error, f"job {job.key} waits")
         self.of_job(job, codes.PLUGIN, f"{sentence}; fix it or take it out of the configuration")
 

@@ -19,7 +19,7 @@ from vcsched.columns.node_set import ALL_NODES, NodeSet
 from vcsched.framework import orders
 from vcsched.framework.combining import Opening
 from vcsched.framework.conditions import Conditions
-from vcsched.framework.faults import FAULTS, Faults, Guard
+from vcsched.framework.faults import Faults, Guard
 from vcsched.framework.plugin import Plugin
 from vcsched.framework.points import Points
 from vcsched.framework.refusals import Refusals
@@ -30,6 +30,7 @@ from vcsched.kube.link import Event
 from vcsched.kube.printable import printable
 from vcsched.model.amounts.reserve import admission_minimum
 from vcsched.model.hypernode import ROOT
+from vcsched.model.job_faults import FAULTS, Isolation
 from vcsched.queues.shares import NoShares, Shares
 
 if TYPE_CHECKING:
@@ -246,6 +247,11 @@ class Session(Points):
         self.cluster_state.job_in_turn = job.key
         return Guard(self, job, action)
 
+    def isolate(self, job: Job) -> Isolation:
+        """Return a context for one job's part of a loop over jobs that places nothing, such as one in `open`. An error
+        in it stops only this job, which gets an event and is tried again after a minute."""
+        return self.cluster_state.job_faults.isolate(job)
+
     def retry_on(self, job: Job, condition: RetryCondition | None) -> None:
         """Record a condition under which a job that was just refused should be retried; None means any change. It takes
         effect when the action calls `block`."""
@@ -328,7 +334,7 @@ class Session(Points):
 
     def valid(self, job: Job) -> bool:
         """Return whether the `job_valid` plugins accept a job, and store their objection in `Job.invalid`."""
-        if job.denial or (job.queue is not None and job.queue.fault):
+        if job.denial or job.fault or (job.queue is not None and job.queue.fault):
             return False
         try:
             job.invalid = self.job_valid(job)

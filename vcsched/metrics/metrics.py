@@ -137,6 +137,9 @@ class Metrics:
             registry=self.registry,
         )
         self._valid.set(1)
+        self._failing = Gauge(
+            "vcsched_sessions_failing", "1 on the leader while its sessions keep failing", registry=self.registry
+        )
         self._paused = Gauge(
             "vcsched_evictions_paused", "1 on the leader while all evictions are paused", registry=self.registry
         )
@@ -220,6 +223,9 @@ class Metrics:
         if work != self._plugins_work:
             self._plugins_work = work
             self._valid.set(work and self._file_valid)
+
+    def set_sessions_failing(self, are_failing: bool) -> None:
+        self._failing.set(are_failing)
 
     def set_refused_objects(self, kind: str, count: int) -> None:
         """How many objects of a kind are refused at present."""

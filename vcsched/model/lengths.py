@@ -25,6 +25,7 @@ from vcsched.model.work_kinds import INTERACTIVE, SERVICE
 if TYPE_CHECKING:
     from vcsched.model.form import Form
     from vcsched.model.job import Job
+    from vcsched.model.job_faults import JobFaults
     from vcsched.model.task import Request, Task
 
 SEEN = 512  # run times recorded over all jobs
@@ -56,7 +57,7 @@ class Lengths:
         self.credit_changes = 0
         self.finished: list[Job] = []
 
-    def observe(self, jobs: Iterable[Job], now: float) -> None:
+    def observe(self, jobs: Iterable[Job], now: float, faults: JobFaults) -> None:
         """Record the run times of those of these changed jobs that have just finished, and restore credit that is
         due."""
         for namespace in [namespace for namespace, until in self._no_credit.items() if until <= now]:
@@ -64,26 +65,29 @@ class Lengths:
             self.credit_changes += 1
         self.finished = []
         for job in jobs:
-            if job.phase != "Running" or readiness.completed(job.counts) < len(job.tasks) or not job.tasks:
-                continue
-            task = next(iter(job.tasks.values()))
-            if (started := _started(task)) is None:
-                continue
-            if job.queue is not None and task.pod.metadata.deletion_timestamp is None:
-                job.queue.last_end = now
-                for request in {self._last_charge(each) for each in job.tasks.values()}:
-                    job.queue.last_ends.update({name: now for name, n in request.with_type_names().items() if n > 0})
-                self.finished.append(job)
-            self.note_overrun(task, now)
-            if any(is_disrupted(each.pod) for each in job.tasks.values()):  # it would have run longer
-                continue
-            self._seen.append(now - started)
-            self._sorted = []
-            alike = self._alike.setdefault(task.form, deque(maxlen=ALIKE))
-            alike.append(now - started)
-            self._alike.move_to_end(task.form)
-            if len(self._alike) > FORMS:
-                self._alike.popitem(last=False)
+            if job.phase == "Running" and job.tasks and readiness.completed(job.counts) >= len(job.tasks):
+                with faults.isolate(job):
+                    self._record(job, now)
+
+    def _record(self, job: Job, now: float) -> None:
+        task = next(iter(job.tasks.values()))
+        if (started := _started(task)) is None:
+            return
+        if job.queue is not None and task.pod.metadata.deletion_timestamp is None:
+            job.queue.last_end = now
+            for request in {self._last_charge(each) for each in job.tasks.values()}:
+                job.queue.last_ends.update({name: now for name, n in request.with_type_names().items() if n > 0})
+            self.finished.append(job)
+        self.note_overrun(task, now)
+        if any(is_disrupted(each.pod) for each in job.tasks.values()):  # it would have run longer
+            return
+        self._seen.append(now - started)
+        self._sorted = []
+        alike = self._alike.setdefault(task.form, deque(maxlen=ALIKE))
+        alike.append(now - started)
+        self._alike.move_to_end(task.form)
+        if len(self._alike) > FORMS:
+            self._alike.popitem(last=False)
 
     def note_overrun(self, task: Task, now: float, *, strict: bool = False) -> None:
         """Withdraw the credit of a pod's namespace if the pod, which has run until now, has outrun its estimate. With

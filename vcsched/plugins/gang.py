@@ -60,12 +60,13 @@ class Gang(Plugin):
         for key in ssn.cluster.departed:
             self._larger.pop(key, None)
         for key, job in ssn.touched.items():
-            if not ssn.compat.loss_starts_anew:
-                _look_at(job)
-            if job.attached and len(job.tasks) > job.min_available:
-                self._larger[key] = job
-            else:
-                self._larger.pop(key, None)
+            with ssn.isolate(job):
+                if not ssn.compat.loss_starts_anew:
+                    _look_at(job)
+                if job.attached and len(job.tasks) > job.min_available:
+                    self._larger[key] = job
+                else:
+                    self._larger.pop(key, None)
         ssn.job_valid.add(self, flaw)
         ssn.job_order.add(self, lambda a, b: progress(a) - progress(b), key=progress, lasts=True)
         ssn.sub_job_order.add(self, unready_first)
@@ -92,7 +93,8 @@ class Gang(Plugin):
         for key in ssn.cluster.departed:
             self._unready.pop(key, None)
         for job in ssn.touched.values():
-            self._record(ssn, job)
+            with ssn.isolate(job):
+                self._record(ssn, job)
         shrink(self._unready)
         ssn.metrics.jobs.set_unscheduled_jobs(len(self._unready))
 

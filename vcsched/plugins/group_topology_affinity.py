@@ -98,12 +98,13 @@ class GroupTopologyAffinity(Plugin):
 
     def open(self, ssn: Session) -> None:
         for job in (*ssn.cluster.departed.values(), *ssn.touched.values()):
-            self._labelled.pop(job, None)
-            self._asking.pop(job, None)
-            if job.attached and job.obj is not None and job.obj.metadata.labels:
-                self._labelled[job] = None
-            if job.attached and job.pending and (terms := _terms(job)) is not None:
-                self._asking[job] = terms
+            with ssn.isolate(job):
+                self._labelled.pop(job, None)
+                self._asking.pop(job, None)
+                if job.attached and job.obj is not None and job.obj.metadata.labels:
+                    self._labelled[job] = None
+                if job.attached and job.pending and (terms := _terms(job)) is not None:
+                    self._asking[job] = terms
         if not self._asking:
             return
         self._ssn, self._rivals = ssn, Rivals(ssn, self._labelled)

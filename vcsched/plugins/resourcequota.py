@@ -92,7 +92,9 @@ class QuotaAdmission(Plugin):
         """Whether every quota of the namespace has room for the job's minimum."""
         if self._is_new:  # the first in line may be voted on last, as a borrower is
             waiting, self._is_new = self._ssn.cluster.waiting_admission, False
-            self._refused = {key: each for key, each in waiting.items() if self._has_waited(each) and self._full(each)}
+            faults = self._ssn.cluster.job_faults
+            refused = faults.select(waiting.values(), lambda each: self._has_waited(each) and self._full(each))
+            self._refused = {each.key: each for each in refused}
             self._first.clear()
         found = self._full(job)
         ssn, was_refused = self._ssn, self._refused.pop(job.key, None) is job

@@ -51,7 +51,8 @@ class Sla(Plugin):
         for key in changed if self._overdue else ():
             job = self._overdue.pop(key, None)
             if job is not None and job.attached and not job.has_started():
-                ssn.pass_over(job)
+                with ssn.isolate(job):
+                    ssn.pass_over(job)
 
     def keeps_minimum(self, job: Job) -> bool:
         """Whether an admitted job that cannot start now is overdue, and only lacks resources that others use."""

@@ -24,6 +24,7 @@ if TYPE_CHECKING:
     from vcsched.columns.table import Cells
     from vcsched.model.amounts.limits import Excess
     from vcsched.model.job import Job
+    from vcsched.model.job_faults import JobFaults
     from vcsched.model.queue import Queue
     from vcsched.model.task import Task
     from vcsched.model.waiting.notes import Why
@@ -41,6 +42,7 @@ class JobState(Protocol):
     attached: dict[str, Job]
     job_log: ChangeLog[Job]
     passed_over: PassedOver
+    job_faults: JobFaults
 
     def charged_to_jobs(self) -> Cells: ...
 
@@ -174,14 +176,15 @@ class UserCaps:
         if changed is None:
             changed = [*self._counted, *self._state.attached.values()]
         for job in changed:
-            if (old := self._counted.pop(job, None)) is not None:
-                _count(job, old, -1)
-            if job.queue is not None and job.queue.name in self._rules:
-                self._counted[job] = self._read_job(job, self._rules[job.queue.name])
-                _count(job, self._counted[job], 1)
-            for cap in [] if old is None else old.caps:
-                if not cap.jobs:
-                    del self._caps[cap.queue, cap.user]
+            with self._state.job_faults.isolate(job):
+                if (old := self._counted.pop(job, None)) is not None:
+                    _count(job, old, -1)
+                if job.queue is not None and job.queue.name in self._rules:
+                    self._counted[job] = self._read_job(job, self._rules[job.queue.name])
+                    _count(job, self._counted[job], 1)
+                for cap in [] if old is None else old.caps:
+                    if not cap.jobs:
+                        del self._caps[cap.queue, cap.user]
 
     def _read_job(self, job: Job, rules: list[_Rule]) -> _Counted:
         state, user = self._state, capped_user(job)

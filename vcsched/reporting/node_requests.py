@@ -90,7 +90,8 @@ class NodeRequests:
                 self.withdraw(key)
         for job in ssn.touched.values() if ssn.scale_ups is not None else ():
             if job.scale_up is not None and job.scale_up.granted and ssn.limits.over(job):
-                self.ask(ssn, job, [task for task in job.scale_up.granted if task.uid in job.pending])
+                with ssn.isolate(job):
+                    self.ask(ssn, job, [task for task in job.scale_up.granted if task.uid in job.pending])
 
     def ask(self, ssn: Session, job: Job, only: list[Task] | None = None) -> Denied | None:
         """Let a job's pending pods (or just `only`) ask for nodes as far as capabilities allow; return the denied pods,

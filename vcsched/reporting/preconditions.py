@@ -18,7 +18,9 @@ if TYPE_CHECKING:
 
 
 def flaw_of_objects(cache: SchedulerCache, job: Job) -> Why | None:
-    """Return a reason if a job's PodGroup or queue is missing, invalid or denied, or the job awaits other jobs."""
+    """Return a reason if a job has a fault or awaits other jobs, or its PodGroup or queue cannot be used."""
+    if job.fault:
+        return messages.JOB_FAULT(error=job.fault)
     if cache.refused and (refused := cache.refused.get(("PodGroup", job.key))) is not None:
         return Why(codes.INVALID, refused)
     if job.obj is None and job.derived is not None:

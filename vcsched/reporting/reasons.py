@@ -49,7 +49,8 @@ _OF_FILTERS: Final = (messages.REFUSED, messages.REFUSED_OR_FULL)
 
 class Diagnoser:
     """Explains why jobs wait, at the end of a session or between sessions. An instance serves one configuration.
-    `borrowers` has the queues that were borrowing in the last session."""
+    `borrowers` has the queues that were borrowing in the last session. `outage` is why no job starts at all; the
+    daemon sets it between sessions."""
 
     def __init__(self, cache: SchedulerCache, configuration: Configuration, usable: Usable) -> None:
         self._cache, self._state, self._compat = cache, cache.cluster_state, configuration.compatibility
@@ -57,9 +58,12 @@ class Diagnoser:
         self._findings = Findings(self.supply)
         self.capabilities = cache.cluster_state.limits  # the name under which releases offered it
         self.borrowers: Borrowers | None = None
+        self.outage: Why | None = None
 
     def diagnose(self, job: Job, *, is_brief: bool = False) -> Diagnosis:
         """Return why a job waits. With `is_brief`, costly notes that only the full sentence has are left out."""
+        if self.outage is not None and job.is_waiting():
+            return Diagnosis([self.outage])
         found, cache = self.on_present_nodes(job, is_brief=is_brief), self._cache
         if job.scale_up is not None:
             found = with_scale_up(found, cache, job, job.scale_up)

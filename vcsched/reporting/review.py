@@ -11,7 +11,7 @@ from itertools import chain, islice
 from math import inf
 from typing import TYPE_CHECKING, Final
 
-from vcsched.framework.faults import FAULTS
+from vcsched.model.job_faults import FAULTS
 from vcsched.model.waiting import codes
 from vcsched.reporting.notices import HOLDS_S, has_lasted
 from vcsched.reporting.similar_jobs import Group, SimilarJobs, signature_of
@@ -77,8 +77,9 @@ class Review:
         self._after_node.pop(key, None)
         job = ssn.jobs.get(key)
         if job is not None and job.verdict is not None and job.is_waiting():
-            has_capability = bool(ssn.limits.over(job))
-            self._jobs.add(key, signature_of(job, job.verdict.code, has_capability=has_capability), self._version)
+            with ssn.isolate(job):
+                signature = signature_of(job, job.verdict.code, has_capability=bool(ssn.limits.over(job)))
+                self._jobs.add(key, signature, self._version)
 
     def _schedule_reviews(self, ssn: Session) -> None:
         """After any change, queue each group of similar jobs for a new diagnosis. After a node changes, mark as urgent
@@ -126,7 +127,7 @@ class Review:
         try:
             found = ssn.diagnoser.diagnose(job, is_brief=True)
         except FAULTS as error:
-            ssn.faults.caught(error, f"the reason of job {key} is not reviewed")
+            ssn.cluster.job_faults.add(job, error)
             return None
         if not found.causes or found.repeats(said) or found.key == said.other:
             return None

@@ -9,7 +9,6 @@ from typing import TYPE_CHECKING
 from vcsched.cache.gangs.job_states import STOPPED, has_ended_owner, state_of
 from vcsched.cache.writes.status_writer import joined
 from vcsched.framework.conditions import Listed
-from vcsched.framework.faults import FAULTS
 from vcsched.kube.keys import REASON_SCHEDULABLE, REASON_SCHEDULED, REASON_UNSCHEDULABLE
 from vcsched.model import readiness
 from vcsched.model.status import ALLOCATED, BINDING, PENDING, PIPELINED
@@ -43,11 +42,9 @@ def write_statuses(ssn: Session) -> None:
     for job in list(ssn.touched.values()):
         if not job.attached and job.key not in ssn.cluster_state.jobs:
             continue
-        try:
+        with ssn.isolate(job):
             _write_job(ssn, job)
             note(ssn, job)
-        except FAULTS as error:  # an error of a plugin about one job must not prevent the statuses of others
-            ssn.faults.caught(error, f"the status of job {job.key} is not written")
     for cap in ssn.node_requests.caps_that_changed(ssn):
         _rebalance(ssn, cap)
     ssn.cache.derived.unused_groups.write()
@@ -70,10 +67,11 @@ def _rebalance(ssn: Session, cap: Cap) -> None:
 
 def _mark_again(ssn: Session, key: str) -> None:
     job = ssn.jobs[key]
-    if ssn.scale_ups is not None:
-        _write_job(ssn, job)
-        return
-    _mark_pods(ssn, job, ssn.diagnoser.diagnose(job))
+    with ssn.isolate(job):
+        if ssn.scale_ups is not None:
+            _write_job(ssn, job)
+        else:
+            _mark_pods(ssn, job, ssn.diagnoser.diagnose(job))
 
 
 def _update_silently(ssn: Session) -> None:
@@ -82,12 +80,13 @@ def _update_silently(ssn: Session) -> None:
     for job in list(ssn.touched.values()):
         if job.queue is None:
             continue
-        _settle_phase(ssn, job, ssn.conditions.of(job))
-        if job.counts[PIPELINED]:
-            for task in job.tasks.values():
-                said = texts.task_reason(task, job, whole=False)
-                if said.nominated:
-                    ssn.cache.status_writer.mark(task, said.reason, said.message, said.nominated)
+        with ssn.isolate(job):
+            _settle_phase(ssn, job, ssn.conditions.of(job))
+            if job.counts[PIPELINED]:
+                for task in job.tasks.values():
+                    said = texts.task_reason(task, job, whole=False)
+                    if said.nominated:
+                        ssn.cache.status_writer.mark(task, said.reason, said.message, said.nominated)
 
 
 def _write_job(ssn: Session, job: Job) -> None:

@@ -13,6 +13,7 @@ import numpy.typing as npt
 
 from vcsched.columns.distinct_rows import Numbers
 from vcsched.columns.table import BoolArray, FloatArray, IntArray, cells
+from vcsched.model.job_faults import PluginError
 from vcsched.search.distinct_nodes import DistinctNodes, NeedsRows
 from vcsched.search.nodes import Nodes, OneNode
 from vcsched.search.rules import Ask, Filter, OneVerdict, Score, Verdict, reason_number
@@ -135,7 +136,7 @@ class ScoreColumn:
         """Call the score and return a copy of its result, which could be a table column. Raises ValueError for NaN."""
         values = np.array(self.vector(ask, nodes), dtype=np.float64)
         if np.count_nonzero(np.isnan(values)):
-            raise ValueError(f"plugin {self.score.plugin} gave a score that is not a number")
+            raise PluginError(self.score.plugin, "it gave a score that is not a number")
         return values
 
     def compute_room(self, ask: Ask, distinct: DistinctNodes, nodes: Nodes, alive: BoolArray) -> None:

@@ -41,17 +41,18 @@ class AdmittedJobs:
         for key in ssn.cluster_state.departed:
             self.holding.pop(key, None)
         for key, job in list(ssn.touched.items()):
-            if job.phase != "Inqueue" or not lacks_pods(job):
-                expected.pop(key, None)
-            elif key not in expected or expected[key].uid != job.uid:
-                expected.pop(key, None)
-                expected[key] = _Expected(job.uid, ssn.steady + self.pods_within_s)
-            if job.pause.until > ssn.steady + _LONG_PAUSE_S:
-                ssn.pass_over(job)
-            if holds_minimum(ssn, job):
-                self.holding[key] = job
-            else:
-                self.holding.pop(key, None)
+            with ssn.isolate(job):
+                if job.phase != "Inqueue" or not lacks_pods(job):
+                    expected.pop(key, None)
+                elif key not in expected or expected[key].uid != job.uid:
+                    expected.pop(key, None)
+                    expected[key] = _Expected(job.uid, ssn.steady + self.pods_within_s)
+                if job.pause.until > ssn.steady + _LONG_PAUSE_S:
+                    ssn.pass_over(job)
+                if holds_minimum(ssn, job):
+                    self.holding[key] = job
+                else:
+                    self.holding.pop(key, None)
         while expected:
             key, (_, until) = next(iter(expected.items()))
             if until > ssn.steady:
@@ -68,7 +69,7 @@ class AdmittedJobs:
         """Return the jobs that reserve their minimum, and the admitted deferred Jobs whose pods are not overdue. These
         reserve nothing in their queue until the controllers resume them."""
         jobs = [ssn.jobs[key] for key in {**self.holding, **ssn.touched, **self._expected} if key in ssn.jobs]
-        return [job for job in jobs if holds_minimum(ssn, job) or _is_about_to_resume(ssn, job)]
+        return ssn.cluster.job_faults.select(jobs, lambda job: holds_minimum(ssn, job) or _is_about_to_resume(ssn, job))
 
     def _holds(self, clock_offset_s: float) -> list[Hold]:
         """Return a `Hold` for each admitted job whose minimum is reserved, the oldest first."""

@@ -120,7 +120,8 @@ class Usable:
             changed = dict(state.pending_jobs())
         for key, job in changed.items():
             if job.pending or key in self._of_job:
-                self._replace(key, self._classify(job, pools))
+                with state.job_faults.isolate(job):
+                    self._replace(key, self._classify(job, pools))
         held = state.queue_table.cells.alloc[PODS]
         left = {row: max(0, int(most - held[row])) for row, most in self.pod_limits.items()}
         if not self._is_summed or left != self._pods_left:
@@ -259,7 +260,9 @@ class Usable:
     def is_held_back(self, job: Job) -> bool:
         """Return whether a job cannot start in its queue: it is denied, or the queue is closed or too small for it."""
         queue, state = job.queue, self._cluster_state
-        if queue is None or job.denial or job.is_over_protected_share or not queue.is_open(self._stateless_is_closed):
+        if queue is None or job.denial or job.fault or job.is_over_protected_share:
+            return True
+        if not queue.is_open(self._stateless_is_closed):
             return True
         if not self._limits.over(job):
             return False

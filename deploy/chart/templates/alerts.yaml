@@ -14,6 +14,11 @@
   for: 5m
   severity: critical
   summary: The scheduler is up, but no replica runs sessions.
+- alert: VcschedSessionsFailing
+  expr: max(vcsched_sessions_failing{ {{- $scheduler -}} }) == 1
+  for: 2m
+  severity: critical
+  summary: The scheduler's sessions keep failing with an error.
 - alert: VcschedSchedulerRestarting
   expr: changes(process_start_time_seconds{ {{- $scheduler -}} }[30m]) > 2
   for: 1m

@@ -74,10 +74,11 @@ class Replacements:
                 asking[job] = obj
         self.unsettled = {}
         for job, obj in asking.items():
-            if self._grant(job, obj.metadata.annotations[REPLACED_JOB]):
-                self._granted[job] = obj
-            elif self._is_new(obj):
-                self.unsettled[obj.metadata.uid] = obj
+            with state.job_faults.isolate(job):
+                if self._grant(job, obj.metadata.annotations[REPLACED_JOB]):
+                    self._granted[job] = obj
+                elif self._is_new(obj):
+                    self.unsettled[obj.metadata.uid] = obj
 
     def _is_new(self, obj: Pod | PodGroup) -> bool:
         stamp = obj.metadata.creation_timestamp

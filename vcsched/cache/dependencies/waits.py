@@ -129,22 +129,26 @@ class Dependencies:
     def refresh(self) -> None:
         """Judge the jobs that have changed, and those that wait for them."""
         changed = [*self._stale, *self._cache.cluster_state.touched.values()]
-        origins = {job: Origin(self._cache, job) for job in dict.fromkeys(changed) if job.namespace in self.waiting}
-        for job, origin in origins.items():
-            self._changed.update(self.outcomes.index(job, origin.names))
+        origins, faults = dict["Job", Origin](), self._cache.cluster_state.job_faults
+        for job in [job for job in dict.fromkeys(changed) if job.namespace in self.waiting]:
+            with faults.isolate(job):
+                origins[job] = Origin(self._cache, job)
+                self._changed.update(self.outcomes.index(job, origins[job].names))
         readers = [job for name in sorted(self._changed) if self._is_news(name) for job in self._readers[name]]
         due = [name for name in self._gone_at if self._is_gone(name)]
         readers += [job for name in due for job in self._readers.get(name, {})]
         self._stale, self._changed = {}, set()
         for job in dict.fromkeys([*origins, *readers]):
-            self._judge(job, origins.get(job) or Origin(self._cache, job))
+            with faults.isolate(job):
+                self._judge(job, origins.get(job) or Origin(self._cache, job))
         for name in due:
             del self._gone_at[name]
         for namespace in self.waiting.keys() - self._cycles.keys():
             cycles = self._cycles[namespace] = self._find_cycles(namespace)
             for job in list(self.waiting[namespace]):
                 if job in cycles or (job.awaited is not None and job.awaited.message is messages.CIRCULAR):
-                    self._judge(job, Origin(self._cache, job))
+                    with faults.isolate(job):
+                        self._judge(job, Origin(self._cache, job))
         while self._untraced:
             self._trace_chains(self._untraced.pop())
 

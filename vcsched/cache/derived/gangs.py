@@ -87,6 +87,11 @@ class DerivedGangs:
         if job.stages is not None or (derived is not None and (derived.obstacle or derived.minimum_scale > 1)):
             self._stale[job] = None
 
+    def outdate(self, job: Job) -> None:
+        """Have a job's PodGroup derived again, if it is derived or completed here."""
+        if job.derived is not None or job in self._given:
+            self._stale[job] = None
+
     def changed(self, job: Job, pod: Pod) -> None:
         """Note a new or changed pod of a derived gang. A controller names its generated PodGroup on the pod some time
         after the pod was created."""
@@ -234,6 +239,7 @@ class DerivedGangs:
     def settle(self) -> None:
         """Regroup the pods of the workloads that changed, derive the PodGroups that may have changed, and check the
         waiting pods of jobs that have got another queue."""
+        faults = self._cache.cluster_state.job_faults
         if self._changed:
             jobs: dict[Job, bool] = {}
             for name, regroups in self._changed.items():
@@ -242,17 +248,15 @@ class DerivedGangs:
             self._changed = {}
             for job, regroups in jobs.items():
                 if regroups:
-                    self._regroup(job)
-                if job.derived is not None or job in self._given:
-                    self._stale[job] = None
+                    with faults.isolate(job):
+                        self._regroup(job)
+                self.outdate(job)
         pod_queues = self._cache.groups.pod_queues
         while self._stale or pod_queues.moved:
             stale, self._stale = self._stale, {}
             for job in stale:
-                try:
+                with faults.isolate(job):
                     self._derive(job)
-                except Exception:
-                    log.exception("the gang %s could not be derived", job.key)
             pods.read_again(self._cache, pod_queues.outdated())
 
     def _regroup(self, job: Job) -> None:

@@ -60,12 +60,13 @@ class ClassQuotas:
         if changed is None:
             changed = [*state.jobs.values(), *[job for jobs in self._charges.values() for job in jobs]]
         for job in changed:
-            if job.attached and job.namespace in self._quotas and (charge := self._charge_of(job)).usage:
-                self._charges.setdefault(job.namespace, {})[job] = charge
-                self._outdated.add(job.namespace)
-            elif self._charges.get(job.namespace, {}).pop(job, None) is not None:
-                self._outdated.add(job.namespace)
-                self._restore(job)
+            with state.job_faults.isolate(job):
+                if job.attached and job.namespace in self._quotas and (charge := self._charge_of(job)).usage:
+                    self._charges.setdefault(job.namespace, {})[job] = charge
+                    self._outdated.add(job.namespace)
+                elif self._charges.get(job.namespace, {}).pop(job, None) is not None:
+                    self._outdated.add(job.namespace)
+                    self._restore(job)
         for namespace in sorted(self._outdated):
             if self._charges.get(namespace):
                 self._judge(self._charges[namespace], self._quotas[namespace])
@@ -107,13 +108,14 @@ class ClassQuotas:
             for entry, hard in rules.read(quota.status.hard).items()
         }
         for job in sorted(charges, key=lambda job: (not readiness.holding(job.counts), job.created, job.key)):
-            usage = charges[job].usage
-            asked = {key: usage[key[0]].get(key[2], NONE) for key in left if key[0] in usage}
-            if short := [key for key, amount in asked.items() if amount and amount > left[key]]:
-                self._lower(job, charges[job].priority, quotas[short[0][0]], short[0][1])
-            else:
-                left |= {key: left[key] - amount for key, amount in asked.items()}
-                self._restore(job)
+            with self._cache.cluster_state.job_faults.isolate(job):
+                usage = charges[job].usage
+                asked = {key: usage[key[0]].get(key[2], NONE) for key in left if key[0] in usage}
+                if short := [key for key, amount in asked.items() if amount and amount > left[key]]:
+                    self._lower(job, charges[job].priority, quotas[short[0][0]], short[0][1])
+                else:
+                    left |= {key: left[key] - amount for key, amount in asked.items()}
+                    self._restore(job)
 
     def _lower(self, job: Job, priority: int, quota: ResourceQuota, entry: str) -> None:
         if not job.is_over_class_quota:

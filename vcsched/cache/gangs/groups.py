@@ -224,7 +224,8 @@ class Groups:
 
     def queue_came(self, queue: Queue) -> None:
         for job in self._cluster_state.jobs_without_queue.pop(queue.name, {}).values():
-            self.place_in_queue(job, queue.name)
+            with self._cluster_state.job_faults.isolate(job):
+                self.place_in_queue(job, queue.name)
 
     def queue_gone(self, queue: Queue) -> None:
         for job in list(queue.jobs.values()):
@@ -242,10 +243,11 @@ class Groups:
     def priorities_changed(self) -> None:
         """Update the priorities of all jobs after a PriorityClass has changed."""
         for job in self._cluster_state.jobs.values():
-            priority = self._cluster_state.job_priority(job.priority_class)
-            if priority != job.priority and (job.obj is not None or job.bare):
-                self._cluster_state.priorities.set(job, priority)
-                self._accounting.touch(job)
+            with self._cluster_state.job_faults.isolate(job):
+                priority = self._cluster_state.job_priority(job.priority_class)
+                if priority != job.priority and (job.obj is not None or job.bare):
+                    self._cluster_state.priorities.set(job, priority)
+                    self._accounting.touch(job)
 
     # -- sub-jobs and tasks
 

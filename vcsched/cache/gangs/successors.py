@@ -126,7 +126,8 @@ class Successors:
         assumed to have had it, so that a gang that has run is not evicted for losing some pods."""
         self._cache.derived.settle()
         for job in self._cache.cluster_state.jobs.values():
-            self._cache.groups.history.restore(job, owner_of(self._cache, job))
+            with self._cache.cluster_state.job_faults.isolate(job):
+                self._cache.groups.history.restore(job, owner_of(self._cache, job))
         partially_bound = [job for job in self._cache.cluster_state.jobs.values() if job.is_partial_gang()]
         allowed = MOST_GONE_IN_ALL
         for job in sorted(partially_bound, key=_missing):  # if placeholders run out, the largest gaps get none
@@ -134,7 +135,8 @@ class Successors:
             may_have_run = job.obj is None or job.derived is not None or job.phase in ("Running", "Unknown")
             job.whole_with = job.min_available if may_have_run else 0
             if may_have_run and self.are_awaited:
-                allowed -= self._expect_earlier_losses(job, min(MOST_GONE, allowed))
+                with self._cache.cluster_state.job_faults.isolate(job):
+                    allowed -= self._expect_earlier_losses(job, min(MOST_GONE, allowed))
         return partially_bound
 
     def _expect_earlier_losses(self, job: Job, most: int) -> int:
@@ -159,25 +161,27 @@ class Successors:
     def come(self) -> None:
         """Drop expired entries, and insert the placeholders for the session that begins."""
         now, replacing = self._cache.steady(), self._cache.cluster_state.replacing
-        for job in [job for job, until in replacing.items() if until <= now or not self._still_lacks_pods(job)]:
+        faults = self._cache.cluster_state.job_faults
+        for job in faults.select(replacing, lambda job: replacing[job] <= now or not self._still_lacks_pods(job)):
             del replacing[job]
             job.is_recovering = False
             if job.attached:
                 self._cache.accounting.touch(job)
         for job, lost in list(self._lost.items()):
-            left = {uid: each for uid, each in lost.items() if each.until > now}
-            if left and job.failures:
-                left = lost  # the controller creates all of them together, when its last pause is over
-            needed = _needed(job, left.values()) if job.attached and job.is_partial_gang() else []
-            if not needed:
-                del self._lost[job]
-                continue
-            self._lost[job] = left
-            tasks = [pods.build(self._cache, as_replacement(pod), ours=True) for pod in needed]
-            if tasks and not any(task.flaw for task in tasks):
-                self.expected[job] = tasks
-                for task in tasks:
-                    pods.insert(self._cache, task, PENDING)
+            with self._cache.cluster_state.job_faults.isolate(job):
+                left = {uid: each for uid, each in lost.items() if each.until > now}
+                if left and job.failures:
+                    left = lost  # the controller creates all of them together, when its last pause is over
+                needed = _needed(job, left.values()) if job.attached and job.is_partial_gang() else []
+                if not needed:
+                    del self._lost[job]
+                    continue
+                self._lost[job] = left
+                tasks = [pods.build(self._cache, as_replacement(pod), ours=True) for pod in needed]
+                if tasks and not any(task.flaw for task in tasks):
+                    self.expected[job] = tasks
+                    for task in tasks:
+                        pods.insert(self._cache, task, PENDING)
 
     def _still_lacks_pods(self, job: Job) -> bool:
         """Return whether a gang is partially bound, or is recovering with no pod on a node and no stopped owner."""

@@ -174,9 +174,10 @@ class GpuTypes:
         """Give new types and scopes their columns, and charge the pods again whose types have changed."""
         state = self._state
         for job in list(state.touched.values()) if self.columns.typed else []:
-            if self._scopes.depend_on_queues:
-                self._recharge(list(job.tasks.values()))
-            job.min_types = self._minimum(job)
+            with state.job_faults.isolate(job):
+                if self._scopes.depend_on_queues:
+                    self._recharge(list(job.tasks.values()))
+                job.min_types = self._minimum(job)
         while self._has_news():
             changed, self._changed = self._changed, {}
             names = self._column_names()
@@ -188,7 +189,8 @@ class GpuTypes:
             if any([is_new, self._scopes.follow(changed), self._scopes.follow_queues()]):
                 self._recharge(list(state.tasks.values()))
                 for job in state.waiting_admission.values():
-                    job.min_types = self._minimum(job)
+                    with state.job_faults.isolate(job):
+                        job.min_types = self._minimum(job)
             else:
                 self._recharge([task for node in changed for task in node.tasks.values()])
 
@@ -232,9 +234,10 @@ class GpuTypes:
 
     def _recharge(self, tasks: list[Task]) -> None:
         for task in tasks:
-            request = self.request_of(task, task.request.without_types(), task.node)
-            if request is not task.request:
-                self._cache.accounting.set_request(task, request)
+            with self._state.job_faults.isolate(task.job):
+                request = self.request_of(task, task.request.without_types(), task.node)
+                if request is not task.request:
+                    self._cache.accounting.set_request(task, request)
 
 
 def _device_types(task: Task) -> tuple[str, ...]:

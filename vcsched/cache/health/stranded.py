@@ -128,10 +128,11 @@ class StrandedPods:
             if outage.due <= steady:
                 outage.due = steady + AGAIN_S
                 for task in self._pods_on(node):
-                    if (at := self._deletion_time(task, outage)) <= steady:
-                        self._delete(task, node)
-                    else:
-                        outage.due = min(outage.due, at)
+                    with self._state.job_faults.isolate(task.job):
+                        if (at := self._deletion_time(task, outage)) <= steady:
+                            self._delete(task, node)
+                        else:
+                            outage.due = min(outage.due, at)
 
     # ------------------------------------------------------------------ nodes
 
@@ -169,9 +170,10 @@ class StrandedPods:
 
     def _tell_jobs(self, nodes: list[Node]) -> None:
         for job in self._jobs_on(nodes):
-            self._cache.accounting.touch(job)
-            if pods := self.of(job):
-                self._warn(_subject(pods[0]), keys.REASON_NODE_NOT_READY, self.why(pods[0]).sentence)
+            with self._state.job_faults.isolate(job):
+                self._cache.accounting.touch(job)
+                if pods := self.of(job):
+                    self._warn(_subject(pods[0]), keys.REASON_NODE_NOT_READY, self.why(pods[0]).sentence)
 
     def _jobs_on(self, nodes: list[Node]) -> list[Job]:
         return list({task.job: None for node in nodes for task in self._pods_on(node) if task.job is not None})

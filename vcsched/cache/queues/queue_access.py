@@ -64,7 +64,8 @@ class QueueAccess:
                 jobs = state.jobs
             self._restrictions, self._obstacles, self._queues = restrictions, obstacles, set(state.queues)
         for job in list(jobs.values()):
-            self._judge(job)
+            with state.job_faults.isolate(job):
+                self._judge(job)
 
     def _accept_started(self) -> None:
         """Record the queue of all started pods when the first list appears. Until then every queue was open to them."""

@@ -103,13 +103,15 @@ class Placeholders:
     def expire(self) -> None:
         """Outdate the gangs whose time is up, whose new pods may be prepared now, or that have lost a node; and
         sequences whose surroundings have changed."""
-        for job in [job for job, seen in self._sequences.items() if seen != self._surroundings(job)]:
+        faults = self._cache.cluster_state.job_faults
+        for job in faults.select(self._sequences, lambda job: self._sequences[job] != self._surroundings(job)):
             self._outdate(job)
         now = self._cache.clock()
         for job, gang in self._holding.items():
-            has_lost = any(task.node_name and task.node is None for task in gang.placeholders.values())
-            if gang.until <= now or has_lost or (job.pending and gang.placeholders):
-                self._outdate(job)
+            with faults.isolate(job):
+                has_lost = any(task.node_name and task.node is None for task in gang.placeholders.values())
+                if gang.until <= now or has_lost or (job.pending and gang.placeholders):
+                    self._outdate(job)
 
     def _surroundings(self, job: Job) -> Hashable:
         """Return a value that changes with the nodes and the limits. They decide what a stage leaves to the next."""

@@ -57,10 +57,11 @@ class Rollouts:
             if not self._follow(sorted(self._revisions[workload].values(), key=lambda r: _number(r, keys.REVISION))):
                 self._unsettled.remove(workload)
         for job in [job for job in before if job not in self._followed]:
-            self._stop_starting(job)
-            job.other_revisions = ()
-            if cache.cluster_state.jobs.get(job.key) is job:
-                cache.groups.lower_minimum(job, 0, is_superseded=False)
+            with cache.cluster_state.job_faults.isolate(job):
+                self._stop_starting(job)
+                job.other_revisions = ()
+                if cache.cluster_state.jobs.get(job.key) is job:
+                    cache.groups.lower_minimum(job, 0, is_superseded=False)
 
     def _follow(self, revisions: list[ReplicaSet | StatefulSet]) -> bool:
         """Update the jobs of a workload's revisions, the oldest first. Returns whether they depend on its pods."""

@@ -25,7 +25,7 @@ def contribution(job: Job, cluster_state: ClusterState) -> Contribution:
     A job in phase Inqueue reserves what its minimum lacks; so does a running one while it holds at least its minimum
     number of pods (one whose driver is done must not reserve again), or has just lost pods. Overcommit counts the whole
     minimum of an Inqueue job, and what a running job lacks. What a job holds beyond its minimum is elastic. A job that
-    was passed over, is denied its queue or has a stray task reserves nothing.
+    was passed over, is denied its queue, has a fault or has a stray task reserves nothing.
     """
     holding = readiness.holding(job.counts)
     found: list[tuple[int, int, float]] = []
@@ -33,7 +33,8 @@ def contribution(job: Job, cluster_state: ClusterState) -> Contribution:
     is_admitted = job.phase == "Inqueue" and job.key not in cluster_state.passed_over
     has_lost_pods = job in cluster_state.replacing and job.phase in ("Running", "Unknown") and job.is_partial_gang()
     is_running = (job.phase == "Running" and holding >= job.min_available) or has_lost_pods
-    if job.denial or (cluster_state.tasks_without_node and any(task.is_stray for task in job.tasks.values())):
+    has_stray = bool(cluster_state.tasks_without_node) and any(task.is_stray for task in job.tasks.values())
+    if job.denial or job.fault or has_stray:
         is_admitted = is_running = False
     if not (holding or is_admitted or is_running):
         return ()

@@ -73,7 +73,8 @@ class TimeLimits:
             jobs.update({job: None for job, due in self._due.items() if due <= now})
             self.next_due = min([due for due in self._due.values() if due > now], default=inf)
         for job in jobs:
-            self.judge(job, now)
+            with state.job_faults.isolate(job):
+                self.judge(job, now)
 
     def _read_queues(self) -> dict[Job, None]:
         """Read the settings of all queues, and return the jobs for which they have changed."""

@@ -143,7 +143,7 @@ def _stage(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> str:
     """What holds the job back, as it was last told: to find out again costs a sentence."""
     if not job.pending and (trouble := trouble_of(cache, job)) is not None:
         return trouble.stage
-    if job.verdict is not None and job.verdict.code and job.attached:
+    if job.verdict is not None and job.verdict.code and job.attached and scheduler.diagnoser.outage is None:
         return job.verdict.code
     return scheduler.diagnoser.diagnose(job, is_brief=True).code or "its turn"
 

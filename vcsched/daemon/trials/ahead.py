@@ -31,7 +31,7 @@ def ahead(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) 
 
 def ahead_of(cluster: SimulatedCluster, job: Job) -> Ahead | None:
     """The same for a job in a trial. It opens a session, after which the trial cannot go on."""
-    if job.queue is None or not in_line(cluster.cache, [job]):
+    if job.queue is None or not in_line(cluster.cache, [job]) or cluster.scheduler.diagnoser.outage is not None:
         return None
     ssn, home = cluster.scheduler.open_session(), job.queue
     waiting = {

@@ -157,6 +157,8 @@ def _matches(job: Job, rule: LabelRule) -> bool:
 
 def _positions(cluster: SimulatedCluster, queues: set[str]) -> dict[Job, int]:
     """Return the place of each pending job in its queue, from 1. Jobs that the caller may not see count, too."""
+    if cluster.scheduler.diagnoser.outage is not None:  # no session can be opened
+        return {}
     ssn = cluster.scheduler.open_session()
     waiting: dict[str, list[Job]] = defaultdict(list)
     for job in in_line(cluster.cache, cluster.cache.cluster_state.attached.values()):
@@ -236,6 +238,8 @@ def _estimate(
     cluster: SimulatedCluster, pending: Iterable[Job], deadlines: Mapping[str, float], until: float
 ) -> dict[Job, Start]:
     """Return the expected starts, as long as they rest on known or learned run times."""
+    if cluster.scheduler.diagnoser.outage is not None:
+        return {}
     in_queues = [job for job in pending if job.tasks and (job.attached or job.awaited)]
     waiting = {job for job in in_queues if not awaits_autoscaler(job)}
     has_learned = cluster.cache.cluster_state.lengths.seen >= ENOUGH

@@ -22,7 +22,7 @@ from vcsched.kube.link import Autoscalers, Deleted
 from vcsched.kube.objects import Pod
 from vcsched.model import readiness
 from vcsched.model.status import RELEASING
-from vcsched.model.waiting.codes import LATER_STAGE, NEW_NODES, VOLUMES, WAITS
+from vcsched.model.waiting.codes import ERROR, LATER_STAGE, NEW_NODES, VOLUMES, WAITS
 from vcsched.model.work import hours_lost
 from vcsched.topology.topology import asks_for_topology
 
@@ -85,7 +85,8 @@ def what_helps(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, A
     cluster, state = SimulatedCluster(cache, scheduler, args.get("hidden", ())), cache.cluster_state
     if (job := state.jobs.get(key)) is None:  # it was deleted while the question waited
         return Helps([], 0)
-    if scheduler.diagnoser.diagnose(job).code in ("", NEW_NODES, WAITS, VOLUMES, LATER_STAGE) or job.queue is None:
+    code = scheduler.diagnoser.diagnose(job).code
+    if code in ("", NEW_NODES, WAITS, VOLUMES, LATER_STAGE, ERROR) or job.queue is None:
         return Helps([], 0)
     cluster.apply_events(_terminated(state))
     cluster.simulate_autoscaler()

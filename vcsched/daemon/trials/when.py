@@ -105,7 +105,8 @@ def _estimate(cache: SchedulerCache, scheduler: Scheduler, job: Job, args: Mappi
     if (trouble := trouble_of(cache, job)) is not None:
         return Estimate(called(job), started=has_started, why=Reason(trouble.stage, trouble.sentence))
     has_failed_dependency = job.awaited is not None and job.awaited.message is not dependencies.WAITS
-    if has_failed_dependency or (not job.tasks and awaits_quota(job)):
+    is_stuck = bool(job.fault) or scheduler.diagnoser.outage is not None
+    if is_stuck or has_failed_dependency or (not job.tasks and awaits_quota(job)):
         return Estimate(called(job), started=False, why=reason(scheduler.diagnoser.diagnose(job)))
     if not job.tasks:
         awaited = f"{job.awaited.sentence}; " if job.awaited is not None else ""

@@ -59,11 +59,12 @@ class PartialGangs:
 
     def release_due(self, ssn: Session) -> None:
         """Release the gangs whose time is up. Call it after the actions, while their placements are in effect."""
-        for job in ssn.touched.values():
-            if job.min_available > 1 and job not in self._gangs and _is_partial(ssn, job):
-                self._gangs[job], self._look_at = _Partial(job.uid, ssn.steady), ssn.steady
+        new = [job for job in ssn.touched.values() if job.min_available > 1 and job not in self._gangs]
+        for job in ssn.cluster.job_faults.select(new, lambda job: _is_partial(ssn, job)):
+            self._gangs[job], self._look_at = _Partial(job.uid, ssn.steady), ssn.steady
         for job, gang in list(self._gangs.items()):
-            self._follow(ssn, job, gang)
+            with ssn.isolate(job):
+                self._follow(ssn, job, gang)
         if self._gangs and (self._candidates or self._look_at <= ssn.steady):
             self._look_at = ssn.steady + min(LOOK_S, self.limit_s)
             self._release_broken(ssn)
@@ -82,7 +83,7 @@ class PartialGangs:
             del self._gangs[job]
             job.release_note = None
         elif not job.whole_with and gang.since + self.limit_s <= ssn.steady and _has_too_few(job):
-            if ssn.cache.evictor.pause:  # it keeps its nodes, so it must not be treated as released
+            if ssn.cache.evictor.pause or job.fault:  # it keeps its nodes, so it must not be treated as released
                 return
             gang.times += 1
             gang.since = ssn.steady + self.limit_s * min(_MOST_PAUSES, gang.times)
@@ -92,7 +93,8 @@ class PartialGangs:
 
     def _release_broken(self, ssn: Session) -> None:
         broken = sorted([job for job in self._gangs if job.whole_with], key=lambda job: (-job.priority, job.created))
-        survivors = {job: _survivors(job) for job in broken if self._is_due(ssn, job)}
+        due = ssn.cluster.job_faults.select(broken, lambda job: not job.fault and self._is_due(ssn, job))
+        survivors = {job: _survivors(job) for job in due}
         search, basis = ReleaseSearch(ssn, survivors), (ssn.cluster_state.changes, list(survivors))
         if not survivors:
             self._candidates.clear()

@@ -8,10 +8,10 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from vcsched.cache.gangs.successors import as_replacement
 from vcsched.cache.handlers import pods
-from vcsched.framework.faults import FAULTS
 from vcsched.framework.orders import by_queue, waiting_tasks
 from vcsched.framework.search_budget import steps_taken
 from vcsched.framework.signatures import job_signature
+from vcsched.model.job_faults import FAULTS
 from vcsched.model.status import PENDING, PIPELINED
 from vcsched.placement.placer import GangPlacer
 from vcsched.placement.pod_run import AFTER_EVICTIONS
@@ -122,7 +122,7 @@ class ReleaseSearch:
 
     def _may_be_admitted(self, job: Job) -> bool:
         ssn = self._ssn
-        if job.denial or job.queue is None or not job.queue.is_open(ssn.compat.stateless_queue_closed):
+        if job.denial or job.fault or job.queue is None or not job.queue.is_open(ssn.compat.stateless_queue_closed):
             return False
         return not ssn.diagnoser.over_capabilities(job) and ssn.job_enqueueable.despite_shortage(job)
 

@@ -4,7 +4,7 @@ from typing import TYPE_CHECKING, Final
 
 from vcsched.columns.journal import EVICT, PIPELINE
 from vcsched.eviction.search.reprieve import reprieve_victims
-from vcsched.framework.faults import FAULTS
+from vcsched.model.job_faults import FAULTS
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session

@@ -12,8 +12,8 @@ from vcsched.columns.change_log import Cursor
 from vcsched.eviction.search.further_pods import PODS_PER_TURN, may_grow
 from vcsched.eviction.victims.shares import limits_go_by_amounts
 from vcsched.framework import orders
-from vcsched.framework.faults import FAULTS
 from vcsched.framework.signatures import job_signature, signature_version
+from vcsched.model.job_faults import FAULTS
 from vcsched.model.status import PIPELINED, STATUSES
 from vcsched.placement.eligibility import may_be_placed
 
@@ -53,11 +53,12 @@ def _may_evict(ssn: Session, job: Job) -> bool:
 def pending_jobs(ssn: Session) -> list[Job]:
     """Return all admitted jobs with pods that wait for a node."""
     state = ssn.cluster_state
-    return [job for job in dict.fromkeys(chain(state.placeable.values(), state.best_effort.values())) if _waits(job)]
+    return state.job_faults.select(dict.fromkeys(chain(state.placeable.values(), state.best_effort.values())), _waits)
 
 
 def _waits(job: Job) -> bool:
-    return job.queue is not None and not job.pending_phase and bool(job.placeable or job.counts[STATUSES])
+    is_admitted = job.queue is not None and not job.pending_phase and not job.fault
+    return is_admitted and bool(job.placeable or job.counts[STATUSES])
 
 
 class Preemptors:
@@ -91,7 +92,7 @@ class Preemptors:
             self._signature_version = signature_version(ssn)
             self._pending, self._queue_of, self._eligible = {}, {}, {}
             jobs, queues = pending_jobs(ssn), None
-        self._note(jobs)
+        self._note(ssn, jobs)
         if queues is None or self._version != version:
             self._version, self._eligible = version, {}
             queues = self._pending
@@ -103,22 +104,25 @@ class Preemptors:
                     self._eligible[queue] = eligible
         return [members for eligible in self._eligible.values() for members in eligible]
 
-    def _note(self, jobs: Iterable[Job]) -> None:
+    def _note(self, ssn: Session, jobs: Iterable[Job]) -> None:
         for job in jobs:
-            before = self._queue_of.pop(job, None)
-            if before is not None:
-                del self._pending[before][job]
-                if not self._pending[before]:
-                    del self._pending[before]
-            if job.queue is not None and _waits(job):
-                self._queue_of[job] = job.queue
-                self._pending.setdefault(job.queue, {})[job] = None
+            with ssn.isolate(job):
+                before = self._queue_of.pop(job, None)
+                if before is not None:
+                    del self._pending[before][job]
+                    if not self._pending[before]:
+                        del self._pending[before]
+                if job.queue is not None and _waits(job):
+                    self._queue_of[job] = job.queue
+                    self._pending.setdefault(job.queue, {})[job] = None
 
     def _classes(self, ssn: Session, jobs: dict[Job, Hashable]) -> dict[Job, EquivalenceClass]:
         classes: dict[Hashable, EquivalenceClass] = {}
         for job, signature in jobs.items():
             if signature is None:
-                signature = jobs[job] = job_signature(ssn, job) if ssn.cluster_state.uses_caches else job
+                signature = job
+                with ssn.isolate(job):
+                    signature = jobs[job] = job_signature(ssn, job) if ssn.cluster_state.uses_caches else job
             classes.setdefault(signature, []).append(job)
         return {members[0]: members for members in classes.values()}
 
@@ -195,13 +199,15 @@ class PreemptorQueue:
                 continue
             for job in jobs:
                 if not self._last or self._position(job) > self._last:
-                    self._push(job)
+                    with self._ssn.isolate(job):
+                        self._push(job)
 
     def _is_beyond_help(self, job: Job) -> bool:
         try:
             return self._could_help is not None and not any(map(self._could_help, distinct_tasks(job)))
-        except FAULTS:
-            return False  # the fault recurs in the job's own turn, where it is reported
+        except FAULTS as error:
+            self._ssn.refusals.by_fault(job, error)
+            return False
 
     def _position(self, job: Job) -> tuple[Any, ...]:
         assert self._key is not None, "nothing is deferred if jobs can only be compared"
@@ -223,12 +229,18 @@ def by_queue(
     """Distribute the classes among the queues that have a preemptor. With no `could_help`, every job gets a turn."""
     if not limits_go_by_amounts(ssn) or not ssn.cluster_state.uses_caches:
         could_help = None
+
+    def is_preemptor(job: Job) -> bool:
+        with ssn.isolate(job):
+            return is_starving(ssn, job) or (grows(job) and _is_growing(ssn, job))
+        return False
+
     found: dict[Queue, PreemptorQueue] = {}
     for jobs in classes:
         queue = jobs[0].queue
         assert queue is not None
         if queue not in found:
-            if not any(is_starving(ssn, job) or (grows(job) and _is_growing(ssn, job)) for job in jobs):
+            if not any(is_preemptor(job) for job in jobs):
                 continue
             found[queue] = PreemptorQueue(ssn, could_help, grows)
         found[queue].add(jobs)

@@ -152,15 +152,16 @@ class LowerJobs:
     def _note(self, ssn: Session, jobs: Iterable[Job]) -> None:
         could_lose = self._voters.could_lose
         for job in jobs:
-            before = self._queue_of.get(job)
-            queue = job.queue if not job.is_all_pending() and could_lose(job) else None
-            if before is not None and before is not queue:
-                del self._queue_of[job], self._losers[before][job]
-                self._reindex(before, job)
-            if queue is not None:
-                self._queue_of[job] = queue
-                self._losers.setdefault(queue, {})[job] = None
-                self._reindex(queue, job)
+            with ssn.isolate(job):
+                before = self._queue_of.get(job)
+                queue = job.queue if not job.is_all_pending() and could_lose(job) else None
+                if before is not None and before is not queue:
+                    del self._queue_of[job], self._losers[before][job]
+                    self._reindex(before, job)
+                if queue is not None:
+                    self._queue_of[job] = queue
+                    self._losers.setdefault(queue, {})[job] = None
+                    self._reindex(queue, job)
 
     def _reindex(self, queue: Queue, job: Job) -> None:
         for index in self._indexes.get(queue, {}).values():

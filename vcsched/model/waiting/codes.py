@@ -80,6 +80,10 @@ VOLUMES: Final[str] = _code("volumes", "The job has its nodes. Check the provisi
 LATER_STAGE: Final[str] = _code("later stage", "Its operator creates more pods when the first are ready. Check those.")
 BIND: Final[str] = _code("bind", "Remove the cause of the failed bind, which the reason quotes.")
 PLUGIN: Final[str] = _code("plugin", "A plugin or extender refuses the job or has failed. See the reason and the log.")
+ERROR: Final[str] = _code(
+    "scheduler error",
+    "The scheduler tries again by itself. If that does not help, an administrator finds the cause in its log.",
+)
 
 OF_RESOURCES: Final = (LIMIT, SHARE, QUOTA, NO_ROOM, TOPOLOGY, HELD)
 """The codes of refusals that go stale, so that a diagnosis judges the job again from the current state."""

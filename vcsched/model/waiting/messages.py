@@ -26,6 +26,11 @@ QUEUE_MISSING: Final = Message(
 QUEUE_NOT_OPEN: Final = Message(codes.CLOSED, "queue {queue} is {state}; open it")
 QUEUE_NOT_READY: Final = Message(codes.CLOSED, "queue {queue} is not ready: {fault}")
 NAMESPACE_ENDS: Final = Message(codes.NO_NAMESPACE, "namespace {namespace} is being deleted, and the pods with it")
+JOB_FAULT: Final = Message(
+    codes.ERROR, "the scheduler failed on this job ({error}), starts none of its pods, and tries again each minute"
+)
+SESSIONS_FAIL: Final = Message(codes.ERROR, "the scheduler is not working: its sessions keep failing with {error}")
+NOT_WATCHED: Final = Message(codes.ERROR, "the scheduler starts no job while it cannot watch {kinds}")
 
 ALL_GATED: Final = Message(codes.GATED, "all its pending pods carry scheduling gates; remove the gates to go on")
 SOME_GATED: Final = Message(

@@ -12,6 +12,7 @@ from vcsched.model.amounts.reserve import admission_minimum
 if TYPE_CHECKING:
     from vcsched.columns.table import Sums
     from vcsched.model.job import Job
+    from vcsched.model.job_faults import JobFaults
 
 
 class PassedOver:
@@ -22,8 +23,8 @@ class PassedOver:
     deleted jobs.
     """
 
-    def __init__(self, job_table: Sums) -> None:
-        self._job_table = job_table
+    def __init__(self, job_table: Sums, faults: JobFaults) -> None:
+        self._job_table, self._faults = job_table, faults
         self.jobs: dict[str, Job] = {}
         self.is_counted = False
         self.asked: dict[int, dict[str, int]] = {}
@@ -41,7 +42,7 @@ class PassedOver:
 
     def discard(self, job: Job) -> None:
         """Remove a job if it is present."""
-        if self.jobs.pop(job.key, None) is not None and self.is_counted:
+        if self.jobs.pop(job.key, None) is not None and job.key in self.counted:
             priority, minimum = self.counted.pop(job.key)
             self._count(priority, minimum, -1)
 
@@ -55,7 +56,8 @@ class PassedOver:
         if not self.is_counted:
             self.is_counted = True
             for job in self.jobs.values():
-                self._count_in(job)
+                with self._faults.isolate(job):
+                    self._count_in(job)
         together: dict[str, float] = {}
         for each, asked in self.asked.items():
             if each >= priority:

@@ -134,22 +134,23 @@ class ProtectedShare(Plugin):
             changed, self._basis = [*self._units, *jobs], basis
         accounts = self._accounts.of
         for job in changed:
-            if (old := self._units.pop(job, None)) is not None:
-                del accounts[old.queue].jobs[job]
-                accounts[old.queue].basis = None
-                if not accounts[old.queue].jobs:
-                    del accounts[old.queue]
-            is_read = job.queue in queues or (shelters and job.work_kind == INTERACTIVE)
-            new = self._read(ssn, job, inf if old is None else old.since) if is_read else None
-            if old is not None and (new is None or new.interactive != old.interactive):
-                _shelter(ssn, job, old.interactive, is_sheltered=False)
-            if new is not None:
-                account = accounts.setdefault(new.queue, Account())
-                account.jobs[job] = self._units[job] = new
-                account.basis = None
-            elif old is not None:
-                self._expose(ssn, job, [])
-                _hold_back(ssn, job, is_over=False)
+            with ssn.isolate(job):
+                if (old := self._units.pop(job, None)) is not None:
+                    del accounts[old.queue].jobs[job]
+                    accounts[old.queue].basis = None
+                    if not accounts[old.queue].jobs:
+                        del accounts[old.queue]
+                is_read = job.queue in queues or (shelters and job.work_kind == INTERACTIVE)
+                new = self._read(ssn, job, inf if old is None else old.since) if is_read else None
+                if old is not None and (new is None or new.interactive != old.interactive):
+                    _shelter(ssn, job, old.interactive, is_sheltered=False)
+                if new is not None:
+                    account = accounts.setdefault(new.queue, Account())
+                    account.jobs[job] = self._units[job] = new
+                    account.basis = None
+                elif old is not None:
+                    self._expose(ssn, job, [])
+                    _hold_back(ssn, job, is_over=False)
 
     def _read(self, ssn: Session, job: Job, since: float) -> Units | None:
         if job.queue is None or job.namespace == SYSTEM_NAMESPACE:
@@ -207,13 +208,14 @@ class ProtectedShare(Plugin):
             else:
                 add_amounts(covered, wanted, 1.0)
         for job in jobs:
-            for unit in units[job].interactive:
-                wanted = self._accounts.held_by(account, unit)
-                if fits := account.share.exceeded(covered, wanted) is None:
-                    add_amounts(covered, wanted, 1.0)
-                _shelter(ssn, job, [unit], is_sheltered=fits)
-            self._expose(ssn, job, exposed.get(job, []))
-            _hold_back(ssn, job, is_over=bool(job.pending) and self._obstacle(job, account, {}) is not None)
+            with ssn.isolate(job):
+                for unit in units[job].interactive:
+                    wanted = self._accounts.held_by(account, unit)
+                    if fits := account.share.exceeded(covered, wanted) is None:
+                        add_amounts(covered, wanted, 1.0)
+                    _shelter(ssn, job, [unit], is_sheltered=fits)
+                self._expose(ssn, job, exposed.get(job, []))
+                _hold_back(ssn, job, is_over=bool(job.pending) and self._obstacle(job, account, {}) is not None)
 
     def _expose(self, ssn: Session, job: Job, tasks: list[Task]) -> None:
         """Expose exactly `tasks` of a job to reclaim despite their protection. Warn if none were exposed before."""

@@ -114,17 +114,18 @@ class QueueGates(Plugin):
     def _follow(self, ssn: Session) -> None:
         changed = self._cursor.take(ssn.cluster.job_log)
         for job in [*self._gated, *self._ungated, *ssn.jobs.values()] if changed is None else changed:
-            pending = job.pending.values() if job.queue is not None else ()
-            tasks = [task for task in pending if has_opted_in(task) and not task.has_foreign_gate]
-            gated = {task.uid: task for task in tasks if task.gated}
-            for task in self._gated.pop(job, []):
-                if task.uid not in gated:
-                    ssn.cache.gate_removals.forget(task.uid)
-            self._ungated.pop(job, None)
-            if gated:
-                self._gated[job] = list(gated.values())
-            if ungated := [task for task in tasks if not (task.gated or (gated and task.is_placeholder))]:
-                self._ungated[job] = ungated
+            with ssn.isolate(job):
+                pending = job.pending.values() if job.queue is not None else ()
+                tasks = [task for task in pending if has_opted_in(task) and not task.has_foreign_gate]
+                gated = {task.uid: task for task in tasks if task.gated}
+                for task in self._gated.pop(job, []):
+                    if task.uid not in gated:
+                        ssn.cache.gate_removals.forget(task.uid)
+                self._ungated.pop(job, None)
+                if gated:
+                    self._gated[job] = list(gated.values())
+                if ungated := [task for task in tasks if not (task.gated or (gated and task.is_placeholder))]:
+                    self._ungated[job] = ungated
 
     # ------------------------------------------------------------------ reservations
 

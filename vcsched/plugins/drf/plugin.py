@@ -81,7 +81,8 @@ class Drf(Plugin):
         self._parts.smallest.end(ssn)
         for job in ssn.touched.values():
             if job.attached:
-                ssn.metrics.jobs.set_share(job.key, self._shares.of(job))
+                with ssn.isolate(job):
+                    ssn.metrics.jobs.set_share(job.key, self._shares.of(job))
 
     def smaller_share_first(self, a: Job, b: Job) -> int:
         """The job with the smaller share comes first."""

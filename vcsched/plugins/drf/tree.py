@@ -58,6 +58,7 @@ class ShareTree(SumLedger):
 
     def begin(self, ssn: Session) -> None:
         """Take in the changes since the last session; called when a session opens."""
+        self._faults = ssn.cluster.job_faults
         self._held: Cells = ssn.job_table.cells.charged
         self._asked: Cells = ssn.job_table.cells.total
         self._of_queues: Cells = ssn.queue_table.cells.charged
@@ -143,7 +144,8 @@ class ShareTree(SumLedger):
         """Compute what has changed."""
         self._is_current = True
         for key, job in self._changed.items():
-            self._look_at(key, job)
+            with self._faults.isolate(job):
+                self._look_at(key, job)
         self._changed = {}
         scarce = [True] * len(self._least)
         for column in self._columns:

@@ -56,20 +56,21 @@ class Tenants(SumLedger):
         columns = [ssn.space.index.get(name) for name in self._settings.resources]
         cells = ssn.job_table.cells
         for job in [*self._counted, *ssn.jobs.values()] if changed is None else changed:
-            old, new = self._counted.pop(job, None), None
-            if job.queue is not None:
-                held = tuple([0.0 if column is None else cells.alloc[column][job.row] for column in columns])
-                key = self._settings.key_of(job.queue_name)
-                column = ssn.space.index.get(key)
-                need = 0.0 if column is None else cells.requested[column][job.row]
-                if not job.tasks and job.pending_phase:
-                    need = (job.min_resources or {}).get(key, 0.0)
-                new = self._counted[job] = _Counted(job.queue_name, tenants_of(job, self._settings), held, need)
-            if old != new:
-                for counted, sign in (new, 1), (old, -1):
-                    if counted is not None:
-                        for name in counted.tenants:
-                            self._count(name, counted, sign, ssn.now)
+            with ssn.isolate(job):
+                old, new = self._counted.pop(job, None), None
+                if job.queue is not None:
+                    held = tuple([0.0 if column is None else cells.alloc[column][job.row] for column in columns])
+                    key = self._settings.key_of(job.queue_name)
+                    column = ssn.space.index.get(key)
+                    need = 0.0 if column is None else cells.requested[column][job.row]
+                    if not job.tasks and job.pending_phase:
+                        need = (job.min_resources or {}).get(key, 0.0)
+                    new = self._counted[job] = _Counted(job.queue_name, tenants_of(job, self._settings), held, need)
+                if old != new:
+                    for counted, sign in (new, 1), (old, -1):
+                        if counted is not None:
+                            for name in counted.tenants:
+                                self._count(name, counted, sign, ssn.now)
 
     def names(self, job: Job) -> tuple[str, ...]:
         """Return `tenants_of` a job as of the start of the session."""

@@ -17,6 +17,7 @@ from vcsched.plugins.fragmentation.devices import ONE, Devices
 if TYPE_CHECKING:
     from vcsched.model.form import Form
     from vcsched.model.job import Job
+    from vcsched.model.job_faults import JobFaults
 
 JOBS = 300  # the latest ones that count
 PODS = 32  # of a job that count: one large gang is not all that will ever be asked for
@@ -52,9 +53,13 @@ class Mix:
         self._jobs: dict[str, Counter[Form]] = {}  # by key, in the order in which they were seen: pods by form
         self._new = 0
 
-    def learn(self, jobs: Iterable[Job]) -> bool:
+    def learn(self, jobs: Iterable[Job], faults: JobFaults) -> bool:
         """Take in jobs, the latest ones first. True if many are new since `asked` was called."""
-        found = [(job.key, self._forms(job)) for job in islice(jobs, self._most) if job.key not in self._jobs]
+        found = []
+        for job in islice(jobs, self._most):
+            if job.key not in self._jobs:
+                with faults.isolate(job):
+                    found.append((job.key, self._forms(job)))
         new = {key: forms for key, forms in reversed(found) if forms}
         self._jobs |= new
         for key in list(islice(self._jobs, max(0, len(self._jobs) - self._most))):

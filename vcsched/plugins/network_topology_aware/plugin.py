@@ -61,4 +61,5 @@ class NetworkTopologyAware(Plugin):
             ssn.batch_node_order.add(self, vector=self._scores.of_nodes, reads="node", version=self._scores.version)
         for job in ssn.touched.values():
             if job.topology is not None or job.policies:
-                topology.locate(job)
+                with ssn.isolate(job):
+                    topology.locate(job)

@@ -36,15 +36,16 @@ class GroupUsage(SumLedger):
             self._at_open.clear()
             changed = [job for name in self._queues for job in ssn.queues[name].jobs.values()]
         for job in changed:
-            for key, amount in self._of_job.pop(job, Sums()).items():
-                self._at_open[key] -= amount
-            if job.queue is not None and job.queue.name in self._queues:
-                sums = self._of_job[job] = defaultdict(float)
-                for task in job.tasks.values():
-                    if task.status in HOLDING:
-                        self._add(sums, task, 1.0)
-                for key, amount in sums.items():
-                    self._at_open[key] += amount
+            with ssn.isolate(job):
+                for key, amount in self._of_job.pop(job, Sums()).items():
+                    self._at_open[key] -= amount
+                if job.queue is not None and job.queue.name in self._queues:
+                    sums = self._of_job[job] = defaultdict(float)
+                    for task in job.tasks.values():
+                        if task.status in HOLDING:
+                            self._add(sums, task, 1.0)
+                    for key, amount in sums.items():
+                        self._at_open[key] += amount
 
     def used(self, queue: str, group: str, resource: str) -> float:
         """Return what a queue's pods request of a resource on the nodes of a group."""

@@ -8,8 +8,8 @@ from operator import attrgetter
 from typing import TYPE_CHECKING
 
 from vcsched.autoscaling.node_pools import obstacle_of
-from vcsched.framework.faults import FAULTS
 from vcsched.model import readiness
+from vcsched.model.job_faults import FAULTS
 from vcsched.model.status import RELEASING
 from vcsched.placement.eligibility import may_be_placed
 from vcsched.placement.fit import nominated_node

@@ -128,15 +128,20 @@ class Selection:
         for _ in range(TRIES):
             first = first_pending(ssn, accepts, queues.__contains__)
             queues = set()
-            for job in sorted(first.values(), key=self._precedence):
-                if not job.pending_phase:
-                    if not ssn.search_budget.allows_more(steps_taken(ssn) - self._first_step):
-                        self._look_at = ssn.steady  # the next session goes on, past the jobs that now back off
-                    elif self._fails(job) and job.queue is not None:
-                        queues.add(job.queue)
-                elif self._prospect(job).nodes >= 1:
-                    self.admits.add(job.key)
-                    ssn.blocked_jobs.lift(job)
+            ranks = {}
+            for job in first.values():
+                with ssn.isolate(job):
+                    ranks[job] = self._precedence(job)
+            for job in sorted(ranks, key=ranks.__getitem__):
+                with ssn.isolate(job):
+                    if not job.pending_phase:
+                        if not ssn.search_budget.allows_more(steps_taken(ssn) - self._first_step):
+                            self._look_at = ssn.steady  # the next session goes on, past the jobs that now back off
+                        elif self._fails(job) and job.queue is not None:
+                            queues.add(job.queue)
+                    elif self._prospect(job).nodes >= 1:
+                        self.admits.add(job.key)
+                        ssn.blocked_jobs.lift(job)
             if not queues:
                 break
 
@@ -149,7 +154,7 @@ class Selection:
             job.reserved = None
         jobs = [job for job in jobs if not job.pending_phase]
         jobs += [job for job in self._ssn.cluster.waiting_admission.values() if job.derived is not None]
-        return [job for job in jobs if self._is_overdue(job) and _is_stuck(job)]
+        return self._ssn.cluster.job_faults.select(jobs, lambda job: self._is_overdue(job) and _is_stuck(job))
 
     def restore(self, jobs: list[Job]) -> None:
         """Reserve for as many of these jobs as the budget allows, gangs first."""

@@ -89,7 +89,8 @@ class Upkeep:
             self._judged_at = self._ssn.cluster.changes
             owed = [kept for kept in self._table.all.values() if kept.rank.is_owed]
             for kept in sorted(self._table.all.values(), key=precedence):
-                self._update_rank(kept)
+                with self._ssn.isolate(kept.job):
+                    self._update_rank(kept)
             self._end_over_budget([kept for kept in owed if not kept.rank.is_owed])
         suspect, old = self._due_for_check()
         retimed = [kept for kept in suspect if kept.plan.ending_in_queue]
@@ -98,8 +99,9 @@ class Upkeep:
         moving = dict.fromkeys(self._due_for_move() + waiting[:1] + known)
         tried = [kept for kept in moving if self._stands(kept) and self._try_to_move(kept)]
         for kept in suspect + old:
-            if self._stands(kept) and kept not in tried and (kept in retimed or not self._holds(kept)):
-                self._plan_again(kept, renew=True)
+            with self._ssn.isolate(kept.job):
+                if self._stands(kept) and kept not in tried and (kept in retimed or not self._holds(kept)):
+                    self._plan_again(kept, renew=True)
 
     def _update_rank(self, kept: ActiveReservation) -> None:
         if kept.rank.entitlement < OWNED and self._ssn.configuration.reclaims and self._ranking.is_starving(kept.job):

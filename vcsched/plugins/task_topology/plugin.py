@@ -63,7 +63,8 @@ class TaskTopology(Plugin):
             self._jobs.pop(job, None)
             self._flaws.pop(job, None)
         for job in ssn.touched.values():
-            self._read(ssn, job)
+            with ssn.isolate(job):
+                self._read(ssn, job)
         if self._jobs:
             self._buckets = JobBuckets(ssn, self._jobs)
             self._scores = ssn.node_order.scores  # later plugins still add theirs

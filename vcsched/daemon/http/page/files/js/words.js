@@ -51,6 +51,7 @@ const STAGES = {
   "queue fault": "Its queue cannot run jobs",
   "later stage": "It waits for its operator",
   plugin: "A plugin refuses it",
+  "scheduler error": "The scheduler has failed",
   "gang incomplete": "Pods of the gang are missing",
   "no pods": "It has no pods",
   "pod failed": "A pod has failed",

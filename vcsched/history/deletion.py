@@ -2,6 +2,8 @@
 
 Only shelved jobs are candidates, so all their pods have ended and no job waits for them. Nothing is remembered between
 two passes: the database says that a job is recorded and when it ended, and the API server that it is still the same.
+
+A job stays while it or one of its parts owns a PersistentVolumeClaim, which Kubernetes would delete with it.
 """
 
 import asyncio
@@ -19,7 +21,7 @@ from vcsched.kube.http.client import Client
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.keys import REASON_DELETED_AFTER_END
 from vcsched.kube.link import Event, Reference
-from vcsched.kube.objects import KINDS, Object, VolcanoJob, Workload, key_of
+from vcsched.kube.objects import KINDS, Object, PersistentVolumeClaim, VolcanoJob, Workload, key_of
 from vcsched.kube.objects.kinds import Resource
 from vcsched.kube.objects.workload import Summary
 from vcsched.kube.watch.ended_jobs import EndedJobs, name_of
@@ -32,6 +34,10 @@ log = logging.getLogger(__name__)
 PASS_EVERY_S = 3600.0
 PAUSE_S = 0.2
 """After each deletion, since Kubernetes' garbage collector has to delete the job's pods and PodGroup, too."""
+
+
+class _Claims(msgspec.Struct):
+    items: list[Object]
 
 
 class Deleter:
@@ -47,6 +53,7 @@ class Deleter:
     async def delete_due(self, now: float) -> None:
         """Make one pass over the ended jobs. It stops when a gap begins."""
         shelf, refused = self._shelf(), set[Resource]()
+        claim_owners: dict[str, set[str]] = {}
         names = shelf.names() if shelf is not None else []
         while shelf is not None and names:
             owners = [obj for name in names[-NAMES_AT_ONCE:] for obj in shelf.outermost(name) if _is_free(obj)]
@@ -57,14 +64,25 @@ class Deleter:
                     return
                 is_due = ends.get(obj.metadata.uid, now) <= now - self._after_days * 86400
                 if is_due and (resource := _resource_of(obj)) not in refused and obj in shelf.outermost(name_of(obj)):
+                    parts = {each.metadata.uid for each in shelf.copies([name_of(obj)])}
+                    if parts & claim_owners.get(namespace := obj.metadata.namespace, set()):
+                        continue  # the last list is enough to keep a job, but not to delete one
                     try:
-                        await self._delete(resource, obj)
+                        claim_owners[namespace] = await self._claim_owners(namespace)
+                        if not parts & claim_owners[namespace]:
+                            await self._delete(resource, obj)
                     except ApiError as error:
                         if error.status == 403:
                             refused.add(resource)
                         if error.status not in (404, 409):
                             log.warning("finished %s %s is not deleted: %s", resource.kind, key_of(obj), error)
                     await asyncio.sleep(PAUSE_S)
+
+    async def _claim_owners(self, namespace: str) -> set[str]:
+        """Return the uids of all objects that own a PersistentVolumeClaim in a namespace."""
+        raw = await self._client.get(KINDS[PersistentVolumeClaim].path(namespace))
+        claims = msgspec.json.decode(raw, type=_Claims).items
+        return {owner.uid for claim in claims for owner in claim.metadata.owner_references}
 
     async def _delete(self, resource: Resource, obj: Object) -> None:
         """Delete an object with all that it owns, unless it has changed in a way that the watch has yet to show."""

@@ -249,8 +249,10 @@ def test_a_fenced_command_keeps_variables_whose_names_sh_would_drop(data, tmp_pa
 @pytest.mark.parametrize(
     ("line", "is_replaced", "is_fenced", "is_warned"),
     [
-        ("solver", True, False, False),
-        ("--volume d:/d:ro solver", True, False, False),
+        ("solver", False, False, False),
+        ("--secret s3 python train.py --out s3://bucket/last.pt", False, False, False),
+        ("--volume d:/d:ro python train.py", False, False, False),
+        ("--force-delete solver", True, False, False),
         ("--volume d:/d torchrun train.py", True, True, False),
         ("--volume d:/d /opt/venv/bin/python3.12 train.py", True, True, False),
         ("--volume d:/d /app/train.sh", True, True, False),
@@ -262,9 +264,7 @@ def test_a_fenced_command_keeps_variables_whose_names_sh_would_drop(data, tmp_pa
         ("--volume d:/d --no-force-delete python train.py", False, False, False),
     ],
 )
-def test_a_pod_is_replaced_by_default_only_if_no_volume_is_at_stake_or_it_is_fenced(
-    line, is_replaced, is_fenced, is_warned
-):
+def test_a_pod_is_replaced_only_if_it_is_fenced_or_the_user_asks_for_it(line, is_replaced, is_fenced, is_warned):
     job = Submitted(line)
     said = job.job["spec"]["template"]["metadata"]["annotations"][keys.SAFE_TO_FORCE_DELETE]
     tolerated = [each.get("tolerationSeconds") for each in job.pod.get("tolerations", ())]

@@ -208,10 +208,10 @@ def test_submit_gives_torchrun_its_variables(stage):
     assert (env["PET_NNODES"], env["PET_NPROC_PER_NODE"], env["PET_MASTER_ADDR"]) == ("3", "2", "t-0.t")
     assert keys.COMPLETION_INDEX in env["PET_NODE_RANK"]
     assert given["spec"]["subdomain"] == service["metadata"]["name"]
-    assert container["command"] == ["sh", "-c", "echo $$(id)"]
+    assert container["command"][-3:] == ["sh", "-c", "echo $$(id)"]
     assert given["metadata"]["annotations"] == {
         keys.GROUP_MIN_MEMBER: "3", keys.TOPOLOGY_REQUIRED: "rack", keys.RUNNING_ESTIMATE: "5400s",
-        keys.JUDGE_FAILURES: "true", keys.SAFE_TO_FORCE_DELETE: "true",
+        keys.JUDGE_FAILURES: "true", keys.SAFE_TO_FORCE_DELETE: "false",
     }  # fmt: skip
     disrupted = [{"type": keys.DISRUPTION_TARGET, "status": "True"}]
     assert {"action": "Ignore", "onPodConditions": disrupted} in job["spec"]["podFailurePolicy"]["rules"]

@@ -81,8 +81,8 @@ def test_volumes_and_secrets_reach_the_container(stage):
     assert (container["workingDir"], container["envFrom"]) == ("/a", [{"secretRef": {"name": "s"}}])
 
 
-@pytest.mark.parametrize(("flag", "value"), [("", "true"), ("--no-force-delete", "false")])
-def test_pods_on_a_dead_node_may_be_ended_unless_the_user_forbids_it(stage, flag, value):
+@pytest.mark.parametrize(("flag", "value"), [("", "false"), ("--force-delete", "true")])
+def test_pods_on_a_dead_node_may_be_ended_without_a_fence_only_if_the_user_allows_it(stage, flag, value):
     assert job_of(stage, flag)["template"]["metadata"]["annotations"][keys.SAFE_TO_FORCE_DELETE] == value
 
 

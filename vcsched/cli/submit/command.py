@@ -105,7 +105,8 @@ from vcsched.kube.workloads.outline import Obj
 @click.option(
     "--force-delete",
     is_flag=True,
-    help="Replace a pod on an unreachable node even if no fence can keep it from writing to a --volume.",
+    help="Replace a pod on an unreachable node even without a fence, so that two copies may run. A fence needs a "
+    "writable --volume.",
 )
 @click.option("-f", "--follow", is_flag=True, help="Stream the logs, and end with the job's exit code.")
 @click.option("--dry-run", is_flag=True, help="Print the YAML, and say on stderr whether the job would start now.")

@@ -1,6 +1,7 @@
 """Decides whether a pod on an unreachable node may be force-deleted, and where the fence against it is kept.
 
-Such a pod may still run. The launcher's fence (`sh/fence.sh`) stops it before its successor starts the program.
+Such a pod may still run, and write to a volume, a bucket or a database. The launcher's fence (`sh/fence.sh`) stops
+it before its successor starts the program. Without a fence, only `--force-delete` allows a successor.
 """
 
 import re
@@ -18,15 +19,16 @@ _HOW = "if the image has sh, add --log-dir to get a fence that stops the old cop
 
 
 def decide(wanted: Obj) -> str:
-    """Set `fence` to each volume's folders for the record, and `no_force_delete` if a fence is needed and impossible.
+    """Set `fence` to each volume's folders for the record, and `no_force_delete` without a fence or `force_delete`.
 
-    Returns a sentence on what applies, or "" if no volume is at stake. Raises `click.UsageError`.
+    Returns a sentence on what applies, or "" if the job has no writable volume. Raises `click.UsageError`.
     """
     wanted["fence"] = {}
     if wanted["force_delete"] and wanted["no_force_delete"]:
         raise click.UsageError("--force-delete and --no-force-delete contradict each other; give one")
     volumes = [each.path for each in wanted["volumes"] if not each.is_read_only]
-    if wanted["no_force_delete"] or not volumes:
+    if wanted["no_force_delete"] or not volumes:  # a fence keeps its record on a volume
+        wanted["no_force_delete"] = not wanted["force_delete"]
         return ""
     if launcher.shell_for(wanted):
         own = (wanted["log_file"], wanted["workdir"])

@@ -2,7 +2,6 @@
 
 import json
 import re
-import time
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 
@@ -10,6 +9,7 @@ import click
 
 from vcsched.cli.client.asking import ask
 from vcsched.cli.client.cluster import Cluster
+from vcsched.cli.client.polling import poll
 from vcsched.conf.duration import age
 from vcsched.kube import keys
 from vcsched.kube.http.errors import ApiError
@@ -18,6 +18,7 @@ from vcsched.kube.workloads.outline import Obj, at
 
 PODS_S = 5.0
 """How long the estimate waits for the Job's pods to reach the scheduler."""
+_BEFORE_PODS = (None, "gang incomplete", "no pods", "suspended")  # the stages of a job whose pods have yet to do so
 
 
 def try_out(job: Obj, wanted: Obj, command: str = "") -> Obj:
@@ -47,20 +48,20 @@ def obstacles(cluster: Cluster, wanted: Obj, planned: Obj) -> Iterator[str]:
         ("persistentvolumeclaims", "PersistentVolumeClaim", {each.name for each in wanted["volumes"]}),
         ("secrets", "Secret", {each.name for each in wanted["secrets"]}),
     ):
-        with _if_permitted():
+        with if_permitted():
             for name in sorted(names):
                 if cluster.find(f"/api/v1/namespaces/{wanted['namespace']}/{plural}/{name}") is None:
                     yield f"there is no {kind} {name} in namespace {wanted['namespace']}"
     if "never" in planned:
         yield from filter(None, [with_remedy(planned["never"] or "", wanted)])
         return
-    with _if_permitted():
+    with if_permitted():
         if queue := wanted["queue"]:
             if (found := cluster.find(KINDS[Queue].path(name=queue))) is None:
                 yield f"queue {queue} does not exist"
             elif (state := at(found, "status.state")) in ("Closed", "Closing"):
                 yield f"queue {queue} is {state}; open it"
-    with _if_permitted():
+    with if_permitted():
         query = {"labelSelector": wanted["rack"], "limit": "1"}
         if wanted["rack"] and not cluster.request("GET", KINDS[Node].path(), query=query).get("items"):
             yield f"no node has the label {wanted['rack']}"
@@ -71,15 +72,17 @@ def expected_start(wanted: Obj, planned: Obj) -> str:
     if planned["starts"]:
         return "expected start: " + ("as soon as other pods are evicted" if planned["evicts"] else "now")
     query = {"namespace": wanted["namespace"], "selector": f"{keys.BATCH_JOB_NAME}={wanted['name']}", "start": "own"}
-    give_up, row = time.monotonic() + PODS_S, planned
+
+    def estimate() -> Obj | None:
+        rows = ask(wanted["daemon"], wanted["token"], "/jobs", query)["jobs"]
+        judged = (each for each in rows if _starts_now(each) or at(each, "why.stage") not in _BEFORE_PODS)
+        return next(judged, None)
+
+    row = planned
     with suppress(click.ClickException):  # the job exists, so the command must not fail
-        while row is planned and time.monotonic() < give_up:
-            time.sleep(0.3)
-            for each in ask(wanted["daemon"], wanted["token"], "/jobs", query)["jobs"]:
-                if each["placed"] or (each["startsInSeconds"] == 0 and not each.get("needsAutoscaler")):
-                    return "expected start: now"
-                if at(each, "why.stage") not in (None, "gang incomplete", "no pods", "suspended"):
-                    row = each
+        row = poll(estimate, PODS_S, 0.3) or planned
+    if row is not planned and _starts_now(row):
+        return "expected start: now"
     when = f"in about {age(row['startsInSeconds'])}" if row.get("startsInSeconds") else "unknown"
     if row.get("startsInSeconds") and row.get("startIsGuessed"):
         when += " (a guess from the run times of earlier jobs)"
@@ -88,8 +91,12 @@ def expected_start(wanted: Obj, planned: Obj) -> str:
     return f"expected start: {when}" + (f"; {row['why']['sentence']}" if row["why"] else "")
 
 
+def _starts_now(row: Obj) -> bool:
+    return bool(row["placed"] or (row["startsInSeconds"] == 0 and not row.get("needsAutoscaler")))
+
+
 @contextmanager
-def _if_permitted() -> Iterator[None]:
+def if_permitted() -> Iterator[None]:
     """Skip a check that the user has no right to make."""
     try:
         yield

@@ -1,13 +1,13 @@
 """Checks and creates the objects of a job, for `submit`, `shell` and `update`."""
 
-import time
 from contextlib import suppress
 
 import click
 
 from vcsched.cli.client.cluster import Cluster, connected
+from vcsched.cli.client.polling import poll
 from vcsched.cli.logs.progress import say
-from vcsched.cli.submit import checks, policies
+from vcsched.cli.submit import checks, namesakes, policies
 from vcsched.cli.workloads import deferral
 from vcsched.cli.workloads.finding import Found
 from vcsched.kube import keys
@@ -82,15 +82,12 @@ def _withdraw(cluster: Cluster, found: Found) -> None:
 def _post_service(cluster: Cluster, service: Obj, job: Obj) -> None:
     owner = {"apiVersion": "batch/v1", "kind": "Job", "name": job["name"], "uid": job["uid"]}
     owned = service | {"metadata": service["metadata"] | {"ownerReferences": [owner]}}
-    give_up = time.monotonic() + COLLECTION_S
-    while True:
-        try:
-            cluster.request("POST", f"/api/v1/namespaces/{job['namespace']}/services", owned)
-            return
-        except ApiError as error:
-            if error.reason != "AlreadyExists" or time.monotonic() > give_up:
-                raise
-        time.sleep(0.2)
+    poll(
+        lambda: cluster.request("POST", f"/api/v1/namespaces/{job['namespace']}/services", owned),
+        COLLECTION_S,
+        0.2,
+        despite=lambda error: isinstance(error, ApiError) and error.reason == "AlreadyExists",
+    )
 
 
 def user_of(cluster: Cluster) -> str:

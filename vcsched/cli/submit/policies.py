@@ -4,13 +4,13 @@ These refuse pods and not Jobs, and a user may not create a pod, even in a dry r
 far as the user may read them. `refusal_of_pods` catches the rest after the Job is created.
 """
 
-import time
 from collections.abc import Iterator
 from contextlib import suppress
 
 import msgspec
 
 from vcsched.cli.client.cluster import Cluster
+from vcsched.cli.client.polling import poll
 from vcsched.cli.logs.progress import say
 from vcsched.cli.submit import manifest
 from vcsched.cli.workloads.finding import Found
@@ -132,21 +132,25 @@ def _breaches(rule: Obj, admitted: Obj) -> Iterator[str]:
 def refusal_of_pods(cluster: Cluster, found: Found, *, checks_queue: bool) -> str:
     """Wait for the first pod of a new Job, and return the API server's words if it refuses that. With `checks_queue`,
     also wait for the pod's first condition, where a scheduler that could not be asked names a forbidden queue."""
-    meta, give_up = found.obj["metadata"], time.monotonic() + CREATION_S
+    meta = found.obj["metadata"]
     home = f"/api/v1/namespaces/{meta['namespace']}"
     pods = {"labelSelector": f"{keys.BATCH_JOB_NAME}={meta['name']}", "limit": "20"}
     events = {"fieldSelector": f"involvedObject.uid={meta['uid']},reason=FailedCreate"}
     denial = f"namespace {meta['namespace']} {_FORBIDDEN_QUEUE}"
+
+    def refusal() -> str | None:
+        for pod in items(cluster.request("GET", f"{home}/pods", query=pods), "items"):
+            if any(owner["uid"] == meta["uid"] for owner in items(pod, "metadata.ownerReferences")):
+                said = [text(each, "message") for each in items(pod, "status.conditions")]
+                if said or not checks_queue:
+                    return next((each[each.index(denial) :] for each in said if denial in each), "")
+        for event in items(cluster.request("GET", f"{home}/events", query=events), "items"):
+            return text(event, "message").removeprefix("Error creating: ")
+        return None
+
     with suppress(ApiError):  # the job exists, so the command must not fail
-        while time.monotonic() < give_up and not at(found.obj, "spec.suspend"):
-            for pod in items(cluster.request("GET", f"{home}/pods", query=pods), "items"):
-                if any(owner["uid"] == meta["uid"] for owner in items(pod, "metadata.ownerReferences")):
-                    said = [text(each, "message") for each in items(pod, "status.conditions")]
-                    if said or not checks_queue:
-                        return next((each[each.index(denial) :] for each in said if denial in each), "")
-            for event in items(cluster.request("GET", f"{home}/events", query=events), "items"):
-                return text(event, "message").removeprefix("Error creating: ")
-            time.sleep(0.1)
+        if not at(found.obj, "spec.suspend"):
+            return poll(refusal, CREATION_S, until=lambda said: said is not None) or ""
     return ""
 
 

@@ -1,6 +1,7 @@
 """Waits for jobs. Each is read from the API server while its object exists, and from the history afterwards."""
 
 import asyncio
+import itertools
 import math
 import time
 from collections.abc import Callable, Sequence
@@ -13,6 +14,7 @@ from vcsched.cli.client import failover
 from vcsched.cli.client.asking import NotFoundError, UnavailableError
 from vcsched.cli.client.cluster import Cluster, connected
 from vcsched.cli.client.leader import NoSchedulerError
+from vcsched.cli.client.polling import poll
 from vcsched.cli.logs import progress
 from vcsched.cli.logs.by_pods import BY_PODS
 from vcsched.cli.logs.command import find_job
@@ -50,16 +52,21 @@ def wait_for(
         left = everyone = [
             _Awaited(cluster, versions, job, daemon, token, has_timeout=timeout_s is not None) for job in jobs
         ]
-        cluster.run(_refresh(left))
-        while True:
+        rounds = itertools.count()
+
+        def look() -> bool:
+            nonlocal left
+            timeout_s = None if deadline == math.inf else deadline - time.monotonic()
+            cluster.run(_next_round(left, timeout_s) if next(rounds) else _refresh(left))
             for each in left:
                 each.ask_history()
                 if each.is_done(goal):
                     on_done(each.result)
             left = [each for each in left if not each.is_done(goal)]
-            if not left or time.monotonic() >= deadline:
-                return [each.result for each in everyone]
-            cluster.run(_next_round(left, None if timeout_s is None else deadline - time.monotonic()))
+            return not left
+
+        poll(look, deadline - time.monotonic(), pause_s=0)  # a round has its own pause, which depends on the jobs
+        return [each.result for each in everyone]
 
 
 async def _refresh(jobs: list[_Awaited]) -> None:

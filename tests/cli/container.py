@@ -7,7 +7,6 @@ import signal
 import subprocess
 import tempfile
 import time
-import uuid
 from pathlib import Path
 
 import pytest
@@ -29,7 +28,6 @@ class Submitted:
             self.job = next(yaml.load_all(self.done.stdout, yaml.CSafeLoader))
             self.pod = self.job["spec"]["template"]["spec"]
             (self.container,) = self.pod["containers"]
-            self.uid = str(uuid.uuid4())
 
     def start(self, index=0, shell="sh", in_last_pod=False, pod="pod", age_s=0):
         """Start the container of a pod that its node has accepted `age_s` seconds ago."""
@@ -52,7 +50,8 @@ class Submitted:
         annotations = self.job["spec"]["template"]["metadata"]["annotations"]
         fields = {
             "metadata.name": pod,
-            f"metadata.labels['{keys.BATCH_CONTROLLER_UID}']": self.uid,
+            "metadata.namespace": self.job["metadata"]["namespace"],
+            f"metadata.labels['{keys.BATCH_JOB_NAME}']": self.job["metadata"]["name"],
             f"metadata.annotations['{keys.COMPLETION_INDEX}']": str(index),
             f"metadata.annotations['{keys.RUNNING_ESTIMATE}']": annotations.get(keys.RUNNING_ESTIMATE, ""),
         }

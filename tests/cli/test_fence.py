@@ -142,8 +142,18 @@ def test_a_paused_program_that_was_replaced_meanwhile_never_runs_again(data, she
 
 
 @pytest.mark.slow
-def test_other_ranks_other_jobs_and_a_deleted_record_stop_nothing(data):
-    job, other = job_of(data, "--pods 2 ./saves.py"), job_of(data)
+def test_a_job_that_is_submitted_again_stops_the_pod_of_the_cancelled_one(data):
+    with running(job_of(data), "old") as (old, _), running(job_of(data), "new") as (new, _):
+        assert stopped(new) == 143
+        assert stopped(old) == KILLED  # its node has returned
+
+    assert (data / "checkpoint").read_text() == "new"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("difference", ["--name u", "--namespace other"])
+def test_other_ranks_other_jobs_and_a_deleted_record_stop_nothing(data, difference):
+    job, other = job_of(data, "--pods 2 ./saves.py"), job_of(data, f"{difference} ./saves.py")
 
     with running(job, "a") as (first, _), running(job, "b", index=1) as (second, _), running(other, "c") as (third, _):
         records(data)[0].unlink()
@@ -211,12 +221,12 @@ def test_the_fence_finds_the_user_s_folder_on_a_volume_that_belongs_to_root(data
     (data / own).mkdir(parents=True)
     (data / "a-link").symlink_to(tmp_path)
     for folder in data, data / "a-colleague", data / "users":
-        (folder / f".vcsched-fence-{job.uid}-0").mkdir(parents=True)  # not even root can write the record there
+        (folder / ".vcsched-fence-default.t-0").mkdir(parents=True)  # not even root can write the record there
 
     with running(job, "old", shell) as (old, _), running(job, "new", shell):
         assert old.wait() == KILLED
 
-    assert (data / own / f".vcsched-fence-{job.uid}-0").read_text() == "new\n"
+    assert (data / own / ".vcsched-fence-default.t-0").read_text() == "new\n"
 
 
 @pytest.mark.slow

@@ -23,6 +23,7 @@ COLLECTION_S = 15.0
 def create(objects: list[Obj], wanted: Obj) -> tuple[Found, Obj]:
     """Check and create a job. Returns it with the scheduler's plan. Raises `click.ClickException`."""
     with connected() as cluster:
+        namesakes.await_end(cluster, wanted)
         name_user(objects[0], user_of(cluster))
         planned = _check(cluster, objects[0], wanted)
         deferral.defer(cluster, objects[0])

@@ -105,7 +105,12 @@ def own_fields(wanted: Obj) -> dict[str, str]:
     fields = {"VCSCHED_POD": "metadata.name"} if wanted["fence"] or wanted["log_file"] else {}
     if wanted.get("signal"):
         fields["VCSCHED_TIME"] = f"metadata.annotations['{keys.RUNNING_ESTIMATE}']"
-    return fields | ({"VCSCHED_JOB_UID": f"metadata.labels['{keys.BATCH_CONTROLLER_UID}']"} if wanted["fence"] else {})
+    if wanted["fence"]:
+        fields |= {
+            "VCSCHED_NAMESPACE": "metadata.namespace",
+            "VCSCHED_JOB": f"metadata.labels['{keys.BATCH_JOB_NAME}']",
+        }
+    return fields
 
 
 def variables(wanted: Obj) -> dict[str, str]:

@@ -3,6 +3,8 @@
 # Each rank has a record in a writable folder of the `_volumes`. It names the pod that has started last, followed
 # by `ended` once that can write no more. A pod that finds another name there kills its program. A missing or empty
 # record says nothing, so that a user who deletes it ends no job.
+#
+# The record has the job's name and not its UID, so a job that is deleted and submitted again replaces the old pods too.
 
 _is_superseded() { _holder=; read -r _holder _rest <"$_record"; [ "${_holder:-$VCSCHED_POD}" != "$VCSCHED_POD" ]; }
 
@@ -47,7 +49,7 @@ _watch() {
 # Takes the record in the first of these folders that is writable. A link that the search finds may lead off the volume.
 _claim_in() {
   for _folder; do
-    _record=${_folder%/}/.vcsched-fence-$VCSCHED_JOB_UID-$JOB_COMPLETION_INDEX _former='' _has_ended=
+    _record=${_folder%/}/.vcsched-fence-$VCSCHED_NAMESPACE.$VCSCHED_JOB-$JOB_COMPLETION_INDEX _former='' _has_ended=
     case $_folder in */) [ ! -L "${_folder%/}" ] || continue;; esac
     read -r _former _has_ended <"$_record"
     echo "$VCSCHED_POD" >"$_record" && return

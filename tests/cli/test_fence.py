@@ -243,6 +243,7 @@ def test_python_runs_in_an_image_without_a_shell(data, tmp_path):
 
     assert (code, log.splitlines()[1:]) == (7, ["1"])
     assert "no fence" in log
+    assert Submitted(f"-e PATH={tmp_path} {sys.executable} -c 'print(1); exit(7)'").run() == ("1\n", 7)
 
 
 @pytest.mark.slow
@@ -282,7 +283,7 @@ def test_a_pod_is_replaced_only_if_it_is_fenced_or_the_user_asks_for_it(line, is
 
     assert (said, tolerated) == (("true", [60]) if is_replaced else ("false", []))
     assert any("vcsched-fence" in word for word in words) == is_fenced
-    assert is_fenced or words == line.split()[len(line.split()) - len(words) :]
+    assert is_fenced or "python" in line or words == line.split()[len(line.split()) - len(words) :]
     assert ("Warning" in job.done.stderr, "fence" in job.done.stderr) == (is_warned, is_fenced or is_warned)
 
 

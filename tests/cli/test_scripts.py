@@ -46,12 +46,18 @@ def test_without_a_command_a_redirected_script_is_read_but_not_the_list_of_a_loo
 
 
 @pytest.mark.parametrize("line", ["/bin/sh -c true", "./absent.sh", "python t.py", "sh -c sh"])
-def test_other_commands_stay_as_they_are(line):
+def test_other_commands_are_not_sent_as_scripts(line):
     write("t.py", "print(1)")
     job = Submitted(line, "echo 1")
 
-    assert job.container["command"] == line.split()
+    words = job.container["command"]
+    assert words[words.index("vcsched") + 1 :] == line.split()
     assert ("add --file t.py" in job.done.stderr) == ("t.py" in line)
+
+
+@pytest.mark.parametrize("line", ["solver --fast", "/app/server", "env python t.py"])
+def test_a_command_whose_image_may_have_no_shell_stays_as_it_is(line):
+    assert Submitted(line).container["command"] == line.split()
 
 
 def test_a_program_of_the_image_still_runs_and_the_log_names_the_way_to_the_local_one():

@@ -154,7 +154,8 @@ def test_the_program_of_a_launcher_gets_one_sigterm_whether_or_not_that_forwards
     assert saved == "with its worker" or "exit" in then
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("logs", ["", "--volume d:{0} --log-dir {0}"])
-@pytest.mark.parametrize(("line", "code"), [("t.sh", 143), ("--script saves.py", 143), ("python3 saves.py", 0)])
-def test_a_sent_script_that_saves_and_exits_with_0_is_not_complete(tmp_path, logs, line, code):
-    assert stopped("exec python3 saves.py", f"{logs.format(tmp_path)} {line}", program=SIGWAITS) == (code, "saved")
+@pytest.mark.parametrize("line", ["t.sh", "--script saves.py", "python3 saves.py", "sh -c 'exec python3 saves.py'"])
+def test_a_program_that_saves_and_exits_with_0_is_not_complete(tmp_path, logs, line):
+    assert stopped("exec python3 saves.py", f"{logs.format(tmp_path)} {line}", program=SIGWAITS) == (143, "saved")

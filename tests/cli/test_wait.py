@@ -68,6 +68,10 @@ def server():
         for code in 0, 4:
             objects.append(pod(f"{name}-{code}", template(nodeName="n")) | {"status": ended(code)})
             objects[-1]["metadata"]["annotations"] = {keys.GROUP_NAME: name}
+    evicted = {"conditions": [{"type": keys.DISRUPTION_TARGET, "status": "True", "reason": keys.REASON_KUBELET}]}
+    objects.append(made("scheduling.volcano.sh/v1beta1", "PodGroup", "interrupted", {"minMember": 1}))
+    objects.append(pod("evicted", template(nodeName="n")) | {"status": ended(0) | evicted})
+    objects[-1]["metadata"]["annotations"] = {keys.GROUP_NAME: "interrupted"}
     with ApiServer([*world.objects(), *objects]) as server:
         yield server
 
@@ -79,6 +83,11 @@ def server():
 def test_the_status_is_the_result_of_the_job(wait, last, result):
     assert wait("job.batch/t", ("", WAITS, WAITS), ("", RUNS, RUNS), last) == result
     assert wait.asked == []
+
+
+@pytest.mark.parametrize("name", ["pod/evicted", "podgroup/interrupted"])
+def test_an_evicted_pod_that_exits_with_0_has_failed(wait, server, name):
+    assert wait(name, server=server) == (1, "Failed")
 
 
 def test_a_pod_that_fails_and_is_retried_does_not_end_the_wait(wait):

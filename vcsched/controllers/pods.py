@@ -13,6 +13,7 @@ from vcsched.kube import keys
 from vcsched.kube.objects import Pod
 from vcsched.kube.objects.base import OwnerReference
 from vcsched.kube.watch.known import Known, version_of
+from vcsched.kube.workloads.interruptions import is_interruption
 from vcsched.model.gotext import parse_int
 
 PENDING, RUNNING, SUCCEEDED, FAILED, UNKNOWN = "Pending", "Running", "Succeeded", "Failed", "Unknown"
@@ -218,9 +219,10 @@ def _summary(pod: WatchedPod, owner: OwnerReference) -> JobPod:
     annotations = meta.annotations or {}
     crashes = crashes_of(pod)
     index = parse_int(meta.name.rpartition("-")[2])
-    # A finished pod is deleted without a grace period, so one that has a grace period was deleted before it finished.
-    was_unfinished = pod.status.phase not in (SUCCEEDED, FAILED) or bool(meta.deletion_grace_period_seconds)
     cause, target = cause_of(pod), pod.condition(keys.DISRUPTION_TARGET)
+    phase, is_deleted = pod.status.phase or PENDING, bool(meta.deletion_timestamp)
+    disruption = target.reason if target.status == "True" else ""
+    interrupted = is_interruption(phase, disruption, is_deleted=is_deleted, grace_s=meta.deletion_grace_period_seconds)
     began_s = seconds(pod.status.start_time or meta.creation_timestamp) if cause else 0.0
     return JobPod(
         name=meta.name,
@@ -230,15 +232,15 @@ def _summary(pod: WatchedPod, owner: OwnerReference) -> JobPod:
         job_uid=owner.uid,
         job_version=parse_int(annotations.get(keys.JOB_VERSION, "")) or 0,
         node=pod.spec.node_name,
-        phase=pod.status.phase or PENDING,
+        phase=FAILED if phase == SUCCEEDED and interrupted and not is_deleted else phase,
         ready=all(status.ready for status in statuses),
         exit_code=crashes[0].exit_code if crashes else 0,
         crashes=crashes,
         restarts=sum(status.restart_count for status in (*statuses, *pod.status.init_container_statuses)),
         created_s=seconds(meta.creation_timestamp),
         finished_s=pod.finished_s,
-        deleting=bool(meta.deletion_timestamp),
-        interrupted=bool(meta.deletion_timestamp) and was_unfinished,
+        deleting=is_deleted,
+        interrupted=is_deleted and interrupted,
         disrupted=target.status == "True" or cause in BLAMELESS,
         disrupted_s=seconds(target.last_transition_time) or max(pod.finished_s, began_s),
         cause=cause,

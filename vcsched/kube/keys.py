@@ -474,6 +474,7 @@ REASON_NODE_RETURNED = "NodeReturned"
 REASON_DEVICE_LOST = "DeviceLost"
 REASON_EVICTION_API = "EvictionByEvictionAPI"
 REASON_PREEMPTION = "PreemptionByScheduler"
+REASON_KUBELET = "TerminationByKubelet"  # under node pressure, at a shutdown, or for a critical pod
 REASON_CONFIGURATION_REFUSED = "ConfigurationRefused"
 REASON_LEADER_ELECTION = "LeaderElection"
 

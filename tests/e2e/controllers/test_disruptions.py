@@ -69,6 +69,14 @@ def test_a_pod_that_fails_with_its_node_is_replaced_without_a_policy_for_that(us
     replaced(user, pods)
 
 
+def test_a_pod_that_its_kubelet_evicts_is_replaced_although_it_exits_with_0(user):
+    pods = user.start(job())
+
+    disrupt(user, "j-w-0", keys.REASON_KUBELET, phase="Succeeded")
+
+    replaced(user, pods)
+
+
 @pytest.mark.parametrize("peer_fails_first", [True, False])
 def test_without_a_policy_the_failed_peer_of_a_disrupted_pod_is_replaced_once(user, peer_fails_first):
     pods = user.start(job(task(replicas=2)))

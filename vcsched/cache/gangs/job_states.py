@@ -5,6 +5,7 @@ from typing import TYPE_CHECKING
 from vcsched.kube.generated_groups import generated_name
 from vcsched.kube.keys import AUTO_RESUME
 from vcsched.kube.workloads import kinds
+from vcsched.kube.workloads.interruptions import was_interrupted
 from vcsched.kube.workloads.references import controller_uid
 from vcsched.kube.workloads.status import CANCELLED, COMPLETED, FAILED, SUSPENDED, is_driver
 from vcsched.model import podflags, readiness, status
@@ -38,6 +39,8 @@ def state_of(cache: SchedulerCache, job: Job) -> str:
     if not has_live_pods and _is_terminating(cache, job, owner):
         return TERMINATING
     is_over = bool(job.tasks) and not (has_live_pods or counts[status.RELEASING] or counts[status.UNKNOWN])
+    if is_over and summary is None and _lacks_finished_pods(job):
+        return FAILED
     if (is_over or readiness.valid(counts) < job.min_available) and failed_pods(job):
         return _end_after_failure(job) if is_over and summary is None else FAILING
     if owner is not None and summary is not None and (summary.progress or kinds.BY_NAME[owner.source] in kinds.STEPS):
@@ -122,6 +125,15 @@ def _is_terminating(cache: SchedulerCache, job: Job, owner: Workload | None) -> 
         return True
     # A deleted replica or notebook may have been scaled down, and then needs no replacement. An evicted one does.
     return all(task.work_kind in (SERVICE, INTERACTIVE) and not podflags.makes_way(task.pod) for task in leaving)
+
+
+def _lacks_finished_pods(job: Job) -> bool:
+    """Return whether a job has its minimum, or its driver's success, only by pods that were interrupted and exited
+    with 0."""
+    pods = [task.pod for task in job.tasks.values() if task.status == status.SUCCEEDED and was_interrupted(task.pod)]
+    if drivers := [task.pod for task in job.tasks.values() if pods and is_driver(task.pod.metadata.labels)]:
+        return any(pod in pods for pod in drivers)
+    return bool(pods) and job.counts[status.SUCCEEDED] - len(pods) < max(job.min_available, 1)
 
 
 def _end_after_failure(job: Job) -> str:

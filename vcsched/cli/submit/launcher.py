@@ -1,7 +1,7 @@
 """Builds the program in POSIX shell that prepares a container and then starts the user's command.
 
-The program consists of the files in `sh` that the job needs, each after the variables that it reads. A job that needs
-no preparation and no fence gets none, so its image needs no shell.
+The program consists of the files in `sh` that the job needs, each after the variables that it reads. Its supervisor
+turns the exit code 0 of a stopped command into 143. A job gets no program if its image may have no shell.
 """
 
 import base64
@@ -40,10 +40,11 @@ shell = ["sh"] if is_plain else ["bash", "--posix"]
 try:
     os.execvp(shell[0], shell + sys.argv[1:])
 except OSError:
-    os.write(2, ("vcsched: this pod has no fence, since the image has no %s\\n" % shell[0]).encode())
+    if "VCSCHED_JOB" in os.environ:
+        os.write(2, ("vcsched: this pod has no fence, since the image has no %s\\n" % shell[0]).encode())
     os.execvp(sys.argv[4], sys.argv[4:])"""
 """Takes the arguments of `sh -c`, and runs the command by itself in an image that has Python and no shell. Only bash
-passes on variables with names such as `api-key`."""
+passes on variables with names such as `api-key`. Only a job with a fence has `VCSCHED_JOB`."""
 
 POLL_S = 5.0
 """The interval at which a pod reads the record of its fence."""
@@ -71,7 +72,7 @@ def command(wanted: Obj) -> list[str]:
     script = wanted["script"]
     if _needs_shell(wanted):
         parts = [part("fail"), part("home"), *_preparation(wanted), *_start(wanted)]
-    elif wanted["fence"]:
+    elif shell_for(wanted):
         parts = list(_start(wanted))
     else:
         return list(wanted["command"])
@@ -159,11 +160,8 @@ def _preparation(wanted: Obj) -> Iterator[str]:
 
 
 def _start(wanted: Obj) -> Iterator[str]:
-    """Run the command. A script is supervised, and a shell, as that passes on no signal."""
+    """Run the command under the supervisor, with the fence, the timer and the log file that the job has."""
     log_file, fence, signal = wanted["log_file"], wanted["fence"], wanted.get("signal")
-    if not (log_file or fence or signal or wanted["script"] or any(map(_SHELL.fullmatch, wanted["command"]))):
-        yield 'exec "$@"'
-        return
     yield from (part("processes"), part("terminate"))
     if fence:
         folders = [folder for each in fence.values() for folder in each]

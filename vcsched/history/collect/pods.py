@@ -14,6 +14,7 @@ from vcsched.kube.objects import PodCondition
 from vcsched.kube.printable import printable
 from vcsched.kube.workloads.arrays import task_of
 from vcsched.kube.workloads.failures import by_kind
+from vcsched.kube.workloads.interruptions import was_interrupted
 from vcsched.kube.workloads.status import is_driver
 from vcsched.model import podflags
 from vcsched.model.amounts.quantity import QuantityError
@@ -60,7 +61,7 @@ class TrackedPod:
         self.is_safe_to_delete = False
         self.tolerated_s = 0.0  # how long it tolerates an unreachable node
         self._is_measured = run is not None
-        self._is_stopped = False  # it was deleted before it had ended
+        self._is_stopped = False  # it was interrupted
         self._stop_reason = ""  # if a rule of its queue ends it
         self._is_driver = False
         self._session_end: Terminated | None = None  # how it ends if it is deleted
@@ -79,7 +80,7 @@ class TrackedPod:
         has_ended, is_deleted = pod.status.phase in ("Succeeded", FAILED), pod.metadata.deletion_timestamp is not None
         self.is_leaving, self.why = has_ended or is_deleted, pod.condition(keys.POD_SCHEDULED, "False")
         was_stopped = self._is_stopped
-        self._is_stopped |= podflags.was_stopped(pod) or (is_deleted and not has_ended)
+        self._is_stopped |= was_interrupted(pod)
         self.queue, self._is_driver = podflags.charged_queue(pod), is_driver(pod.metadata.labels)
         if self.run is None and _is_on_node(pod):
             self._start(pod, now)

@@ -19,10 +19,12 @@ _VERBS = {
     keys.REASON_IDLE: "was ended for idle GPUs",
     "Error": "failed",
     "Evicted": "was evicted",
+    "Interrupted": "was interrupted",
 }
 _PLURALS = {
     "reached its": "reached their",
     "was evicted": "were evicted",
+    "was interrupted": "were interrupted",
     "was ended": "were ended",
     "its node": "their nodes",
 }

@@ -14,7 +14,7 @@ exec 3>&- 4>&- 2>/dev/null
 while _again=; wait $_child; _status=$?; [ -n "$_again" ] && [ $_status -gt 128 ]; do :; done
 trap '' HUP INT QUIT TERM USR1 USR2
 
-# A sent script that was stopped does not succeed, or Kubernetes would count it as done after an eviction.
-[ "$_status" != 0 ] || [ -z "$_stopped" ] || [ -z "$_is_sent" ] || _status=143
+# A command that was stopped does not succeed, or Kubernetes would count it as done after an eviction.
+[ "$_status" != 0 ] || [ -z "$_stopped" ] || _status=143
 # A container ends with its first process, so that waits for all that got SIGTERM, or they would lose their grace period.
 _await $_awaited

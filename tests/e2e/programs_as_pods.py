@@ -3,6 +3,8 @@
 It runs only `python`, as the tests' interpreter, and ignores the image.
 """
 
+import os
+import signal
 import ssl
 import subprocess
 import sys
@@ -10,12 +12,15 @@ import threading
 import time
 from contextlib import contextmanager, suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
 from urllib.parse import parse_qsl, urlsplit
 
 from tests.certificates import Authority
 from tests.controlplane.tunnel import POD_IP
 from tests.e2e.api import ApiError, path
 from vcsched.simulator.storage.registry import stamp_of
+
+_ENV = {"PATH": os.pathsep.join([str(Path(sys.executable).parent), os.defpath]), "PYTHONUNBUFFERED": "1"}
 
 
 @contextmanager
@@ -35,7 +40,8 @@ def programs_as_pods(cluster, folder):
             kubelet.shutdown()
             thread.join()
             for process in kubelet.processes.values():
-                process.kill()
+                if process.poll() is None:
+                    os.killpg(process.pid, signal.SIGKILL)
                 process.wait()
 
 
@@ -60,10 +66,12 @@ class _Kubelet(ThreadingHTTPServer):
         meta, phase, (container,) = pod["metadata"], pod["status"]["phase"], pod["spec"]["containers"]
         where, now = path("Pod", meta["namespace"], meta["name"]), stamp_of(time.time())
         if (process := self.processes.get(meta["uid"])) is None:
-            program, *arguments = container["command"]
+            program, *arguments = (word.replace("$$", "$") for word in container["command"])
             assert program == "python"
             with (self.folder / f"{meta['name']}.log").open("w") as log:
-                process = subprocess.Popen([sys.executable, "-u", *arguments], stdout=log, stderr=log)
+                process = subprocess.Popen(
+                    [sys.executable, *arguments], stdout=log, stderr=log, env=_ENV, start_new_session=True
+                )
             self.processes[meta["uid"]] = process
         if phase == "Pending":
             phase, state = "Running", {"running": {"startedAt": now}}

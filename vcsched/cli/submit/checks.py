@@ -73,10 +73,10 @@ def expected_start(wanted: Obj, planned: Obj) -> str:
         return "expected start: " + ("as soon as other pods are evicted" if planned["evicts"] else "now")
     query = {"namespace": wanted["namespace"], "selector": f"{keys.BATCH_JOB_NAME}={wanted['name']}", "start": "own"}
 
-    def estimate() -> Obj | None:
+    def estimate() -> Obj:
         rows = ask(wanted["daemon"], wanted["token"], "/jobs", query)["jobs"]
         judged = (each for each in rows if _starts_now(each) or at(each, "why.stage") not in _BEFORE_PODS)
-        return next(judged, None)
+        return next(judged, {})
 
     row = planned
     with suppress(click.ClickException):  # the job exists, so the command must not fail

@@ -127,7 +127,7 @@ def test_a_file_that_is_good_again_is_valid_again(file: Path) -> None:
 def test_a_strict_start_needs_a_good_file(file: Path) -> None:
     with pytest.raises(FileNotFoundError, match="disable-default-scheduler-config"):
         Loader("", Names(), strict=True).load()
-    with pytest.raises(FileNotFoundError):
+    with pytest.raises(OSError, match="No such file"):
         Loader(str(file), Names(), strict=True).load()
     file.write_text("actions: x\n")
     with pytest.raises(ConfigurationError, match="line 1, column 10"):

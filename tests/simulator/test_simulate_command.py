@@ -78,7 +78,7 @@ def test_a_file_may_be_utf_16_and_one_that_is_no_text_is_refused(tmp_path: Path)
     file.write_text("kind: Queue", encoding="utf-16")
     assert read(file) == [{"kind": "Queue"}]
     file.write_bytes(b"\x80")
-    assert "is not UTF-8 or UTF-16 text" in CliRunner().invoke(simulate, ["--load", str(file)]).output
+    assert ":1: not UTF-8 text" in CliRunner().invoke(simulate, ["--load", str(file)]).output
 
 
 def test_an_address_that_is_taken_is_one_clear_error() -> None:

@@ -5,20 +5,21 @@ values of a wrong type and keys that no plugin reads.
 """
 
 import json
-from typing import IO, Any
+from pathlib import Path
+from typing import Any
 
 import click
 import yaml
 
 from vcsched.cli.client.asking import OUTPUT
-from vcsched.cli.migrate.nested_values import unwrapped
-from vcsched.cli.shipped import ConfigurationFile
-from vcsched.cli.text.user_files import configuration_in, decoded
+from vcsched.cli.shipped import ConfigurationPath
+from vcsched.cli.text.user_files import read_configuration
 from vcsched.conf import compat
 from vcsched.conf.findings import Finding
 from vcsched.daemon.trials.conf_check import Report, arguments_of, check
 from vcsched.framework.registry import PluginLoadError, Registry
 from vcsched.kube.printable import printable
+from vcsched.reading import name_of
 
 __all__ = ["check", "check_conf"]
 
@@ -27,10 +28,10 @@ _COLOURS = {"error": "red", "warning": "yellow"}
 
 
 @click.command("check-conf")
-@click.argument("file", type=ConfigurationFile())
+@click.argument("file", type=ConfigurationPath(allow_dash=True))
 @OUTPUT
 @click.option("--plugins-dir", default="", help="Directory of custom plugins, as for the scheduler.")
-def check_conf(file: IO[bytes], output: str, plugins_dir: str) -> None:
+def check_conf(file: Path, output: str, plugins_dir: str) -> None:
     """Check a scheduler configuration and report errors with their positions.
 
     FILE is a scheduler.conf, a ConfigMap, chart values or a HelmRelease with one, or `shipped`.
@@ -43,15 +44,12 @@ def check_conf(file: IO[bytes], output: str, plugins_dir: str) -> None:
       vcsched check-conf /etc/volcano/scheduler.conf
       kubectl get configmap -n volcano-system volcano-scheduler-configmap -o yaml | vcsched check-conf -
     """
-    registry, name = Registry(plugins_dir), getattr(file, "name", "<stdin>")
+    registry, name = Registry(plugins_dir), name_of(str(file))
     try:
         registry.load_custom()
-        text = configuration_in(unwrapped(decoded(file.read()), name), name)
     except PluginLoadError as error:
         raise click.ClickException(str(error)) from None
-    except UnicodeDecodeError as error:
-        raise click.ClickException(f"{name} is not UTF-8 text: {error}") from None
-    report = check(text, registry)
+    report = check(read_configuration(str(file)), registry)
     if output in ("table", "wide"):
         _print_table(name, report)
         if output == "wide" and report.is_good:

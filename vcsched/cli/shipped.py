@@ -34,18 +34,8 @@ def _container_args(manifest: str) -> list[str]:
 class ConfigurationPath(click.Path):
     """The path of a scheduler configuration, or the word `shipped`. A file of that name is `./shipped`."""
 
-    def __init__(self) -> None:
-        super().__init__(exists=True, dir_okay=False, path_type=Path)
-
-    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Any:
-        return super().convert(CONFIGURATION if value == WORD else value, param, ctx)
-
-
-class ConfigurationFile(click.File):
-    """The same, opened; `-` is standard input."""
-
-    def __init__(self) -> None:
-        super().__init__("rb")
+    def __init__(self, *, allow_dash: bool = False) -> None:
+        super().__init__(exists=True, dir_okay=False, allow_dash=allow_dash, path_type=Path)
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Any:
         return super().convert(CONFIGURATION if value == WORD else value, param, ctx)

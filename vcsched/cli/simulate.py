@@ -15,6 +15,7 @@ import click
 import uvloop
 import yaml
 
+from vcsched import reading
 from vcsched.cli.text.user_files import read_text
 from vcsched.kube import yaml_text
 from vcsched.simulator.cluster import Settings, Simulation, kubeconfig, serve
@@ -110,10 +111,11 @@ def simulate(
 
 def read(file: Path) -> list[Obj]:
     """The objects of a YAML file, those inside `List`s too. ClickException if it is no YAML."""
+    text = read_text(str(file), reading.MOST_DATA_BYTES)
     try:
-        documents = [each for each in yaml.load_all(read_text(str(file)), yaml_text.FastLoader) if each]
+        documents = list(yaml_text.documents(text, yaml_text.most_aliased_in_objects(text)))
     except yaml.YAMLError as error:
-        raise click.ClickException(f"{file}: {error}") from None
+        raise click.ClickException(f"{file}: {' '.join(str(error).split())}") from None
     found: list[Obj] = []
     for document in documents:
         listed = isinstance(document, dict) and str(document.get("kind", "")).endswith("List")

@@ -8,9 +8,9 @@ import logging
 from pathlib import Path
 from typing import Protocol
 
+from vcsched import reading
 from vcsched.conf.configuration import Configuration
 from vcsched.conf.findings import ConfigurationError
-from vcsched.conf.go_yaml import LONGEST
 from vcsched.conf.reader import parse
 
 log = logging.getLogger(__name__)
@@ -65,7 +65,7 @@ class Loader:
                 return False
             self._read = text
             configuration = self._parse(text)
-        except (OSError, UnicodeDecodeError, ConfigurationError) as error:
+        except (OSError, ConfigurationError) as error:
             self._refuse(error, first)
             return False
         self.valid, self.error = True, ""
@@ -80,8 +80,7 @@ class Loader:
 
     def _text(self) -> str:
         if self._path:
-            with Path(self._path).open(encoding="utf-8") as file:
-                return file.read(LONGEST + 1)
+            return reading.read_text(Path(self._path), reading.MOST_BYTES)
         if self._strict:
             raise FileNotFoundError(
                 "no --scheduler-conf is given, and --disable-default-scheduler-config forbids the built-in "
@@ -92,7 +91,7 @@ class Loader:
     def _parse(self, text: str) -> Configuration:
         return parse(text, self._names.action_names(), self._names.plugin_names())
 
-    def _refuse(self, error: OSError | UnicodeDecodeError | ConfigurationError, first: bool) -> None:
+    def _refuse(self, error: OSError | ConfigurationError, first: bool) -> None:
         self.valid, self.error = False, str(error)
         nobody_knows = isinstance(error, ConfigurationError) and error.has_unknown_names
         if first and (self._strict or nobody_knows):

@@ -25,6 +25,8 @@ from watchdog.events import (
 )
 from watchdog.observers import Observer
 
+from vcsched import reading
+
 log = logging.getLogger(__name__)
 
 QUIET_S = 0.2
@@ -101,7 +103,7 @@ class DirectoryWatch:
         digests = {}
         for path in sorted(self._files()):
             try:
-                digests[str(path)] = hashlib.sha256(path.read_bytes()).digest()
+                digests[str(path)] = hashlib.sha256(reading.read_bytes(path, reading.MOST_BYTES)).digest()
             except OSError:
                 digests[str(path)] = b""
         return digests

@@ -12,6 +12,7 @@ from pathlib import Path
 
 from aiohttp import web
 
+from vcsched import reading
 from vcsched.kube.http.errors import ApiError, FencedError
 
 log = logging.getLogger(__name__)
@@ -30,7 +31,7 @@ def tls_context(folder: str) -> ssl.SSLContext:
         return _context(_self_signed())
 
     def read() -> bytes:
-        return b"\n".join(Path(folder, name).read_bytes() for name in ("tls.crt", "tls.key"))
+        return b"\n".join(reading.read_bytes(Path(folder, name), reading.MOST_BYTES) for name in ("tls.crt", "tls.key"))
 
     tried = read()
     try:

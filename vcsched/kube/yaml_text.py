@@ -27,8 +27,18 @@ class FastLoader(_Constructor, yaml.CSafeLoader):
 
 
 def documents(text: str, most_aliased: int = MOST_ALIASED) -> Iterator[Any]:
-    """Return the documents that are not empty. Deep nesting and aliases that multiply are refused before anything is
-    built from them."""
+    """Return the documents that are not empty. Nothing is built from a text that `check` refuses."""
+    check(text, most_aliased)
+    return filter(None, yaml.load_all(text, FastLoader))
+
+
+def most_aliased_in_objects(text: str) -> int:
+    """Return the limit on aliases for the objects of a whole cluster, whose pods may share a template."""
+    return MOST_ALIASED + 100 * len(text)
+
+
+def check(text: str, most_aliased: int = MOST_ALIASED) -> None:
+    """Raise `yaml.YAMLError` for wrong syntax, deep nesting, and aliases that multiply."""
     sizes: dict[str | None, int] = {}
     opened: list[tuple[str | None, int]] = []
     values = aliased = 0
@@ -45,7 +55,6 @@ def documents(text: str, most_aliased: int = MOST_ALIASED) -> Iterator[Any]:
         values += 1
         if aliased > most_aliased or len(opened) > DEEPEST:
             raise TooLargeError(f"nested over {DEEPEST} deep, or aliases expand to over {most_aliased:,} values")
-    return filter(None, yaml.load_all(text, FastLoader))
 
 
 class TooLargeError(yaml.YAMLError):

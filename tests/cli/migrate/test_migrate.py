@@ -266,7 +266,7 @@ def test_a_list_in_utf_16_reads_like_the_documents():
         ("", 1, "found no queues or configuration"),
         ("{apiVersion: v1, metadata: {name: a}}", 2, "'a' needs both apiVersion and kind"),
         ("a: [", 2, "not YAML"),
-        (b"\xff\x00\xfe", 2, "not text"),
+        (b"\xff\x00\xfe", 2, "not UTF-8 text"),
         ("a: &a [*a]", 2, "aliases"),
         ("a0: &a0 [x]\n" + "".join(f"a{n + 1}: &a{n + 1} [*a{n}, *a{n}]\n" for n in range(40)), 2, "aliases"),
         ("[" * 120 + "]" * 120, 2, "nested"),

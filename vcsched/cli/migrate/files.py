@@ -1,6 +1,5 @@
 """Reads objects from manifests: YAML or JSON, several documents or a List, in files, folders or standard input."""
 
-import sys
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Any
@@ -9,11 +8,10 @@ import yaml
 
 from vcsched.cli.migrate import nested_values
 from vcsched.cli.migrate.model import InputError, Obj, Source
-from vcsched.cli.text.user_files import decoded
+from vcsched.cli.text.user_files import read_text
 from vcsched.kube import yaml_text
 
 SUFFIXES = (".yaml", ".yml", ".json", ".conf")
-LARGEST_BYTES = 64 << 20
 _NAMED = ("Queue", "Cohort", "PriorityClass")  # kinds that are translated, and so need a name
 
 
@@ -22,7 +20,7 @@ def read(paths: Iterable[Path]) -> list[Source]:
     found = {}
     for path in paths:
         for file in sorted(each for each in path.rglob("*") if each.suffix in SUFFIXES) if path.is_dir() else [path]:
-            text = _text(file)
+            text = read_text(str(file)).replace("\r\n", "\n")
             for document in documents(text, str(file)):
                 found.update({source[:4]: source for source in _sources(document, file, text)})
     return list(found.values())
@@ -47,20 +45,6 @@ def documents(text: str, where: str) -> Iterator[Any]:
         raise InputError(f"{where}: line {line}: not YAML: {error.problem}") from None
     except (yaml.YAMLError, ValueError) as error:
         raise InputError(f"{where}: not YAML: {' '.join(str(error).split())}") from None
-
-
-def _text(file: Path) -> str:
-    try:
-        with sys.stdin.buffer if str(file) == "-" else file.open("rb") as stream:
-            data = stream.read(LARGEST_BYTES + 1)
-        if len(data) > LARGEST_BYTES:
-            raise InputError(f"{file}: larger than {LARGEST_BYTES >> 20} MiB; leave out pods, or split it")
-        text = decoded(data)
-    except OSError as error:
-        raise InputError(f"{file}: {error.strerror}") from None
-    except UnicodeDecodeError:
-        raise InputError(f"{file}: not text in UTF-8 or UTF-16") from None
-    return text.replace("\r\n", "\n")
 
 
 def _sources(document: Any, file: Path, text: str) -> Iterator[Source]:

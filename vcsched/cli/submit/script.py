@@ -12,10 +12,10 @@ from typing import NamedTuple
 import click
 from click.core import ParameterSource
 
+from vcsched import reading
 from vcsched.cli.client.asking import WrongUseError
 from vcsched.cli.logs.progress import say
 from vcsched.cli.submit import files
-from vcsched.cli.text.user_files import decoded
 from vcsched.kube.printable import printable
 from vcsched.kube.workloads.outline import Obj
 
@@ -150,16 +150,13 @@ def _read(name: str) -> Script:
 def _text(name: str) -> str:
     """Return a script with the line ends of Unix, which a shell requires."""
     try:
-        with click.open_file(name, "rb") as file:
-            data = file.read(MOST_BYTES + 1)
-        if len(data) > MOST_BYTES:
-            flaw = f"a script may have {MOST_BYTES >> 10} KiB; {files.USE_A_VOLUME}"
-        elif "\0" in (text := decoded(data)):
-            flaw = "it is not text; send a program with --file"
-        else:
+        text = reading.read_text(name, MOST_BYTES)
+    except reading.TooLargeError:
+        flaw = f"a script may have {MOST_BYTES >> 10} KiB; {files.USE_A_VOLUME}"
+    except reading.UnreadableError as error:
+        raise WrongUseError(printable(str(error))) from None
+    else:
+        if "\0" not in text:
             return text.replace("\r\n" if "\n" in text else "\r", "\n")
-    except OSError as error:
-        flaw = str(error.strerror)
-    except UnicodeDecodeError:
-        flaw = "it is not UTF-8 text; save it as that"
-    raise WrongUseError(printable(f"{'stdin' if name == '-' else name}: {flaw}"))
+        flaw = "it is not text; send a program with --file"
+    raise WrongUseError(printable(f"{reading.name_of(name)}: {flaw}"))

@@ -1,43 +1,41 @@
 """Reading the manifests and configurations that users name on the command line."""
 
-import codecs
 import json
 import re
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
-import click
 import yaml
 
+from vcsched import reading
 from vcsched.cli.client.asking import WrongUseError
+from vcsched.kube import yaml_text
+from vcsched.kube.printable import printable
 
 CHART_CONFIGURATION = "scheduler_config_override"
 """The key below `custom` that holds scheduler.conf, in the values of Volcano's chart and of vcsched's."""
 
 _HOLDERS = re.compile("ConfigMap|custom|partitions")
 _MANIFEST_SUFFIXES = (".yaml", ".yml", ".json")
-
-
-def decoded(data: bytes) -> str:
-    """Decode UTF-8, or UTF-16 with a byte order mark, as kubectl does. Raises `UnicodeDecodeError`."""
-    return data.decode("utf-16" if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)) else "utf-8-sig")
+_NO_SPACE = re.compile(r"\S")
 
 
 def manifests(names: Iterable[str], *, recursive: bool = False) -> str:
     """Return files, directories and standard input as one YAML stream. Raises `WrongUseError`."""
-    texts = [_as_yaml(file, read_text(file)) for name in names for file in _files(name, recursive)]
+    texts = [_as_yaml(reading.name_of(file), read_text(file)) for name in names for file in _files(name, recursive)]
     return "\n---\n".join(texts) or "\n"
 
 
-def read_configuration(path: Path) -> str:
+def read_configuration(file: Path | str) -> str:
     """Return the scheduler configuration in a plain file, a ConfigMap or chart values, which may be nested.
     Raises `WrongUseError` or `InputError`."""
     from vcsched.cli.migrate.nested_values import unwrapped  # that package imports this module
 
-    return configuration_in(unwrapped(read_text(str(path)), str(path)), str(path))
+    name = reading.name_of(file)
+    return _configuration_in(unwrapped(read_text(file), name), name)
 
 
-def configuration_in(text: str, name: str) -> str:
+def _configuration_in(text: str, name: str) -> str:
     """Return the scheduler.conf in a ConfigMap or in chart values; any other text is returned as it is.
 
     A literal block keeps its lines and columns, so that findings point into the manifest.
@@ -105,24 +103,22 @@ def _files(name: str, recursive: bool) -> Iterator[str]:
         yield name
 
 
-def read_text(name: str) -> str:
-    """Return the text of a file, or of standard input for `-`. Raises `WrongUseError`."""
+def read_text(file: Path | str, most_bytes: int | None = None) -> str:
+    """Return what `reading.read_text` does, by default with the limit of a manifest. Raises `WrongUseError`."""
     try:
-        with click.open_file(name, "rb") as file:
-            return decoded(file.read())
-    except OSError as error:
-        raise WrongUseError(f"{name}: {error.strerror}") from None
-    except UnicodeDecodeError as error:
-        raise WrongUseError(f"{name} is not UTF-8 or UTF-16 text: {error}") from None
+        return reading.read_text(file, most_bytes or reading.MOST_BYTES)
+    except reading.UnreadableError as error:
+        raise WrongUseError(printable(str(error))) from None
 
 
 def _as_yaml(name: str, text: str) -> str:
     """Return a file as YAML. Its syntax is checked here, where an error can name the file and its line."""
     try:
         if documents := _json_stream(text):
-            return "\n---\n".join(json.dumps(document, ensure_ascii=False) for document in documents)
-        for _ in yaml.parse(text, yaml.SafeLoader):
-            pass
+            text = "\n---\n".join(json.dumps(document, ensure_ascii=False) for document in documents)
+        yaml_text.check(text)
+    except yaml_text.TooLargeError as error:
+        raise WrongUseError(f"{name}: {error}") from None
     except yaml.MarkedYAMLError as error:
         line = error.problem_mark.line + 1 if error.problem_mark else 1
         raise WrongUseError(f"{name}:{line}: not YAML: {error.problem}") from None
@@ -133,12 +129,15 @@ def _as_yaml(name: str, text: str) -> str:
 
 def _json_stream(text: str) -> list[object]:
     """Return the objects of a JSON stream, or none. With tabs or several objects it is not YAML."""
-    documents, rest = [], text.strip()
-    while rest.startswith("{"):
+    documents, decoder, at = [], json.JSONDecoder(), 0
+    while text.startswith("{", at := _after_space(text, at)):
         try:
-            document, end = json.JSONDecoder().raw_decode(rest)
-        except ValueError:
+            document, at = decoder.raw_decode(text, at)
+        except ValueError, RecursionError:
             return []
         documents.append(document)
-        rest = rest[end:].lstrip()
-    return [] if rest else documents
+    return documents if at == len(text) else []
+
+
+def _after_space(text: str, at: int) -> int:
+    return found.start() if (found := _NO_SPACE.search(text, at)) else len(text)

@@ -14,6 +14,7 @@ from alembic.runtime.migration import MigrationContext
 from sqlalchemy import URL, Column, Engine, create_engine, event, inspect, make_url
 from sqlalchemy.exc import ArgumentError, DBAPIError, SQLAlchemyError
 
+from vcsched import reading
 from vcsched.formats import HISTORY, too_new
 from vcsched.history.store.encoding import escape_where_needed
 from vcsched.history.store.tables import OPTIONAL
@@ -58,11 +59,11 @@ def engine_of(text: str) -> Engine:
 def engine_of_file(path: Path) -> Engine:
     """Return the engine for the URL in a file. PostgreSQL's is read again for each new connection, so that a rotated
     password needs no restart. Raises `OSError` and `UnusableDatabaseError`."""
-    engine = engine_of(path.read_text(errors="replace"))
+    engine = engine_of(reading.read_text(path, reading.MOST_BYTES, "replace"))
 
     def read_again(_dialect: object, _record: object, _args: object, params: dict[str, Any]) -> None:
         with suppress(OSError, UnusableDatabaseError):  # the earlier URL stays
-            now = engine_of(path.read_text(errors="replace"))
+            now = engine_of(reading.read_text(path, reading.MOST_BYTES, "replace"))
             if now.name == engine.name:
                 params.update(engine.dialect.create_connect_args(now.url)[1])
 

@@ -12,6 +12,7 @@ import msgspec
 import yaml
 from msgspec.structs import replace
 
+from vcsched import reading
 from vcsched.kube import yaml_text
 from vcsched.kube.http.errors import LoginError
 
@@ -119,13 +120,9 @@ def select(paths: str, context: str = "") -> Selection:
 def read_bytes(path: str | Path) -> bytes:
     """Return the content of a kubeconfig or of a file that it names. Raises `LoginError`."""
     try:
-        with open(path, "rb") as file:
-            content = file.read(MAX_BYTES + 1)
-    except (OSError, ValueError) as error:
-        raise LoginError(f"{path} cannot be read: {getattr(error, 'strerror', error)}") from error
-    if len(content) > MAX_BYTES:
-        raise LoginError(f"{path} is larger than {MAX_BYTES >> 20} MiB")
-    return content
+        return reading.read_bytes(Path(path), MAX_BYTES)
+    except reading.UnreadableError as error:
+        raise LoginError(str(error)) from error
 
 
 def _read(path: Path) -> dict[str, Any]:

@@ -7,9 +7,9 @@ from vcsched.cli.replay.sources import dump, objects, recording, swf, table
 from vcsched.cli.replay.sources.errors import SourceError
 from vcsched.cli.replay.sources.queues import with_queues
 from vcsched.cli.replay.sources.sheet import NoHeaderError
-from vcsched.cli.replay.sources.text import UNPACK
 from vcsched.kube.link import Upsert
 from vcsched.kube.objects import Node
+from vcsched.reading import PACKED
 
 if TYPE_CHECKING:
     from vcsched.cli.replay.workload import Workload
@@ -28,7 +28,7 @@ def read(path: Path, nodes: Path | None, queues: Path | None = None) -> Workload
 
 def _read(path: Path, nodes: Path | None, queues: Path | None) -> Workload:
     name = path.name.lower()
-    suffix = Path(path.stem if path.suffix.lower() in UNPACK else name).suffix.lower()
+    suffix = Path(path.stem if path.suffix.lower() in PACKED else name).suffix.lower()
     if suffix not in (".rec", ".swf", ".yaml", ".yml", ".json"):
         try:
             workload = table.read(path, nodes)

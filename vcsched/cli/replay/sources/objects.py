@@ -47,7 +47,7 @@ def read(path: Path) -> Workload:
     """A file of documents or lists."""
     try:
         text = text_of(path)
-        documents = yaml_text.documents(text, yaml_text.MOST_ALIASED + 100 * len(text))  # pods may share a template
+        documents = yaml_text.documents(text, yaml_text.most_aliased_in_objects(text))
         found = [obj for document in documents for obj in _read(document)]
     except (yaml.YAMLError, msgspec.ValidationError, AttributeError, TypeError, ValueError) as error:
         raise SourceError(f"{path}: {' '.join(str(error).split())}") from None

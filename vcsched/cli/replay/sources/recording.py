@@ -6,6 +6,7 @@ had not ended runs for its stated length, or else for an hour, and at least to t
 """
 
 import gzip
+import io
 import zlib
 from collections.abc import Container, Iterable, Iterator
 from contextlib import suppress
@@ -14,6 +15,7 @@ from pathlib import Path
 import msgspec
 from msgspec.structs import replace
 
+from vcsched import reading
 from vcsched.cli.replay.sources.errors import SourceError
 from vcsched.cli.replay.sources.gaps import as_podgroup, with_gaps_noted
 from vcsched.cli.replay.sources.objects import ELSE_S, workload_of
@@ -27,6 +29,8 @@ from vcsched.kube.link import Deleted, Upsert
 from vcsched.kube.objects import KINDS, Object, Pod, PodGroup, ResourceClaim, ResourceClaimTemplate, decode, key_of
 from vcsched.kube.workloads import kinds
 
+LONGEST_EVENT = 16 << 20
+MOST_UNPACKED_BYTES = 16 << 30
 _KINDS = {resource.kind: kind for kind, resource in KINDS.items()}
 _OF_JOBS = (Pod, PodGroup, ResourceClaim, ResourceClaimTemplate)
 """Kinds whose objects are needed for as long as a job takes in the replay, whenever they were deleted."""
@@ -45,7 +49,7 @@ def read(path: Path) -> Workload:
     start = last = 0.0
     version = 1
     try:
-        with gzip.open(path) as file:
+        with gzip.open(io.BytesIO(reading.read_bytes(path, reading.MOST_DATA_BYTES))) as file:
             for line in _lines(file, path, notes):
                 if line.kind == HEADER:
                     version = line.format_version
@@ -76,7 +80,9 @@ def read(path: Path) -> Workload:
                     changes.append(Change(last - start, Upsert(obj)))
                 else:
                     there[kind, obj.metadata.uid] = obj
-    except (OSError, KeyError, zlib.error, msgspec.DecodeError) as error:
+    except reading.UnreadableError as error:
+        raise SourceError(str(error)) from None
+    except (OSError, RecursionError, KeyError, zlib.error, msgspec.DecodeError) as error:
         raise SourceError(f"{path} is no recording that can be read: {error}") from None
     if not start:
         raise SourceError(f"{path} is no recording that can be read: it is {'truncated' if notes else 'empty'}")
@@ -148,8 +154,13 @@ def _has_workload(pod: Pod) -> bool:
 
 def _lines(file: gzip.GzipFile, path: Path, notes: list[str]) -> Iterator[Line]:
     """Yield the events of a recording. If it breaks off, `notes` says so."""
+    decoder, left = msgspec.json.Decoder(Line), MOST_UNPACKED_BYTES
     try:
-        yield from map(msgspec.json.Decoder(Line).decode, file)
+        while line := file.readline(LONGEST_EVENT + 1):
+            if len(line) > LONGEST_EVENT or (left := left - len(line)) < 0:
+                limits = f"{MOST_UNPACKED_BYTES >> 20:,} MiB, or has a line of over {LONGEST_EVENT >> 20} MiB"
+                raise SourceError(f"{path}, unpacked, is larger than {limits}")
+            yield decoder.decode(line)
     except EOFError:
         notes.append(f"{path.name}: it is truncated or still being written, and is replayed as far as it goes")
 

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from vcsched.cli.replay.sources.errors import SourceError
-from vcsched.cli.replay.sources.text import Remarks, text_of
+from vcsched.cli.replay.sources.text import Remarks, lines_of_table
 from vcsched.cli.replay.sources.values import Values
 
 SINFO_TITLES = frozenset(("NODELIST", "HOSTNAMES"))
@@ -61,7 +61,7 @@ class Sheet:
             for unit in (*each.units, "")
             for rank, name in enumerate(each.names.split())
         }
-        lines = text_of(path).split("\n")
+        lines = lines_of_table(path)
         self.header_line, delimiter, self._titles = self._header(lines)
         self.columns = self._columns()
         self.rows = list(self._rows(lines, delimiter))

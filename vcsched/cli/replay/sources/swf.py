@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from vcsched.cli.replay.sources.errors import SourceError
-from vcsched.cli.replay.sources.text import Remarks, text_of
+from vcsched.cli.replay.sources.text import Remarks, lines_of_table
 from vcsched.cli.replay.sources.values import LONGEST_S
 from vcsched.cli.replay.workload import MOST_PODS, MOST_PODS_IN_ALL, Maker, Workload, in_order, node, queue
 from vcsched.kube.objects import Object
@@ -77,7 +77,7 @@ def read(path: Path) -> Workload:
 def _parse(path: Path) -> tuple[dict[str, int], list[_Job]]:
     header: dict[str, int] = {}
     jobs = []
-    for number, line in enumerate(text_of(path).split("\n"), 1):
+    for number, line in enumerate(lines_of_table(path), 1):
         data, _, comment = line.partition(";")
         if size := re.match(r"[;\s]*(maxnodes|maxprocs)\s*:\s*([1-9][\d,]{0,14})", comment.lower()):
             header.setdefault(size[1], int(size[2].replace(",", "")))

@@ -1,42 +1,33 @@
-"""The text of a trace, whatever its compression and encoding, and the record of the lines that were skipped."""
+"""The text of a trace, and the record of the lines that were skipped."""
 
-import bz2
-import codecs
-import gzip
-import lzma
-import zlib
 from collections import defaultdict
-from collections.abc import Callable
 from pathlib import Path
 
+from vcsched import reading
 from vcsched.cli.replay.sources.errors import SourceError
 
-UNPACK: dict[str, Callable[[bytes], bytes]] = {".gz": gzip.decompress, ".xz": lzma.decompress, ".bz2": bz2.decompress}
 _SHOWN = 5
 
 
-def text_of(path: Path) -> str:
+def text_of(path: Path, errors: str = "strict") -> str:
     """Return the text of a file, with "\\n" as its line ending. Raises `SourceError`."""
-    data = path.read_bytes()
     try:
-        data = UNPACK.get(path.suffix.lower(), bytes)(data)
-    except (OSError, EOFError, ValueError, lzma.LZMAError, zlib.error) as error:
-        raise SourceError(f"{path}: it is truncated or not {path.suffix}: {error}") from None
-    if data.startswith(b"PK\x03\x04"):
-        raise SourceError(f"{path}: it is a workbook or a zip file; save it as CSV")
-    try:
-        text = data.decode(_encoding(data))
-    except UnicodeDecodeError:
-        text = data.decode("cp1252", errors="replace")  # what Excel writes; only names can differ from another guess
+        text = reading.read_text(path, reading.MOST_DATA_BYTES, errors)
+    except reading.UnreadableError as error:
+        raise SourceError(str(error)) from None
     return text.replace("\ufeff", "").replace("\r\r\n", "\n").replace("\r\n", "\n").replace("\r", "\n").rstrip("\x1a\0")
 
 
-def _encoding(data: bytes) -> str:
-    if data.startswith((codecs.BOM_UTF32_LE, codecs.BOM_UTF32_BE)):
-        return "utf-32"
-    if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
-        return "utf-16"
-    return {0: "utf-16-be", 1: "utf-16-le"}.get(data.find(b"\0", 0, 2), "utf-8")
+def lines_of_table(path: Path) -> list[str]:
+    """Return the lines of a CSV or SWF file. Raises `SourceError`.
+
+    Spreadsheets save names in the computer's code page. Such a byte is shown as its escape, so that different names
+    stay different and none is taken for another letter.
+    """
+    text = text_of(path, "backslashreplace")
+    if text.startswith("PK\x03\x04"):
+        raise SourceError(f"{path}: it is a workbook or a zip file; save it as CSV")
+    return text.split("\n")
 
 
 class Remarks:

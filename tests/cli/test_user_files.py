@@ -126,6 +126,15 @@ def test_a_manifest_in_a_code_page_is_refused_at_its_line(refusal, line):
     assert f"{name}:2:" in refusal(line, name)
 
 
+@pytest.mark.parametrize("line", [line for line, name in LINES.items() if name == "a.yaml"])
+def test_a_tab_in_the_indentation_is_named_with_its_line(refusal, line):
+    Path("a.yaml").write_text("a: 李\nb:\n\tc: d\n", encoding="utf-8")
+
+    (said,) = refusal(line, "a.yaml").splitlines()
+
+    assert ("line 3" in said, r"'\t'" in said) == (True, True)
+
+
 def test_names_in_a_spreadsheet_s_code_page_stay_apart_and_become_no_other_letters(tmp_path):
     rows = "".join(f"0,60,1,{queue}\n" for queue in ("łódź", "łódż", "łódź"))
     (path := tmp_path / "jobs.csv").write_text(f"submit,runs,gpu,queue\n{rows}", encoding="cp1250")

@@ -115,7 +115,7 @@ def read(file: Path) -> list[Obj]:
     try:
         documents = list(yaml_text.documents(text, yaml_text.most_aliased_in_objects(text)))
     except yaml.YAMLError as error:
-        raise click.ClickException(f"{file}: {' '.join(str(error).split())}") from None
+        raise click.ClickException(f"{file}: {yaml_text.sentence(error)}") from None
     found: list[Obj] = []
     for document in documents:
         listed = isinstance(document, dict) and str(document.get("kind", "")).endswith("List")

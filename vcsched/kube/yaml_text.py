@@ -42,7 +42,7 @@ def check(text: str, most_aliased: int = MOST_ALIASED) -> None:
     sizes: dict[str | None, int] = {}
     opened: list[tuple[str | None, int]] = []
     values = aliased = 0
-    for event in yaml.parse(text, yaml.CSafeLoader):
+    for event in _events(text):
         if isinstance(event, yaml.AliasEvent):
             size = sizes.get(event.anchor, 1)
             values, aliased = values + size, aliased + size
@@ -55,6 +55,23 @@ def check(text: str, most_aliased: int = MOST_ALIASED) -> None:
         values += 1
         if aliased > most_aliased or len(opened) > DEEPEST:
             raise TooLargeError(f"nested over {DEEPEST} deep, or aliases expand to over {most_aliased:,} values")
+
+
+def sentence(error: Exception) -> str:
+    """Return an error of reading a text as one line, which begins with the line number if that is known."""
+    if isinstance(error, yaml.MarkedYAMLError) and error.problem_mark is not None:
+        return f"line {error.problem_mark.line + 1}: not YAML: {error.problem}"
+    return " ".join(str(error).split())
+
+
+def _events(text: str) -> Iterator[yaml.Event]:
+    try:
+        yield from yaml.parse(text, yaml.CSafeLoader)
+    except yaml.MarkedYAMLError as error:  # libyaml does not say which character, and a tab cannot be seen
+        if error.problem and error.problem_mark:
+            found = text[error.problem_mark.index :][:1]
+            error.problem = error.problem.replace("found character that", f"found character {found!r} that")
+        raise
 
 
 class TooLargeError(yaml.YAMLError):

@@ -38,13 +38,8 @@ def documents(text: str, where: str) -> Iterator[Any]:
     """Yield the documents of a YAML text that are not empty. Raises `InputError`."""
     try:
         yield from yaml_text.documents(text)
-    except yaml_text.TooLargeError as error:
-        raise InputError(f"{where}: {error}") from None
-    except yaml.MarkedYAMLError as error:
-        line = error.problem_mark.line + 1 if error.problem_mark is not None else 1
-        raise InputError(f"{where}: line {line}: not YAML: {error.problem}") from None
     except (yaml.YAMLError, ValueError) as error:
-        raise InputError(f"{where}: not YAML: {' '.join(str(error).split())}") from None
+        raise InputError(f"{where}: {yaml_text.sentence(error)}") from None
 
 
 def _sources(document: Any, file: Path, text: str) -> Iterator[Source]:

@@ -117,13 +117,8 @@ def _as_yaml(name: str, text: str) -> str:
         if documents := _json_stream(text):
             text = "\n---\n".join(json.dumps(document, ensure_ascii=False) for document in documents)
         yaml_text.check(text)
-    except yaml_text.TooLargeError as error:
-        raise WrongUseError(f"{name}: {error}") from None
-    except yaml.MarkedYAMLError as error:
-        line = error.problem_mark.line + 1 if error.problem_mark else 1
-        raise WrongUseError(f"{name}:{line}: not YAML: {error.problem}") from None
     except (yaml.YAMLError, RecursionError, ValueError) as error:
-        raise WrongUseError(f"{name}: not YAML: {' '.join(str(error).split())}") from None
+        raise WrongUseError(printable(f"{name}: {yaml_text.sentence(error)}")) from None
     return text
 
 

@@ -50,7 +50,7 @@ def read(path: Path) -> Workload:
         documents = yaml_text.documents(text, yaml_text.most_aliased_in_objects(text))
         found = [obj for document in documents for obj in _read(document)]
     except (yaml.YAMLError, msgspec.ValidationError, AttributeError, TypeError, ValueError) as error:
-        raise SourceError(f"{path}: {' '.join(str(error).split())}") from None
+        raise SourceError(f"{path}: {yaml_text.sentence(error)}") from None
     pods: dict[str, str] = {}  # their keys by uid
     for pod in [obj for obj in found if type(obj) is Pod]:
         if (first := pods.setdefault(pod.metadata.uid, key_of(pod))) != key_of(pod):

@@ -47,7 +47,7 @@ def with_queues(workload: Workload, path: Path) -> Workload:
                     "a cluster without it refuses 0"
                 )
     except (yaml.YAMLError, ValueError) as error:
-        raise SourceError(f"{path}: {' '.join(str(error).split())}") from None
+        raise SourceError(f"{path}: {yaml_text.sentence(error)}") from None
     if not given:
         raise SourceError(f"{path}: it has no Queue; give manifests, as from `kubectl get queues -o yaml`")
     given.setdefault(ROOT, queue(ROOT))  # as the daemon does

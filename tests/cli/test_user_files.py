@@ -135,6 +135,14 @@ def test_a_tab_in_the_indentation_is_named_with_its_line(refusal, line):
     assert ("line 3" in said, r"'\t'" in said) == (True, True)
 
 
+@pytest.mark.slow
+def test_a_dump_may_end_with_blank_lines(tmp_path):
+    (dump,) = (FILES.parents[1] / "released" / "835ce069").glob("snapshot-*.json")
+    (saved := tmp_path / dump.name).write_bytes(dump.read_bytes() + b" \r\n\n")
+
+    assert len(read(saved, None).arrivals) == len(read(dump, None).arrivals) > 0
+
+
 def test_names_in_a_spreadsheet_s_code_page_stay_apart_and_become_no_other_letters(tmp_path):
     rows = "".join(f"0,60,1,{queue}\n" for queue in ("łódź", "łódż", "łódź"))
     (path := tmp_path / "jobs.csv").write_text(f"submit,runs,gpu,queue\n{rows}", encoding="cp1250")

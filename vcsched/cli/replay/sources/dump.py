@@ -71,7 +71,7 @@ class _Version(msgspec.Struct, rename="camel"):
 
 def read(path: Path) -> Workload:
     """A file that the daemon wrote: snapshot-….json."""
-    lines = text_of(path).encode().splitlines()
+    lines = text_of(path).rstrip().encode().splitlines()
     with suppress(msgspec.DecodeError, RecursionError):
         if lines and (flaw := too_new(msgspec.json.decode(lines[-1], type=_Version).format_version, DUMP)):
             raise SourceError(f"{path}: {flaw}")

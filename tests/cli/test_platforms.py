@@ -15,6 +15,7 @@ for module, prefixes in ((os, ("eventfd", "EFD_", "memfd", "pidfd", "sched_getaf
                          (socket, ("TCP_KEEPIDLE", "TCP_USER", "TCP_QUICKACK"))):
     for name in [name for name in dir(module) if name.startswith(prefixes)]:
         delattr(module, name)
+os.process_cpu_count = os.cpu_count  # as os defines it where there is no sched_getaffinity
 """
 
 

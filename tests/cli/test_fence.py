@@ -2,6 +2,7 @@
 
 import os
 import signal
+import subprocess
 import sys
 import time
 from contextlib import contextmanager, suppress
@@ -11,6 +12,7 @@ import pytest
 
 from tests.cli.container import Submitted, _at_home, write  # noqa: F401
 from tests.cli.test_log_files import SHELLS
+from tests.week.faults.marks import known_fault, require, setting_up
 from vcsched.cli.submit import launcher
 from vcsched.kube import keys
 
@@ -289,3 +291,34 @@ def test_a_pod_is_replaced_only_if_it_is_fenced_or_the_user_asks_for_it(line, is
 
 def test_both_options_together_are_refused():
     assert "--force-delete" in Submitted("--force-delete --no-force-delete solver").refusal
+
+
+@pytest.mark.slow
+@known_fault("the fence's record makes an empty volume not empty")
+def test_a_repository_can_be_cloned_into_an_empty_volume(data, tmp_path):
+    subprocess.run(["git", "init", "-q", tmp_path / "source"], check=True)
+
+    with setting_up():
+        log, code = job_of(data, f"-- sh -c 'git clone -q {tmp_path}/source $0'").run()
+
+    assert code == 0, log
+
+
+@pytest.mark.slow
+@known_fault("a pod that cannot overwrite the record neither stops its predecessor nor says so")
+def test_on_a_volume_that_overwrites_no_file_the_fence_works_or_says_that_it_does_not(data):
+    """Read-only records stand in for a mounted bucket. Root must drop a capability, or it could still write them."""
+    shell = "setpriv --bounding-set=-dac_override --inh-caps=-dac_override sh" if os.getuid() == 0 else "sh"
+    (data / "dataset").mkdir()
+    job = job_of(data)
+
+    with running(job, "old", shell) as (old, _):
+        require(records(data), "the first pod has a fence")
+        for record in records(data):
+            record.chmod(0o555 if record.is_dir() else 0o444)
+        with job.start(shell=shell, pod="new") as new:
+            first_line = new.stdout.readline()
+            end_of_old = stopped(old)
+            stopped(new)
+
+    assert end_of_old == KILLED or "fence" in first_line

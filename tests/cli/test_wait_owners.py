@@ -12,6 +12,7 @@ from tests.cli.test_kubectl import _nothing_else, serve  # noqa: F401
 from tests.cli.test_wait import OFF
 from tests.history.conftest import SQLITE_ONLY, engine, postgres, url  # noqa: F401
 from tests.history.world import HistoryWorld
+from tests.week.faults.marks import faulty, setting_up
 from tests.workloads.operators import QUEUE, made, pod, template
 from vcsched.cli.logs import progress
 from vcsched.cli.main import main
@@ -142,3 +143,13 @@ def test_a_failed_executor_of_spark_is_no_failed_step(site):
         site.world.exit(obj, code)
 
     assert Client(kubeconfig=site.config, daemon=site.daemon).wait("q", timeout=5).succeeded
+
+
+@pytest.mark.parametrize("is_readable", [True, faulty(False, reason="succeeded pods count as the workflow's success")])
+def test_a_workflow_between_two_steps_has_not_succeeded(site, is_readable):
+    owner = made(*FLYTE, "q", {}) | {"status": {"phase": "Running"}}
+    site.owner = owner if is_readable else None
+    with setting_up():
+        step(site, owner, "qa", "a", 0)
+
+    assert wait(site, FLYTE, timeout="0") in [(1, "Unknown"), (124, "Unknown"), (124, "Pending"), (124, "Running")]

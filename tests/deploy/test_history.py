@@ -6,6 +6,7 @@ from click.testing import CliRunner
 
 from tests.deploy.rendering import CHART, RenderError, chart, rights
 from tests.deploy.test_chart import container
+from tests.week.faults.marks import known_fault
 from vcsched.cli.history import history
 from vcsched.kube.workloads import kinds
 
@@ -92,3 +93,13 @@ def test_the_history_gets_the_schedulers_flags_that_define_a_job():
 
     assert (flags["scheduler_names"], flags["default_queue"]) == (("a", "b"), "q")
     assert flags["gangs_from"] == ("groups", "owners")
+
+
+@known_fault("without a known StorageClass, the database is on an emptyDir")
+def test_the_history_is_not_put_on_temporary_storage_unasked():
+    """`helm template`, as Argo CD runs it, sees no StorageClass."""
+    deployment = chart().get(HISTORY)
+
+    assert deployment is None or any(
+        "persistentVolumeClaim" in each for each in deployment["spec"]["template"]["spec"]["volumes"]
+    )

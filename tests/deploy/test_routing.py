@@ -7,6 +7,7 @@ import yaml
 
 from tests.deploy.rendering import CHART, RenderError, chart, rights
 from tests.deploy.test_chart import THE_CONTROLLERS
+from tests.week.faults.marks import known_fault
 from tests.workloads.conftest import WorkloadWorld
 from tests.workloads.operators import operate, samples
 from vcsched.kube import keys
@@ -82,3 +83,15 @@ def test_a_workload_runs_if_only_its_pods_name_the_scheduler(kind, named):
 
     roles = {task.role for task in world.gang_of().tasks.values()}
     assert len(roles) == 1 or all(GANG_LABELS & each["metadata"]["labels"].keys() for each in world.made.values())
+
+
+@known_fault("AKS edits the webhooks' selectors, and Helm's next upgrade fails with a conflict")
+def test_the_admissions_enforcer_of_aks_has_nothing_to_change():
+    """It adds an expression to each webhook that lacks it, unless the configuration opts out."""
+    added = {"key": "kubernetes.azure.com/managedby", "operator": "NotIn", "values": ["aks"]}
+    meta, webhooks = map(routing()[WEBHOOKS].get, ("metadata", "webhooks"))
+
+    opts_out = (meta.get("labels", {}) | meta.get("annotations", {})).get("admissions.enforcer/disabled") == "true"
+    edited = [each["name"] for each in webhooks if added not in each["namespaceSelector"].get("matchExpressions", ())]
+
+    assert opts_out or not edited

@@ -40,11 +40,23 @@ class GpuWorld(HistoryWorld):
 
     def restart_history(self):
         super().restart_history()
+        self._monitors = []
+        self.add_history()
+
+    def add_history(self):
+        """Start a replica that sees the same cluster and writes to the same database."""
         stored = latest(self.engine, self.now - 7200)
         client = SimpleNamespace(create=self._create_event, patch=self._patch_status)
-        self._monitor = Monitor(
-            "played", client, self.tracker, stored, lambda: self.is_recording, self._write, lambda: self.now + 20
+        monitor = Monitor(
+            self.prometheus_url,
+            client,
+            self.tracker,
+            stored,
+            lambda: self.is_recording,
+            self._write,
+            lambda: self.now + 20,
         )
+        self._monitors.append(monitor)
 
     def rule(self, warn="", end=""):
         given = {keys.IDLE_WARN_AFTER: warn, keys.IDLE_END_AFTER: end}
@@ -66,7 +78,8 @@ class GpuWorld(HistoryWorld):
             for left in reversed(range(count)):
                 self.now += 60
                 if left % 5 == 0:
-                    await self._monitor.catch_up()
+                    for monitor in self._monitors:
+                        await monitor.catch_up()
                     self._write(self.tracker.take([], self.now))
 
         asyncio.run(passing())

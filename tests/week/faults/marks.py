@@ -1,5 +1,7 @@
 """Marks for the tests of faults that are not fixed yet. Such a test fails as soon as its assertion holds."""
 
+from contextlib import contextmanager
+
 import pytest
 
 
@@ -16,3 +18,12 @@ def require(condition, what):
     """Check a precondition. Its failure is never the expected one."""
     if not condition:
         pytest.fail(f"the situation has not arisen: {what}")
+
+
+@contextmanager
+def setting_up():
+    """Treat each assertion in the block as a precondition, also those of shared helpers."""
+    try:
+        yield
+    except AssertionError as error:
+        pytest.fail(f"the situation has not arisen: {error}")

@@ -3,9 +3,13 @@
 import pytest
 
 from tests.week.clock import DAY, HOUR, MINUTE
+from tests.week.cluster.client import MemoryClient
 from tests.week.company.scenario import gpus
+from tests.week.faults.marks import faulty, known_fault, require
+from tests.week.objects import VCJOB
 from vcsched.controllers.stop import StopController
 from vcsched.kube import keys
+from vcsched.kube.http.errors import ApiError
 
 SLACK_S = 3 * MINUTE  # sessions are a minute apart, and a pod takes 20 seconds to end
 
@@ -25,7 +29,7 @@ class Teams:
 
     def start(self, name, team="a", submit=None, **options):
         job = (submit or self.cluster.submit)(name, team, **{"gpus": 4, "size": 2} | options)
-        assert self.cluster.starts(job, MINUTE)
+        require(self.cluster.starts(job, MINUTE), f"{name} starts")
         return job
 
     def ends_after(self, job, seconds):
@@ -113,16 +117,19 @@ def test_a_vcjob_keeps_all_its_pods_if_one_takes_longer_to_stop(teams):
     assert [pod["status"]["phase"] for pod in pods] == ["Failed"] * 2
 
 
-def test_a_suspension_stops_the_clock(teams):
+@pytest.mark.parametrize("restarts", [False, faulty(True, reason="a restart forgets the time of a job without pods")])
+def test_a_suspension_stops_the_clock(teams, restarts):
     teams.limit(default="1h")
     job = teams.start("train")
     teams.cluster.run(40 * MINUTE)
     teams.cluster.suspend(job)
     teams.cluster.run(2 * HOUR)
+    if restarts:
+        teams.cluster.restart_scheduler()
 
     teams.cluster.resume(job)
 
-    assert teams.cluster.starts(job, MINUTE)
+    require(teams.cluster.starts(job, MINUTE), "the job starts again")
     assert teams.ends_after(job, 20 * MINUTE)
 
 
@@ -160,6 +167,84 @@ def test_a_warned_job_goes_on_when_its_limit_is_raised_removed_or_unreadable(tea
     assert teams.cluster.run(HOUR, lambda: teams.events)
 
     teams.limit(default=later)
+
+    assert not teams.cluster.run(HOUR, lambda: not job.is_running)
+
+
+@pytest.mark.slow
+@known_fault("the time under a removed limit counts against the next one")
+@pytest.mark.parametrize(("used_s", "limit_h"), [(115 * MINUTE, 2), (30 * MINUTE, 2), (30 * MINUTE, 3)])
+def test_a_limit_that_is_removed_and_set_again_is_a_new_limit(teams, used_s, limit_h):
+    teams.limit(default="2h")
+    job = teams.start("train")
+    teams.cluster.run(used_s)
+    teams.limit(default=None)
+    teams.cluster.run(3 * HOUR)
+    require(job.is_running, "the job runs without a limit")
+    teams.events.clear()
+
+    teams.limit(default=f"{limit_h}h")
+
+    assert teams.ends_after(job, limit_h * HOUR)
+    assert ("train", "TimeLimitNear") in teams.events
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("annotated", "first_estimate_s", "text"),
+    [
+        ("Job", 0, "72h"),
+        faulty("Job", 0, "3d", reason="an estimate in days is not read"),
+        faulty("Job", 10 * MINUTE, "72h", reason="the estimate of the pods hides that of their Job"),
+        faulty("vcjob", 0, "72h", reason="a new estimate on a running vcjob is not read"),
+        faulty("second pod", 0, "72h", reason="a new estimate on the second pod of a gang is not read"),
+    ],
+)
+def test_a_running_job_gets_the_time_that_its_user_asks_for(teams, annotated, first_estimate_s, text):
+    cluster, is_vcjob = teams.cluster, annotated == "vcjob"
+    teams.limit(default="30m")
+    job = teams.start("train", submit=cluster.submit_vcjob if is_vcjob else None, estimate_s=first_estimate_s)
+    cluster.run(20 * MINUTE)
+    owner = cluster.api.get(VCJOB if is_vcjob else "batch/v1", "Job", "train", "a")
+
+    change = {"metadata": {"annotations": {keys.RUNNING_ESTIMATE: text}}}
+    cluster.api.patch(job.pods[1].obj if annotated == "second pod" else owner, change)
+
+    assert not cluster.run(HOUR, lambda: not job.placed)
+
+
+@pytest.fixture
+def refused(monkeypatch):
+    """The paths whose lists and watches get the status 429. An open watch breaks at its next change."""
+    paths, request, lines = set(), MemoryClient.request, MemoryClient.lines
+
+    def check(path):
+        if path in paths:
+            raise ApiError(429, "TooManyRequests", "try again later")
+
+    async def checked_request(client, method, path, *more, **options):
+        check(path)
+        return await request(client, method, path, *more, **options)
+
+    async def checked_lines(client, path, *more):
+        async for batch in lines(client, path, *more):
+            check(path)
+            yield batch
+
+    monkeypatch.setattr(MemoryClient, "request", checked_request)
+    monkeypatch.setattr(MemoryClient, "lines", checked_lines)
+    return paths
+
+
+@pytest.mark.slow
+@known_fault("a job is ended by the last limit that the scheduler has seen")
+def test_nothing_ends_while_queues_cannot_be_watched(refused, teams):
+    teams.limit(default="30m")
+    job = teams.start("train")
+    refused.add("/apis/scheduling.volcano.sh/v1beta1/queues")
+
+    teams.limit(default="7d")
+    teams.cluster.annotate_queue("root", {keys.EVICTIONS_PAUSED: "storage is down"})
 
     assert not teams.cluster.run(HOUR, lambda: not job.is_running)
 

@@ -2,9 +2,13 @@
 
 The kernel copies a page only when somebody changes it, so a branch of a large cluster is there in some milliseconds,
 and nothing that it does can reach the cluster state, the API server or a later decision. It runs beside the sessions,
-not instead of them. Only the thread that made it goes on in the branch: what is tried there must not wait for others,
-so it gets a link and metrics of its own (`SimulatedCluster`). Its memory and CPU time are limited, and its priority is
-below that of the sessions, as it shares a container with the scheduler.
+not instead of them. Its memory and CPU time are limited, and its priority is below that of the sessions, as it shares a
+container with the scheduler.
+
+Only the thread that made it goes on in the branch, so a lock that another thread held at the fork stays locked there.
+A branch therefore takes no lock that existed before: it logs nothing, calls no extender, and gets a link and metrics of
+its own (`SimulatedCluster`). A test asks every such question with all locks of the process held. If a custom plugin
+blocks on a lock of its own, only that question fails, when `Branch.answer` ends the branch at its time limit.
 """
 
 import ctypes

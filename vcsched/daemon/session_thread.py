@@ -33,10 +33,11 @@ from vcsched.framework.registry import Registry
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.keys import REASON_CONFIGURATION_REFUSED
 from vcsched.kube.link import Event, Link
-from vcsched.kube.objects import KINDS, Object, Workload
+from vcsched.kube.objects import KINDS, Object, ResourceClaim, Workload
 from vcsched.kube.process.parent import IOProcess
 from vcsched.kube.workloads import described
 from vcsched.metrics.metrics import Metrics
+from vcsched.model.rules.devices import selectors
 from vcsched.scheduler import Scheduler
 
 if TYPE_CHECKING:
@@ -184,6 +185,8 @@ class SchedulingThread:
         self.cache.options = for_server(self.cache.options, gates)
         if options.gangs_from and not self.cache.options.gangs_from:
             log.warning("--gangs-from has no effect while several schedulers divide the cluster")
+        if ResourceClaim in kinds and not selectors.has_runtime():
+            log.warning("pods with selectors of DRA devices will stay pending: %s", selectors.NO_RUNTIME)
         for right in io.missing_rights(kinds):
             log.warning("our role lacks a right: %s", right)
         for queue, reclaimable in (("root", False), (options.default_queue, True)):

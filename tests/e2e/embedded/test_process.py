@@ -15,9 +15,10 @@ import pytest
 
 from tests.e2e.cluster import Cluster
 from tests.e2e.conftest import StartDaemon
-from tests.e2e.daemon import CONFIGURATION, Daemon
+from tests.e2e.daemon import CONFIGURATION, ROOT, Daemon
 from tests.e2e.installation import WITH_AND_WITHOUT_CONTROLLERS
 from vcsched.daemon.session_thread import NICENESS
+from vcsched.model.rules.devices.selectors import NO_RUNTIME
 from vcsched.simulator.cluster import ApiServer
 from vcsched.simulator.world import World
 
@@ -207,3 +208,13 @@ def test_without_a_good_configuration_a_strict_daemon_ends(server: ApiServer, ku
     assert done.returncode == 255
     assert "alocate" in done.stderr
     assert server.objects("Lease", "coordination.k8s.io/v1") == []
+
+
+@pytest.mark.parametrize("has_cel", [True, False])
+def test_without_the_cel_library_the_daemon_says_so_when_it_starts(kubeconfig, tmp_path, has_cel):
+    (tmp_path / "sitecustomize.py").write_text("" if has_cel else "import sys; sys.modules['cel_expr_python'] = None")
+
+    with closing(Daemon(kubeconfig, environment={"PYTHONPATH": f"{tmp_path}:{ROOT}"})) as daemon:
+        daemon.wait_until()
+
+        assert (NO_RUNTIME in daemon.log) != has_cel

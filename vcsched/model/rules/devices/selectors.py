@@ -6,6 +6,7 @@ evaluated once for each distinct device.
 """
 
 from collections.abc import Hashable
+from importlib.util import find_spec
 from typing import TYPE_CHECKING, Any
 from weakref import WeakSet, WeakValueDictionary
 
@@ -26,6 +27,11 @@ FEW = 4
 MOST_KINDS = 200_000
 TOO_COSTLY = "exceeds the cost limit"
 NO_RUNTIME = "CEL needs the package cel-expr-python; install it, or run the scheduler on a Python for which it is built"
+
+
+def has_runtime() -> bool:
+    """Return whether the CEL library is installed, without loading it."""
+    return find_spec("cel_expr_python") is not None
 
 
 class Budget:

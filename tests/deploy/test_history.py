@@ -32,11 +32,10 @@ def test_the_history_may_delete_jobs_only_when_it_is_told_to():
 
     kept = (*kinds.STEPS, kinds.BY_NAME["raycluster"])  # none of these has a record with an end
     ending = {(each.group, each.plural) for each in (*kinds.SOURCES, kinds.VCJOB) if each.reader and each not in kept}
-    expected = {(*each, verb) for each in ending for verb in ("get", "delete")} | {("", "events", "create")}
+    expected = {(*each, verb) for each in ending for verb in ("get", "delete")}
+    expected |= {("", "events", "create"), ("", "persistentvolumeclaims", "list")}
     assert {each[:3] for each in more} == expected
     assert flags["delete_finished_after_days"] == 30
-    assert rights(objects["ClusterRole/vcsched-history-claims"]) == {("", "persistentvolumeclaims", "list", "")}
-    assert "ClusterRole/vcsched-history-claims" not in chart()
 
 
 def test_the_history_may_mark_pods_only_with_a_prometheus():

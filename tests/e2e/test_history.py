@@ -100,8 +100,7 @@ def test_with_the_charts_rights_a_job_that_ended_long_ago_is_recorded_and_delete
 
     objects = chart(custom={"history_delete_finished_after_days": 7, "history_volume_enable": True})
     kinds, role = ("ServiceAccount", "ClusterRole", "ClusterRoleBinding"), tmp_path / "role.yaml"
-    names = [f"{kind}/{NAME}{ending}" for kind in kinds for ending in ("", "-claims")]
-    role.write_text(yaml.safe_dump_all(objects[name] for name in names if name in objects))
+    role.write_text(yaml.safe_dump_all(objects[f"{kind}/{NAME}"] for kind in kinds))
     kubectl("apply", "-f", str(role))
     finish("old")
     finish("recent")

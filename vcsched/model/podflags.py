@@ -18,7 +18,6 @@ from vcsched.kube.keys import (
     OWN_FAILURE,
     POD_READY,
     PREEMPTABLE,
-    REASON_NODE_LOST,
     REASON_PREEMPTION,
     REVOCABLE_ZONE,
     SLA_WAITING_TIME,
@@ -28,6 +27,7 @@ from vcsched.kube.keys import (
     TASK_SPEC,
 )
 from vcsched.kube.objects import Object, ObjectMeta, Pod
+from vcsched.kube.workloads.interruptions import was_interrupted
 from vcsched.model.gotext import parse_bool, parse_duration, parse_int
 
 DEFAULT_PRIORITY = 1
@@ -175,11 +175,8 @@ def is_counted_success(pod: Pod) -> bool:
 
 
 def was_stopped(pod: Pod) -> bool:
-    """Whether the pod was told to end while it ran: one that has ended by itself gets no time to."""
-    meta = pod.metadata
-    if meta.deletion_timestamp is None or is_counted_success(pod):
-        return False
-    return bool(meta.deletion_grace_period_seconds) or disruption(pod) in (REASON_PREEMPTION, REASON_NODE_LOST)
+    """Return whether a pod was deleted while it ran, unless its Job has counted it as a success all the same."""
+    return pod.metadata.deletion_timestamp is not None and was_interrupted(pod) and not is_counted_success(pod)
 
 
 def ends_in_s(pod: Pod, now: float) -> float:

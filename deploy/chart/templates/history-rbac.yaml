@@ -33,6 +33,8 @@ It may delete jobs only if it is told to, and mark idle pods only if it has a Pr
 {{- range .Values.custom.scheduler_workload_kinds }}
 {{- $rules = append $rules (dict "apiGroups" (list (dir .apiVersion)) "resources" (list .plural) "verbs" (list "get" "delete")) }}
 {{- end }}
+{{- /* It deletes no job that owns a claim. */}}
+{{- $rules = append $rules (dict "apiGroups" (list "") "resources" (list "persistentvolumeclaims") "verbs" (list "list")) }}
 {{- end }}
 {{- if .Values.custom.history_prometheus_url }}
 {{- $rules = append $rules (dict "apiGroups" (list "") "resources" (list "pods/status") "verbs" (list "patch")) }}

@@ -11,13 +11,13 @@ pytestmark = pytest.mark.slow
 
 PROGRAM = """
 import asyncio
-import signal
+import time
 from vcsched.daemon import signals
 
 signals.before_start()
 print("begun", flush=True)
-if NEVER:
-    signal.pause()
+while NEVER:
+    time.sleep(0.05)  # signal.pause would miss a signal that comes just before it
 
 async def main():
     loop, stop = asyncio.get_running_loop(), asyncio.Event()

@@ -1,9 +1,13 @@
-# Every target that needs Python makes .venv first, and again only when pyproject.toml has changed.
-# Needs Python 3.11 or newer and make; `make e2e`, `e2e-scale`, `operators-test` and `fuzz` also need Go 1.27.
-# `make operators-test` needs Java 25 or newer too.
+# Every target that needs Python makes .venv first, and again only when pyproject.toml or .python-version has changed.
+# Needs make and the Python of .python-version; `make e2e`, `e2e-scale`, `operators-test` and `fuzz` also need Go 1.27.
+# `make operators-test` needs Java 25 too.
 
-PYTHON ?= $(shell for p in python3.11 python3 python3.12 python3.13 python3.14; do \
-	$$p -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null && echo $$p && break; done)
+PYTHON_VERSION := $(shell cat .python-version)
+HAS_VERSION = -c 'import sys; sys.exit("%d.%d" % sys.version_info[:2] != "$(PYTHON_VERSION)")' 2>/dev/null
+PYTHON ?= $(shell for p in python$(PYTHON_VERSION) python3 "$$(uv python find $(PYTHON_VERSION) 2>/dev/null)"; do \
+	"$$p" $(HAS_VERSION) && echo "$$p" && break; done)
+# Users have this one. It has no CEL library yet, so only the commands and the client are tested on it.
+NEWEST_PYTHON ?= python3.15
 VENV := .venv
 BIN := $(VENV)/bin
 READY := $(VENV)/.ready
@@ -11,12 +15,12 @@ READY := $(VENV)/.ready
 # fuzz also repeats the random tests of test-all with a new seed; elsewhere SEED is 1 (tests/seeds.py).
 NO_CLUSTER := not controlplane and not operators and not fuzz
 PYTEST := $(BIN)/pytest -n 2 --dist worksteal
-test test-slow test-all lowest compiled: export PYTHONHASHSEED ?= 1
+test test-slow test-all test-newest compiled: export PYTHONHASHSEED ?= 1
 # numpy would start a spinning thread for each core in every process.
-test test-slow test-all lowest compiled e2e fuzz soak week week-bounds: export OPENBLAS_NUM_THREADS = 1
+test test-slow test-all test-newest compiled e2e fuzz soak week week-bounds: export OPENBLAS_NUM_THREADS = 1
 
 .DEFAULT_GOAL := help
-.PHONY: help venv demo test test-slow test-all lowest lint native compiled decisions e2e e2e-scale operators-test cluster-test page screenshots fuzz soak week week-bounds bench bench-check bench-full bench-campus bench-worlds bench-e2e bench-chart docs site dist check-arm64 format clean
+.PHONY: help python venv demo test test-slow test-all test-newest lint native compiled decisions e2e e2e-scale operators-test cluster-test page screenshots fuzz soak week week-bounds bench bench-check bench-full bench-campus bench-worlds bench-e2e bench-chart docs site dist check-arm64 format clean
 
 help: ## Show this list
 	@sed -n 's/^\([a-z0-9-]*\):.*## \(.*\)/\1|\2/p' $(MAKEFILE_LIST) \
@@ -24,9 +28,12 @@ help: ## Show this list
 
 venv: $(READY) ## Make .venv with vcsched (editable) and the tools of its tests
 
-$(READY): pyproject.toml
-	@test -n "$(PYTHON)" || { echo "no Python 3.11 or newer found; install one, or: make PYTHON=/path/to/python3" >&2; exit 1; }
-	test -x $(BIN)/python || $(PYTHON) -m venv $(VENV)
+python:
+	@test -n "$(PYTHON)" || { echo "Python $(PYTHON_VERSION) is not found. Install it, for example with" \
+		"'uv python install $(PYTHON_VERSION)' or 'pyenv install $(PYTHON_VERSION)', or run: make PYTHON=/path/to/python" >&2; exit 1; }
+
+$(READY): pyproject.toml .python-version
+	@$(BIN)/python $(HAS_VERSION) || { $(MAKE) --silent python && $(PYTHON) -m venv --clear $(VENV); }
 	PYTHONWARNINGS=ignore $(BIN)/python -m pip install --quiet --disable-pip-version-check --editable '.[test]'
 	@touch $@
 
@@ -42,12 +49,10 @@ test-slow: $(READY) ## Run the tests that test-all adds to these
 test-all: $(READY) ## Run every test that needs no cluster, but for the long random runs of fuzz
 	$(PYTEST) -m "$(NO_CLUSTER)"
 
-lowest: ## Run tests with each dependency at its lower bound, in build/lowest (TESTS=tests/kube for a part)
-	$(PYTHON) -m venv --clear build/lowest
-	$(PYTHON) tests/lowest.py > build/lowest/constraints.txt
-	build/lowest/bin/pip install --quiet --disable-pip-version-check --no-compile -c build/lowest/constraints.txt \
-		--editable . pytest pytest-xdist pytest-timeout hypothesis psutil griffe mkdocs 'setuptools>=77' # not the linters, which need newer ones
-	build/lowest/bin/pytest --ignore tests/page -m "$(NO_CLUSTER) and not browser" $(or $(TESTS),-n 2)
+test-newest: ## Run the tests of the commands and the Python client on the newest Python, in build/newest
+	$(NEWEST_PYTHON) -m venv build/newest
+	build/newest/bin/pip install --quiet --disable-pip-version-check --editable . pytest pytest-xdist pytest-timeout hypothesis psutil
+	build/newest/bin/pytest -n 2 --dist worksteal -m "$(NO_CLUSTER) and not browser" tests/cli tests/client $(ARGS)
 
 lint: $(READY) ## Check style, types and the layers of imports
 	@status=0; for check in "ruff check" "ruff format --check" mypy lint-imports; do \
@@ -137,7 +142,7 @@ site: $(READY) ## Build the manual as a website in build/site; a broken link fai
 	$(BIN)/mkdocs build
 
 # The wheel is built from the source package, which shows that the latter is complete.
-dist: ## Build the wheel, the source package and the chart in dist; needs helm
+dist: python ## Build the wheel, the source package and the chart in dist; needs helm
 	@command -v helm >/dev/null || { echo "no helm on PATH; it packages the chart" >&2; exit 1; }
 	rm -rf dist
 	$(PYTHON) -m venv build/dist-tools
@@ -149,7 +154,7 @@ dist: ## Build the wheel, the source package and the chart in dist; needs helm
 ARM64 := $(patsubst %,--platform manylinux%_aarch64,2014 _2_17 _2_24 _2_26 _2_27 _2_28 _2_31 _2_34)
 check-arm64: $(READY) ## Check that every locked dependency of the image has a wheel for arm64
 	$(BIN)/pip download --quiet --disable-pip-version-check --no-deps --require-hashes --only-binary :all: \
-		--python-version 3.11 $(ARM64) --dest build/arm64 -r deploy/requirements.txt -r deploy/requirements-build.txt
+		--python-version $(PYTHON_VERSION) $(ARM64) --dest build/arm64 -r deploy/requirements.txt -r deploy/requirements-build.txt
 
 format: $(READY) ## Fix formatting and simple lint findings
 	$(BIN)/ruff check --fix

@@ -5,9 +5,9 @@
 #
 # --build-arg COMPILE=0 installs plain Python: the build needs no compiler, and sessions are slower.
 #
-# The base is named by its digest (amd64 and arm64), so that the same source is built on the same. A newer one:
-#     docker buildx imagetools inspect python:3.11-slim
-ARG BASE=python:3.11.14-slim@sha256:c8271b1f627d0068857dce5b53e14a9558603b527e46f1f901722f935b786a39
+# The base has the Python of .python-version. For a repeatable build, give it with its digest:
+#     --build-arg BASE=python:3.14-slim@sha256:DIGEST
+ARG BASE=python:3.14-slim
 
 FROM ${BASE} AS build
 WORKDIR /src

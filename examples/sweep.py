@@ -29,7 +29,7 @@ def main() -> None:
     labels = {"sweep": uuid.uuid4().hex[:8]}
     print(f"to stop it: vcsched cancel -l sweep={labels['sweep']}")
     jobs = [
-        client.submit(["python", "-c", TRAIN, rate], image="python:3.13-slim", cpu="100m", time="10m", labels=labels)
+        client.submit(["python", "-c", TRAIN, rate], image="python:3.15-slim", cpu="100m", time="10m", labels=labels)
         for rate in RATES
     ]
 

@@ -16,7 +16,7 @@ jobs:
     timeout-minutes: 120
     # .ci/run needs Go, and installs Debian's packages as root.
     container:
-      image: golang:1.26-trixie
+      image: golang:1.27-trixie
       options: --init --shm-size=1g
     steps:
       - uses: actions/checkout@v5

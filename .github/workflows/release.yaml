@@ -34,6 +34,9 @@ jobs:
           fi
           echo "image=ghcr.io/${GITHUB_REPOSITORY_OWNER,,}/vcsched:$version" >> "$GITHUB_OUTPUT"
       - uses: azure/setup-helm@v4
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
       - name: Let the chart pull that image
         run: |
           sed -i "s|^  image_registry: \"\"|  image_registry: ghcr.io/${GITHUB_REPOSITORY_OWNER,,}|" deploy/chart/values.yaml

@@ -126,6 +126,6 @@ def test_the_field_types_of_records_exist_at_import_time():
 
 def is_looked_up(annotation):
     kind = typing.get_origin(annotation) or annotation
-    if not isinstance(kind, type) or issubclass(kind, tuple) or kind is collections.abc.Callable:
+    if not isinstance(kind, type) or issubclass(kind, tuple) or kind in (collections.abc.Callable, typing.Union):
         return False
-    return kind.__module__ not in (*TREES, "builtins", "types")
+    return kind.__module__ not in (*TREES, "builtins")

@@ -31,6 +31,15 @@ def test_every_dependency_is_locked() -> None:
     assert names(project["dependencies"]) - names(locked) == set()
 
 
+def test_the_image_and_the_package_follow_the_python_version_file() -> None:
+    version = (ROOT / ".python-version").read_text().strip()
+    project = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]
+
+    assert project["requires-python"] == f">={version}"
+    assert f"ARG BASE=python:{version}-slim" in (ROOT / "deploy" / "Dockerfile").read_text().splitlines()
+    assert requirement("cel-expr-python").marker.evaluate({"python_version": version, "platform_machine": "x86_64"})
+
+
 def requirement(name: str) -> Requirement:
     project = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]
     return next(each for each in map(Requirement, project["dependencies"]) if each.name == name)
@@ -42,8 +51,8 @@ def test_the_versions_of_kubernetes_that_torchx_and_the_kubeflow_sdk_get_are_all
 
 @pytest.mark.parametrize(
     ("python", "machine", "has_wheel"),
-    [("3.11", "x86_64", True), ("3.11", "aarch64", True), ("3.14", "arm64", True), ("3.15", "x86_64", False),
-     ("3.11", "ppc64le", False)],
+    [("3.14", "x86_64", True), ("3.14", "aarch64", True), ("3.14", "arm64", True), ("3.15", "x86_64", False),
+     ("3.14", "ppc64le", False)],
 )  # fmt: skip
 def test_the_cel_runtime_is_required_where_it_has_a_wheel(python: str, machine: str, has_wheel: bool) -> None:
     marker = requirement("cel-expr-python").marker

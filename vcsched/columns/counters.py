@@ -36,7 +36,7 @@ class Domains:
     def __init__(self, of: Numbers, size: int) -> None:
         self.of = of
         self.size = size
-        self._cells = memoryview(of)  # type: ignore[arg-type]
+        self._cells = memoryview(of)
         self._present: Numbers | None = None
         self._readers: list[Tally] = []
 

@@ -103,7 +103,7 @@ def _ranked(ssn: Session, job: Job, part: GangPart, demand: Demand, indexes: Int
         scores = ssn.hyper_node_scores(pods, [domain.name for domain in domains])
         keys.append(-np.array([scores[domain.name] for domain in domains]))
     elif constraint.by_label and domains[0].tier > constraint.first:
-        keys.append(np.array([len(fill_order(domain, slots, demand.main.count, None)) for domain in domains]))
+        keys.append(np.array([float(len(fill_order(each, slots, demand.main.count, None))) for each in domains]))
     if ssn.cluster_state.health.is_active:
         good = demand.main.by_row.copy()
         good[ssn.cluster_state.health.avoided_rows(demand.main.ask.shape.exposure)] = 0.0

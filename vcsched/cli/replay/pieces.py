@@ -58,5 +58,5 @@ def steps(until_s: float, *moments: FloatArray) -> tuple[FloatArray, FloatArray]
 
 def level(moves: FloatArray, times: FloatArray) -> FloatArray:
     """The sum of all changes up to each of these times."""
-    held = np.concatenate([[0.0], np.cumsum(moves[:, 1])])
+    held: FloatArray = np.concatenate([[0.0], np.cumsum(moves[:, 1])])
     return held[np.searchsorted(moves[:, 0], times, "right")]

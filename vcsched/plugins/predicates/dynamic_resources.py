@@ -120,4 +120,5 @@ def _need(ask: Ask) -> DeviceNeed:
 
 
 def _rows(nodes: Nodes) -> IntArray:
-    return np.atleast_1d(np.arange(nodes.table.n)[nodes.rows])
+    rows: IntArray = np.atleast_1d(np.arange(nodes.table.n)[nodes.rows])
+    return rows

@@ -45,4 +45,5 @@ def beside_restarts(
     vacated = np.clip(gaps, 0.0, most_held - held)
     by_others = vacated.sum(axis=1, keepdims=True) - vacated
     idle = (total - held.sum(axis=1))[:, None]
-    return np.where(by_others < tolerance[:, None], np.inf, np.maximum(most_held, held + idle - by_others))
+    most: FloatArray = np.maximum(most_held, held + idle - by_others)
+    return np.where(by_others < tolerance[:, None], np.inf, most)

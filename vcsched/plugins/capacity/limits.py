@@ -63,8 +63,9 @@ def flat_limits(ssn: Session, queues: Iterable[Queue], tolerance: FloatArray) ->
     capability = ssn.limits.stated.copy()
     guaranteed = guarantee[:, table.alive[:n]].sum(axis=1)
     # guarantees must be left on nodes that are in service
-    left = np.maximum(ssn.total - guaranteed - np.where(guaranteed > 0, ssn.usable.out_of_service, 0.0), 0.0)
-    most = np.minimum(left[:, None] + guarantee, capability)
+    unusable: FloatArray = np.where(guaranteed > 0, ssn.usable.out_of_service, 0.0)
+    left: FloatArray = np.maximum(ssn.total - guaranteed - unusable, 0.0)
+    most: FloatArray = np.minimum(left[:, None] + guarantee, capability)
     # deserved amounts are not cut to 0 for resources of which the cluster has nothing left
     absent = (left == 0)[:, None] & (guarantee == 0)
     absent[: MEMORY + 1] = False
@@ -143,10 +144,13 @@ def with_parts(ssn: Session, tree: Tree, limits: QueueBounds) -> FloatArray:
         for base, members in types.of_base.items():
             for column in members:
                 whole = parts[column, parents] if depth else ssn.total[column]
-                rest = np.maximum(whole - np.bincount(parents, parts[column, rows])[parents], 0.0)
-                plain = parts[base, rows] * ~limits.named[column, rows]
-                together = np.maximum(np.bincount(parents, plain)[parents], 1.0)
-                parts[column, rows] += np.minimum(rest * plain / together, plain)
+                stated = np.bincount(parents, parts[column, rows])[parents]
+                rest: FloatArray = np.maximum(whole - stated, 0.0)
+                plain: FloatArray = parts[base, rows] * ~limits.named[column, rows]
+                siblings = np.bincount(parents, plain)[parents]
+                together: FloatArray = np.maximum(siblings, 1.0)
+                part: FloatArray = rest * plain / together
+                parts[column, rows] += np.minimum(part, plain)
     for column, (_, members) in types.typed.items():
         parts[column] = parts[list(members)].sum(axis=0)
     return parts

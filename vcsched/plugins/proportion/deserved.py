@@ -41,7 +41,8 @@ def limits(
     always = capability[: MEMORY + 1]
     always[always <= 0] = np.inf
     free = total - guaranteed
-    most: FloatArray = np.minimum(np.maximum(free, 0.0)[:, None] + guarantee, capability)
+    unguaranteed: FloatArray = np.maximum(free, 0.0)
+    most: FloatArray = np.minimum(unguaranteed[:, None] + guarantee, capability)
     absent = (free <= 0)[:, None] & (guarantee == 0)
     absent[: MEMORY + 1] = False
     return most, np.where(absent, np.inf, most)
@@ -64,7 +65,8 @@ def water_fill(total: FloatArray, queues: Vessels, tolerance: FloatArray) -> Flo
     for done in range(_ROUNDS):
         if parts is None:
             break
-        new = np.maximum(np.minimum(deserved + remaining * parts, most), guarantee)
+        capped: FloatArray = np.minimum(deserved + remaining * parts, most)
+        new = np.maximum(capped, guarantee)
         gain, deserved = new - deserved, new
         rest = np.maximum(remaining - gain.sum(axis=0), 0.0)
         if not (np.count_nonzero(rest >= negligible) and np.count_nonzero(rest != remaining)):  # faster than any()
@@ -125,8 +127,10 @@ def divide(
     rows = np.flatnonzero(takes_part)
     guaranteed = guarantee[:, alive].sum(axis=1)
     most, top = limits(total, guaranteed, guarantee[:, rows], capability[:, rows])
-    top = np.minimum(top, np.maximum(total - kept_free.sum(axis=1), 0.0)[:, None] + kept_free[:, rows])
-    floor = np.maximum(guarantee[:, rows], np.minimum(kept_free[:, rows], top))
+    unclaimed: FloatArray = np.maximum(total - kept_free.sum(axis=1), 0.0)
+    top = np.minimum(top, unclaimed[:, None] + kept_free[:, rows])
+    kept: FloatArray = np.minimum(kept_free[:, rows], top)
+    floor = np.maximum(guarantee[:, rows], kept)
     vessels = Vessels(weight[rows], requested[:, rows], top, floor)
     for size, members in zip(group_sizes, group_members, strict=True):
         inside = members[rows]

@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from vcsched.model.queue import Queue
     from vcsched.model.task import Task
 
-Work = deque["Task"]
+type Work = deque[Task]
 """The tasks of a job that are still to be placed, in task order."""
 
 

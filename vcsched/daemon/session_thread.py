@@ -178,7 +178,7 @@ class SchedulingThread:
         step_back()
         try:
             self._in_force.load()
-        except (ConfigurationError, OSError, UnicodeDecodeError) as error:
+        except (ConfigurationError, OSError) as error:
             log.critical("--scheduler-conf %s cannot be used: %s", options.scheduler_conf or "is not given and", error)
             return FATAL
         kinds = kinds_of(options, gates)

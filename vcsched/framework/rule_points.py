@@ -86,7 +86,7 @@ class Scores(Point[Callable[..., Any]]):
         return bool(self.scores)
 
 
-VictimFunction = Callable[[Any, Sequence["Task"]], "tuple[Sequence[Task], int]"]
+type VictimFunction = Callable[[Any, Sequence[Task]], tuple[Sequence[Task], int]]
 
 
 class Limit(NamedTuple):

@@ -34,7 +34,7 @@ if TYPE_CHECKING:
     from vcsched.model.subjob import SubJob
     from vcsched.model.task import Task
 
-Victims = tuple[Sequence["Task"], int]
+type Victims = tuple[Sequence[Task], int]
 
 
 class Gang(Plugin):

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
     from vcsched.model.task import Task
 
-Requests = dict["Task", PodRequest]
+type Requests = dict[Task, PodRequest]
 
 
 class _Unusable(Exception):

@@ -34,7 +34,7 @@ if TYPE_CHECKING:
     from vcsched.model.rules.devices.requests import Spec
     from vcsched.model.task import Task
 
-Reference = tuple[str, str, "Spec | None"]
+type Reference = tuple[str, str, Spec | None]
 """An entry of a pod's `resourceClaims`: its name, the claim's name if it has one yet, and the spec of its template."""
 
 

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from vcsched.model.node import Node
     from vcsched.model.rules.devices.pools import Device, Pool
 
-Parts = dict[int, tuple["Counter[tuple[str, str]]", "Counter[str]"]]
+type Parts = dict[int, tuple[Counter[tuple[str, str]], Counter[str]]]
 """The offer and the members of lists of devices, by id of the list. The nodes of a wide pool share one list."""
 
 

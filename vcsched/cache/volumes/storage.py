@@ -31,7 +31,7 @@ if TYPE_CHECKING:
     from vcsched.model.rules.volumes.wishes import Wish
     from vcsched.model.task import Task
 
-Users = tuple["Task", ...]
+type Users = tuple[Task, ...]
 PATIENCE_S = 600.0
 
 

@@ -17,7 +17,7 @@ from vcsched.cli.explain.words import listed
 from vcsched.cli.logs.by_pods import BY_PODS, NAME_LABELS, jobs_of
 from vcsched.cli.text.notes import say as say
 from vcsched.cli.workloads import deferral
-from vcsched.cli.workloads.finding import POD, VCJOB, Found, is_replacement
+from vcsched.cli.workloads.finding import POD, VCJOB, Found, controller_of, is_replacement
 from vcsched.cli.workloads.pod_groups import GROUPS, LABELLED, group_name
 from vcsched.history.task_lists import failed_tasks_text, ranges_of
 from vcsched.kube import keys
@@ -27,6 +27,7 @@ from vcsched.kube.objects import KINDS, ObjectMeta, Pod
 from vcsched.kube.workloads import arrays, deferred, kinds, status
 from vcsched.kube.workloads.after import REPLACEMENT_S
 from vcsched.kube.workloads.failures import Exit, failed_first, failures_text
+from vcsched.kube.workloads.interruptions import was_interrupted
 from vcsched.kube.workloads.outline import Obj, at, items, mapping, number_in, text
 from vcsched.model.topology.ranks import rank_of
 from vcsched.model.waiting.dependencies import AWAITS_QUOTA, NOT_RESUMED
@@ -147,16 +148,25 @@ class Progress:
         said = source.status_of(obj)
         self.obj, self.end = obj, "" if said.is_early else _ENDS.get(said.state, "")
         pods = [obj] if source is POD else await self._list_pods()
-        if (has_only_pods or source in GROUPS) and not self.end:  # only Volcano's PodGroups have a phase for the end
-            drivers = [pod for pod in pods if status.is_driver(mapping(pod, "metadata.labels"))]
-            phases = {text(pod, "status.phase") for pod in drivers or pods}
-            if phases == {"Succeeded"} or (has_only_pods and phases <= {"Succeeded", "Failed"}):
-                self.end = "failed" if "Failed" in phases else "completed" if pods else "was deleted"
+        if has_only_pods or source is POD or source in GROUPS:
+            self._judge_by_pods(pods, has_only_pods=has_only_pods)
         self.pods = [pod for pod in pods if self.only_rank is None or self.rank(pod) == self.only_rank]
         self.pods.sort(key=self._order)
         self._pause_s = POLL_S * max(1, len(pods) / 100)
         if self.end == "failed":
             await self.compare_logs()
+
+    def _judge_by_pods(self, pods: list[Obj], *, has_only_pods: bool) -> None:
+        """Set `end` for a job that has no status but that of its pods. One that was interrupted has not succeeded."""
+        deciding = [pod for pod in pods if status.is_driver(mapping(pod, "metadata.labels"))] or pods
+        phases = {text(pod, "status.phase") for pod in deciding}
+        # Of the groups, only Volcano's have a phase for the end.
+        if not self.end and (phases == {"Succeeded"} or (has_only_pods and phases <= {"Succeeded", "Failed"})):
+            self.end = "failed" if "Failed" in phases else "completed" if pods else "was deleted"
+        succeeded = [pod for pod in deciding if self.end == "completed" and text(pod, "status.phase") == "Succeeded"]
+        if interrupted := [pod for pod in succeeded if was_interrupted(msgspec.convert(pod, Pod))]:
+            is_replaced = self.found.source in GROUPS and any(map(controller_of, interrupted))
+            self.end = "" if is_replaced else "failed"
 
     def _order(self, pod: Obj) -> tuple[int, str]:
         return self.rank(pod) or 0, pod["metadata"]["creationTimestamp"]

@@ -2,22 +2,17 @@
 
 from dataclasses import dataclass
 
-import msgspec
-
 from vcsched.cli.logs.by_pods import BY_PODS
 from vcsched.cli.logs.progress import Progress
 from vcsched.cli.past.times import moment
-from vcsched.cli.workloads.finding import POD, controller_of
+from vcsched.cli.workloads.finding import controller_of
 from vcsched.cli.workloads.identity import Job, job_of, recorded_job
 from vcsched.cli.workloads.pod_groups import GROUPS
 from vcsched.cli.workloads.targets import KINDS
 from vcsched.history.answers import CANCELLED, COMPLETED, ENDED, FAILED, PENDING, RUNNING, SUSPENDED, UNKNOWN
 from vcsched.kube import keys
-from vcsched.kube.objects import Pod
-from vcsched.kube.workloads.interruptions import was_interrupted
 from vcsched.kube.workloads.kinds import STEPS
 from vcsched.kube.workloads.outline import Obj, at, mapping, number_in, text
-from vcsched.kube.workloads.status import is_driver
 
 _STATES = {"completed": COMPLETED, "failed": FAILED, "was cancelled": CANCELLED, "was deleted": UNKNOWN}
 """By `Progress.end`. A job may have ended in any way between the last look at it and its deletion."""
@@ -40,12 +35,10 @@ class Result:
 
 
 def live_result(live: Progress) -> Result:
-    """Return the state of a job as of its last refresh. This also corrects the `end` that its pods have given it."""
+    """Return the state of a job as of its last refresh. This also notes the `end` of a failed PodGroup."""
     job = job_of(live.found._replace(obj=live.obj))
     if live.found.source in GROUPS and _has_failed_group(live):
         live.end = "failed"
-    if live.end == "completed" and (interrupted := _false_successes(live)):
-        live.end = "" if live.found.source in GROUPS and any(map(controller_of, interrupted)) else "failed"
     if live.end:
         state = _STATES[live.end]
         first = live.first_failures() if state == FAILED else []
@@ -97,16 +90,6 @@ def _has_started(live: Progress) -> bool:
     if stated and not live.is_array:
         return phases.count("Running") + phases.count("Succeeded") >= stated
     return live.is_array or "Pending" not in phases
-
-
-def _false_successes(live: Progress) -> list[Obj]:
-    """Return the pods that were interrupted and exited with 0, of a job that has no status but that of its pods."""
-    source = live.found.source
-    if not (source is POD or source in GROUPS or source.family == BY_PODS):
-        return []
-    drivers = [pod for pod in live.pods if is_driver(mapping(pod, "metadata.labels"))]
-    succeeded = (pod for pod in drivers or live.pods if text(pod, "status.phase") == "Succeeded")
-    return [pod for pod in succeeded if was_interrupted(msgspec.convert(pod, Pod))]
 
 
 def _has_failed_group(live: Progress) -> bool:

@@ -8,6 +8,7 @@ from typing import Any
 
 import kopf
 
+from vcsched import reading
 from vcsched.controllers import cronjob, hypernode, jobflow, kinds
 from vcsched.controllers.admission import pods, queues
 from vcsched.controllers.cluster import Cluster
@@ -132,7 +133,7 @@ class Webhook:
         if not self._files.conf_file:
             return
         try:
-            text = Path(self._files.conf_file).read_text(encoding="utf-8")
+            text = reading.read_text(Path(self._files.conf_file), reading.MOST_BYTES)
             if text != self._conf_text:
                 self._conf_text = text
                 self._groups = pods.read_groups(text)

@@ -26,7 +26,7 @@ log = logging.getLogger(__name__)
 SLICE_S = 0.02
 """After answering for so long, the session thread turns to events and to a session that is due."""
 
-Answer = Callable[["SchedulerCache", "Scheduler", Mapping[str, Any]], Any]
+type Answer = Callable[[SchedulerCache, Scheduler, Mapping[str, Any]], Any]
 
 
 @dataclass(frozen=True, slots=True)

@@ -15,7 +15,7 @@ from vcsched.kube.workloads.pods import pod_of
 if TYPE_CHECKING:
     from vcsched.kube.objects import PriorityClass
 
-Classes = Mapping[str, "PriorityClass"]
+type Classes = Mapping[str, PriorityClass]
 
 LATE = "comes late"
 """Marks a pod that a trial does not create, since the scheduler has to start the gang without seeing it."""

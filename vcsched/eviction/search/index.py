@@ -42,10 +42,10 @@ FEW = 8
 LOGGED = 10_000
 """How many entries of `VictimIndex.log` are kept."""
 
-Victim = tuple["Task", int]
+type Victim = tuple[Task, int]
 """A pod that could be evicted, and its kind. Pods of a lower kind are evicted first."""
 
-_Groups = dict[tuple[int, float, "Request", int], int]  # (kind, priority, request, size of its broken gang) -> pods
+type _Groups = dict[tuple[int, float, Request, int], int]  # (kind, priority, request, size of its broken gang) -> pods
 _ALL, _SPARED, _LARGEST = range(3)
 
 

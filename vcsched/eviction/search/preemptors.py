@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from vcsched.model.queue import Queue
     from vcsched.model.task import Task
 
-EquivalenceClass = list["Job"]
+type EquivalenceClass = list[Job]
 """Jobs with the same signature. The first one stands for all."""
 
 

@@ -40,8 +40,8 @@ if TYPE_CHECKING:
     from vcsched.model.task import Request, Task
     from vcsched.search.rules import Ask
 
-TaskTest = Callable[["Task"], bool]
-Unit = list["Task"]  # pods that are evicted together: one pod, or a gang that cannot spare its first member
+type TaskTest = Callable[[Task], bool]
+type Unit = list[Task]  # pods that are evicted together: one pod, or a gang that cannot spare its first member
 
 
 def is_critical(task: Task) -> bool:

@@ -33,7 +33,7 @@ if TYPE_CHECKING:
     from vcsched.model.subjob import SubJob
     from vcsched.model.task import Task
 
-_Pending = list[tuple["SubJob", list["Task"]]]
+type _Pending = list[tuple[SubJob, list[Task]]]
 
 
 class _Bundle(NamedTuple):

@@ -98,7 +98,8 @@ def tree_limits(ssn: Session, tree: Tree, queues: Iterable[Queue], tolerance: Fl
         promised = np.array([np.bincount(parents, weights=part, minlength=n) for part in guarantee[:, rows]])
         own = capability[:, rows]
         capability[:, rows] = np.where(own == np.inf, capability[:, parents], own)
-        left = np.maximum(most[:, parents] - promised[:, parents], 0.0)
+        unpromised: FloatArray = most[:, parents] - promised[:, parents]
+        left: FloatArray = np.maximum(unpromised, 0.0)
         most[:, rows] = np.minimum(left + guarantee[:, rows], capability[:, rows])
     return _limits(most, deserved, guarantee, capability, named, tolerance)
 

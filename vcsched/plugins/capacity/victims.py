@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from vcsched.plugins.capacity.amounts import QueueAmounts
     from vcsched.shares.crowding import Crowding
 
-Victims = tuple[Sequence["Task"], int]
+type Victims = tuple[Sequence[Task], int]
 Rest = list[float]  # what a queue still holds after the victims so far, one amount per column
 
 

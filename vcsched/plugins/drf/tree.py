@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from vcsched.model.queue import Queue
     from vcsched.model.task import Task
 
-Trial = Sequence[tuple["Task", float]]
+type Trial = Sequence[tuple[Task, float]]
 """Tasks that are thought to be placed (1) or evicted (-1)."""
 
 _row = attrgetter("row")

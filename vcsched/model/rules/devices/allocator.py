@@ -24,7 +24,7 @@ STEPS = 20_000
 PASSES = 4
 LONG_SEARCHES, FEW_STEPS = 3, 100
 
-Site = tuple[tuple["Pool", Sequence["Device"]], ...]
+type Site = tuple[tuple[Pool, Sequence[Device]], ...]
 """The pools that a node can use, each with the devices that it reaches, in the order in which they are tried."""
 
 _UNUSED = Usage()

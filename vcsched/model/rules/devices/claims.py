@@ -21,7 +21,7 @@ NO_STATUS = ResourceClaimStatus()
 OFF, VISIBLE, HIDDEN = range(3)
 """Where a pod is: on no node, on one, or on one where filters do not see it because it is being evicted."""
 
-Allocated = tuple[tuple["Pool", str, "Share | None"], ...]
+type Allocated = tuple[tuple[Pool, str, Share | None], ...]
 """Allocated devices by pool and name, each with its share unless it is exclusive."""
 
 

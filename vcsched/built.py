@@ -4,7 +4,7 @@
 """
 
 import os
-from typing import NamedTuple
+from typing import NamedTuple, override
 
 
 class Built(NamedTuple):
@@ -14,6 +14,7 @@ class Built(NamedTuple):
     revision: str
     date: str
 
+    @override
     def __str__(self) -> str:
         text = f"vcsched {self.version}"
         text += f", built {self.date}" if self.date else ""

@@ -7,7 +7,7 @@ between equal costs are broken.
 """
 
 from functools import partial
-from typing import TYPE_CHECKING, ClassVar
+from typing import TYPE_CHECKING, ClassVar, override
 
 import numpy as np
 
@@ -113,17 +113,21 @@ class BetweenJobs(VictimRules):
         self._limit_victims: dict[Hashable, LimitVictims] = {}
         self._owners: list[Job] | None = None
 
+    @override
     def may_evict_for(self, task: Task) -> bool:
         return not task.never_preempts
 
+    @override
     def may_evict_for_part(self, job: Job, tasks: list[Task]) -> bool:
         return True
 
+    @override
     def index(self, ask: Ask) -> tuple[JobVictims, int]:
         assert ask.job is not None
         assert ask.queue is not None
         return self._lower_jobs.index(self.ssn, ask.queue, ask.job.priority), 1
 
+    @override
     def context(self, ask: Ask) -> PreemptionContext:
         return PreemptionContext(self.ssn, ask, self.action, partial(self._wants, ask.task), self.voters)
 
@@ -138,6 +142,7 @@ class BetweenJobs(VictimRules):
         is_rival = job is not None and other is not None and other is not job and other.queue is job.queue
         return is_rival and _may_be_evicted(victim, preemptor)
 
+    @override
     def limit_victims(self, ask: Ask) -> Iterable[Task] | None:
         assert ask.queue is not None
         if may_hold(self.ssn, ask.queue, ask.task):
@@ -148,20 +153,24 @@ class BetweenJobs(VictimRules):
             self._limit_victims[key] = LimitVictims(index.jobs, limit)
         return self._limit_victims[key]
 
+    @override
     def cost(self, ctx: PreemptionContext, eviction: Eviction) -> Cost:
         """At an equal loss, prefer to break no gang, and then the fewest victims."""
         return *loss_of(self.ssn, eviction.victims), eviction.breaks_a_gang, len(eviction.victims)
 
+    @override
     def deferral(self, job: Job, statement: Statement) -> Deferral | None:
         if self._owners is None:
             self._owners = waiting_owners(self.ssn)
         return let_reclaim_go_first(self.ssn, job, statement, self._owners)
 
+    @override
     def lower_bound(self, bounds: Bounds) -> list[FloatArray]:
         level, priority, work = bounds.level_of_several(), bounds.highest_priority(), bounds.work(self.ssn)
         breaks = (level == bounds.levels) | (bounds.priority(level) > priority)
         return [priority, work, breaks.astype(np.float64), np.where(breaks, bounds.gang_size, bounds.pods(level))]
 
+    @override
     def count_attempt(self, victims: int) -> None:
         self.ssn.metrics.preemption_tried(victims)
 
@@ -169,10 +178,12 @@ class BetweenJobs(VictimRules):
 class WithinJob(BetweenJobs):
     """The victims are less important pods of the task's own job."""
 
+    @override
     def index(self, ask: Ask) -> tuple[JobVictims, int]:
         assert ask.job is not None
         return self._lower_jobs.index_of_own_pods(self.ssn, ask.job), 1
 
+    @override
     def is_victim(self, preemptor: Task, victim: Task) -> bool:
         return victim.job is preemptor.job and _may_be_evicted(victim, preemptor)
 

@@ -6,7 +6,7 @@ arrays and elastic jobs take the rest of the share.
 """
 
 from functools import partial
-from typing import TYPE_CHECKING, ClassVar
+from typing import TYPE_CHECKING, ClassVar, override
 
 import numpy as np
 
@@ -136,6 +136,7 @@ class BetweenQueues(VictimRules):
         depends_on_others = any(each.spares is not None and each.takes_back is None for each in traits)
         return self._index, self._index.version(), self.ssn.uid if depends_on_others else ""
 
+    @override
     def may_evict_for_all(self, job: Job, tasks: list[Task]) -> bool:
         """A queue's share does not grow by evictions, so it must cover all the equal pods that a gang lacks."""
         missing = job.missing_pods()
@@ -143,13 +144,16 @@ class BetweenQueues(VictimRules):
             return True
         return len({task.request for task in tasks}) > 1 or self.ssn.preemptive(job.queue, tasks[:missing])
 
+    @override
     def may_evict_for(self, task: Task) -> bool:
         assert task.job is not None
         return not task.never_preempts and self.ssn.preemptive(task.job.queue, [task])
 
+    @override
     def may_evict_for_part(self, job: Job, tasks: list[Task]) -> bool:
         return self.ssn.preemptive(job.queue, tasks)
 
+    @override
     def evicting(self, job: Job, tasks: list[Task]) -> list[Task]:
         """A gang that may reclaim as a whole also does so for pods that alone may not, such as a launcher without GPUs
         in a queue that deserves only GPUs."""
@@ -161,12 +165,14 @@ class BetweenQueues(VictimRules):
 
     # ------------------------------------------------------------------ which pods they may evict
 
+    @override
     def index(self, ask: Ask) -> tuple[OverShare, int]:
         self._index.refresh_for(ask.queue)
         if may_have_pool(ask.task):
             self._index.add_crowded(ask)
         return self._index, self._index.kinds_for(ask)
 
+    @override
     def context(self, ask: Ask) -> PreemptionContext:
         wanted = partial(self._wants, ask, self._avoids_cycles and self._index.would_exceed_share(ask))
         return PreemptionContext(self.ssn, ask, self.action, wanted, self.voters, between_queues=True)
@@ -180,17 +186,20 @@ class BetweenQueues(VictimRules):
             exceeds_share and home is not None and all(each.claims(home, victim.request) for each in self._predictors)
         )
 
+    @override
     def objection(self, ctx: PreemptionContext, eviction: Eviction) -> Task | None:
         """Return a victim that could reclaim its resources back. For a single victim the plugins may predict that."""
         if not self._avoids_cycles or (self._predictors and len(eviction.victims) == 1):
             return None
         return next((victim for victim in eviction.victims if is_claimed_back(self.ssn, ctx.ask.task, victim)), None)
 
+    @override
     def revise(self, job: Job, statement: Statement) -> None:
         if self._avoids_cycles and self.ssn.type_columns.typed and self.ssn.queue_shares.allow_borrowing:
             self._own_types = self._own_types or OwnTypes(self)
             self._own_types.revise(job, statement)
 
+    @override
     def limit_victims(self, ask: Ask) -> Iterable[Task] | None:
         """Only a limit that queues share, such as their parent's, can be relieved by reclaiming. Its queues share one
         list of pods, and `_wants` leaves out each one's own."""
@@ -206,6 +215,7 @@ class BetweenQueues(VictimRules):
 
     # ------------------------------------------------------------------ what they cost
 
+    @override
     def cost(self, ctx: PreemptionContext, eviction: Eviction) -> Cost:
         """At an equal loss, prefer not to take a queue below its share by breaking a gang. Then prefer the fewest
         victims, a lone victim whose queue keeps its share, and the lowest priorities."""
@@ -213,6 +223,7 @@ class BetweenQueues(VictimRules):
         priorities = eviction.priorities
         return *loss_of(self.ssn, eviction.victims), below_share, len(priorities), eviction.kind, sum(priorities)
 
+    @override
     def deferral(self, job: Job, statement: Statement) -> Deferral | None:
         if not self._avoids_cycles:
             return None
@@ -222,6 +233,7 @@ class BetweenQueues(VictimRules):
             return Deferral(now, now + left_s, messages.CRASHED(time=time_text(now + left_s, now)), now + left_s)
         return deferral_of(self.ssn, job, statement, patience_s(self.ssn.configuration.arguments_of(self.action)))
 
+    @override
     def lower_bound(self, bounds: Bounds) -> list[FloatArray]:
         level = bounds.level_of_one()
         one_suffices, breaks = level < bounds.levels, bounds.level_of_several() == bounds.levels

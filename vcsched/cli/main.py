@@ -5,7 +5,7 @@
 
 from difflib import get_close_matches
 from importlib import import_module
-from typing import Any
+from typing import Any, override
 
 import click
 
@@ -68,9 +68,11 @@ class _WrongUse(click.ClickException):
 class Commands(click.Group):
     """Subcommands by name of their module."""
 
+    @override
     def list_commands(self, ctx: click.Context) -> list[str]:
         return list(_COMMANDS)
 
+    @override
     def get_command(self, ctx: click.Context, name: str) -> click.Command | None:
         if name not in _COMMANDS:
             return None
@@ -78,6 +80,7 @@ class Commands(click.Group):
         command: click.Command = getattr(import_module(f"vcsched.cli.{stem}"), stem)
         return command
 
+    @override
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         """Move the options that kubectl takes in any place behind the name of the command."""
         at = 0
@@ -86,6 +89,7 @@ class Commands(click.Group):
         after = at + (2 if args[at : at + 1] == ["queue"] else 1)
         return super().parse_args(ctx, args[at:after] + args[:at] + args[after:] if at < len(args) else args)
 
+    @override
     def resolve_command(
         self, ctx: click.Context, args: list[str]
     ) -> tuple[str | None, click.Command | None, list[str]]:
@@ -94,6 +98,7 @@ class Commands(click.Group):
             ctx.fail(f"No such command {args[0]!r}.{close}")
         return super().resolve_command(ctx, args)
 
+    @override
     def invoke(self, ctx: click.Context) -> Any:
         """Run a command. Wrong use is one line, without the usage text before it."""
         try:
@@ -104,6 +109,7 @@ class Commands(click.Group):
             said = " ".join(error.format_message().split())
             raise _WrongUse(f"{said} (see `{(error.ctx or ctx).command_path} -h`)") from None
 
+    @override
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         with formatter.section("Commands"):
             formatter.write_dl(list(_COMMANDS.items()))

@@ -7,7 +7,7 @@ import sys
 import time
 from contextlib import suppress
 from datetime import datetime
-from typing import Any
+from typing import Any, override
 
 import click
 from click.core import ParameterSource
@@ -30,6 +30,7 @@ _SHELL = ("sh", "-c", f"{launcher.part('home')}\ncommand -v bash >/dev/null && e
 
 
 class _Command(CommandForSlurmUsers):
+    @override
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         """Options end at COMMAND, but may follow JOB."""
         values, _, _ = self.make_parser(ctx).parse_args(list(args))

@@ -1,7 +1,7 @@
 """The files that come with the package: the flags and configuration that the chart installs, and the examples."""
 
 from pathlib import Path
-from typing import Any
+from typing import Any, override
 
 import click
 import yaml
@@ -37,5 +37,6 @@ class ConfigurationPath(click.Path):
     def __init__(self, *, allow_dash: bool = False) -> None:
         super().__init__(exists=True, dir_okay=False, allow_dash=allow_dash, path_type=Path)
 
+    @override
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Any:
         return super().convert(CONFIGURATION if value == WORD else value, param, ctx)

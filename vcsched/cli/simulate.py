@@ -9,7 +9,7 @@ import signal
 from collections.abc import Callable
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import Any
+from typing import Any, override
 
 import click
 import uvloop
@@ -31,6 +31,7 @@ class Address(click.ParamType[tuple[str, int]]):
 
     name = "HOST:PORT"
 
+    @override
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> tuple[str, int]:
         host, colon, port = str(value).rpartition(":")
         if not colon or not port.isdigit() or int(port) > 65535:

@@ -1,6 +1,7 @@
 """What `Client.jobs` and `Client.explain` return, and how it is read from the answers of scheduler and history."""
 
 from dataclasses import dataclass
+from typing import override
 
 from vcsched.cli.explain import pod, podgroup, timeline
 from vcsched.cli.explain.command import is_timeline
@@ -30,6 +31,7 @@ class Explanation:
     helps: tuple[str, ...]
     text: str
 
+    @override
     def __str__(self) -> str:
         return self.text
 

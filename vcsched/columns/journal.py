@@ -6,7 +6,7 @@ order (docs/design.md#undo-journal).
 """
 
 from collections.abc import Sequence
-from typing import Any, ClassVar, Final
+from typing import Any, ClassVar, Final, override
 
 from mypy_extensions import mypyc_attr
 
@@ -82,8 +82,10 @@ class Ledger:
 class SumLedger(Ledger):
     """A ledger of sums, to which `count` adds a placed task and from which it takes a victim."""
 
+    @override
     def apply(self, op: Op, again: Any = None) -> None:
         self.count(op.task, -1.0 if op.kind == EVICT else 1.0)
 
+    @override
     def undo(self, op: Op, token: Any) -> None:
         self.count(op.task, 1.0 if op.kind == EVICT else -1.0)

@@ -6,7 +6,7 @@ not use `if`, `~`, `**`, `log` or `exp`, which give different results on arrays 
 """
 
 import math
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, override
 
 import numpy as np
 
@@ -51,36 +51,46 @@ class Maths:
 class ArrayMaths(Maths):
     """The operations of `Maths` on arrays, with results that are identical bit for bit."""
 
+    @override
     def both(self, a: Any, b: Any) -> Any:
         return np.logical_and(a, b)
 
+    @override
     def either(self, a: Any, b: Any) -> Any:
         return np.logical_or(a, b)
 
+    @override
     def no(self, a: Any) -> Any:
         return np.logical_not(a)
 
+    @override
     def where(self, test: Any, yes: Any, otherwise: Any) -> Any:
         return np.where(test, yes, otherwise)
 
+    @override
     def div(self, a: Any, b: Any) -> Any:
         divisible = np.not_equal(b, 0)
         if np.count_nonzero(divisible) == divisible.size:
             return np.divide(a, b)  # without a mask this costs a fifth
         return np.divide(a, b, out=np.zeros(np.broadcast(a, b).shape), where=divisible)
 
+    @override
     def trunc(self, a: Any) -> Any:
         return np.trunc(a) + 0.0  # no negative zero, as on floats
 
+    @override
     def sqrt(self, a: Any) -> Any:
         return np.sqrt(a)
 
+    @override
     def minimum(self, a: Any, b: Any) -> Any:
         return np.minimum(a, b)
 
+    @override
     def maximum(self, a: Any, b: Any) -> Any:
         return np.maximum(a, b)
 
+    @override
     def look_up(self, table: FloatArray, number: Any) -> Any:
         return table.take(number.astype(np.intp), mode="clip")  # beyond an end: the last entry
 

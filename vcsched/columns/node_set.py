@@ -1,7 +1,7 @@
 """Node sets: the nodes to which a placement is restricted, as a value that caches can use as a key."""
 
 from collections.abc import Iterable
-from typing import Final
+from typing import Final, override
 
 import numpy as np
 
@@ -32,15 +32,18 @@ class NodeSet:
             self._mask[members] = True
         self._hash = hash(self._key)
 
+    @override
     def __hash__(self) -> int:
         return self._hash
 
+    @override
     def __eq__(self, other: object) -> bool:
         return isinstance(other, NodeSet) and self._key == other._key
 
     def __contains__(self, row: int) -> bool:
         return self.rows is None or bool(self._mask[min(row, len(self._mask) - 1)])
 
+    @override
     def __repr__(self) -> str:
         return "ALL_NODES" if self.rows is None else f"NodeSet({self.rows.tolist()})"
 

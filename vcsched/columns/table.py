@@ -12,7 +12,7 @@ tables that are read row by row.
 """
 
 from collections.abc import Mapping
-from typing import Any, ClassVar
+from typing import Any, ClassVar, override
 
 import numpy as np
 import numpy.typing as npt
@@ -68,6 +68,7 @@ class Table(Sums):
     NUMBERS: ClassVar[Mapping[str, Dtype]] = {}
     BY_ROW: ClassVar[bool] = False
 
+    @override
     def __init_subclass__(cls, columns: type | None = None) -> None:
         super().__init_subclass__()
         if columns is not None:

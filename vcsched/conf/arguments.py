@@ -11,7 +11,7 @@ also those that the others make irrelevant. `unasked` lists the keys that were n
 import logging
 import math
 from collections.abc import Callable, Iterator, Mapping
-from typing import Any, NamedTuple, get_args, get_origin
+from typing import Any, NamedTuple, get_args, get_origin, override
 
 import msgspec
 
@@ -73,21 +73,26 @@ class Arguments(Mapping[str, Any]):
         self.owner = owner
         self._report = report
 
+    @override
     def __getitem__(self, key: _Str) -> Any:
         self._asked.add(key)
         return self._values[key]
 
+    @override
     def __iter__(self) -> Iterator[_Str]:
         return iter(self._values)
 
+    @override
     def __len__(self) -> _Int:
         return len(self._values)
 
+    @override
     def __eq__(self, other: object) -> _Bool:
         return isinstance(other, Arguments) and self._values == other._values
 
     __hash__ = None  # type: ignore[assignment]
 
+    @override
     def __repr__(self) -> _Str:
         return f"Arguments({self._values!r}, {self.owner!r})"
 

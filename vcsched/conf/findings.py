@@ -2,7 +2,7 @@
 
 import difflib
 from collections.abc import Collection, Sequence
-from typing import Literal, NamedTuple
+from typing import Literal, NamedTuple, override
 
 Severity = Literal["error", "warning"]
 
@@ -21,6 +21,7 @@ class Finding(NamedTuple):
     refuses: bool = False
     unknown: bool = False
 
+    @override
     def __str__(self) -> str:
         return f"{self.line}:{self.column} {self.severity} {self.message}"
 

@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterator
 from datetime import date, datetime
 from itertools import chain
-from typing import Any
+from typing import Any, override
 
 import yaml
 
@@ -52,11 +52,13 @@ class YamlError(ValueError):
 class _Loader(yaml.SafeLoader):
     """PyYAML's scanner and composer, with our own reading of plain scalars."""
 
+    @override
     def resolve(self, kind: Any, value: Any, implicit: Any) -> str:
         if kind is yaml.ScalarNode and implicit[0]:
             return _PREFIX + _tag(scalar(value))
         return _PREFIX + {yaml.ScalarNode: "str", yaml.SequenceNode: "seq"}.get(kind, "map")
 
+    @override
     def compose_scalar_node(self, anchor: Any) -> yaml.ScalarNode:
         event: Any = self.peek_event()  # type: ignore[no-untyped-call]
         try:

@@ -2,6 +2,7 @@
 
 import time
 from collections.abc import Callable, Container, Iterable, Mapping
+from typing import override
 
 import msgspec
 
@@ -112,6 +113,7 @@ class Pods(Known[Pod]):
 
     # ---------------------------------------------------------------- what the reflector calls
 
+    @override
     def upsert(self, raw: msgspec.Raw | bytes) -> tuple[str, str]:
         pod = _decode(raw)
         meta = pod.metadata
@@ -132,6 +134,7 @@ class Pods(Known[Pod]):
             self._forget(f"{meta.namespace}/{meta.annotations[keys.JOB_NAME]}", meta.name, meta.uid)
         return f"{meta.namespace}/{meta.name}", meta.resource_version
 
+    @override
     def remove(self, raw: msgspec.Raw | bytes) -> str:
         pod = _decode(raw)
         meta = pod.metadata
@@ -144,6 +147,7 @@ class Pods(Known[Pod]):
             self._forget(f"{meta.namespace}/{owner.name}", meta.name, meta.uid)
         return meta.resource_version
 
+    @override
     def only(self, keys: Iterable[str]) -> None:
         listed = set(keys)
         self.on_listed(listed)
@@ -152,6 +156,7 @@ class Pods(Known[Pod]):
             for pod in [pod for name, pod in pods.items() if f"{namespace}/{name}" not in listed]:
                 self._forget(job_key, pod.name, pod.uid)
 
+    @override
     def versions_restart(self) -> None:
         for pods in self._by_job.values():
             for pod in pods.values():

@@ -3,7 +3,7 @@
 import asyncio
 import logging
 from collections.abc import Iterable
-from typing import Any, TypedDict
+from typing import Any, TypedDict, override
 
 import msgspec
 
@@ -64,20 +64,24 @@ class StoreWatch(Known[Any]):
         """Watch until cancelled."""
         await asyncio.gather(Reflection(self._cluster.client, self, self._resource).run(), self._refresh())
 
+    @override
     def upsert(self, raw: msgspec.Raw | bytes) -> tuple[str, str]:
         obj = decode(raw)
         self._store.put(obj)
         return key_of(obj), obj["metadata"]["resourceVersion"]
 
+    @override
     def remove(self, raw: msgspec.Raw | bytes) -> str:
         obj = decode(raw)
         self._store.remove(obj)
         return str(obj["metadata"]["resourceVersion"])
 
+    @override
     def only(self, keys: Iterable[str]) -> None:
         if self._store.stored().keys() - keys:
             self._in_doubt.set()
 
+    @override
     def versions_restart(self) -> None:
         self._in_doubt.set()
 
@@ -137,16 +141,19 @@ class Outlines(Known[Any]):
         self.store = Store((lambda job: by_conditions(job).has_ended) if of_jobs else None)
         self._outline = _JOB_OUTLINE if of_jobs else _OUTLINE
 
+    @override
     def upsert(self, raw: msgspec.Raw | bytes) -> tuple[str, str]:
         obj: Obj = self._outline.decode(raw)
         self.store.put(obj, force=True)  # the reflector is the only source, and delivers in order
         return key_of(obj), obj["metadata"]["resourceVersion"]
 
+    @override
     def remove(self, raw: msgspec.Raw | bytes) -> str:
         obj: Obj = _OUTLINE.decode(raw)
         self.store.remove(obj)
         return str(obj["metadata"]["resourceVersion"])
 
+    @override
     def only(self, keys: Iterable[str]) -> None:
         stored = self.store.stored()
         for key in stored.keys() - keys:

@@ -11,6 +11,7 @@ import logging
 import threading
 from collections.abc import Callable, Iterable
 from pathlib import Path
+from typing import override
 
 from watchdog.events import (
     DirCreatedEvent,
@@ -115,6 +116,7 @@ class _Stir(FileSystemEventHandler):
     def __init__(self, stirred: threading.Event) -> None:
         self._stirred = stirred
 
+    @override
     def on_any_event(self, event: FileSystemEvent) -> None:
         self._stirred.set()
 

@@ -15,7 +15,7 @@ import sys
 import time
 from collections.abc import Callable, Mapping
 from numbers import Number
-from typing import TextIO
+from typing import TextIO, override
 
 from vcsched.kube.printable import printable, printable_lines
 
@@ -37,6 +37,7 @@ class KlogFormatter(logging.Formatter):
     What is logged may come from strangers. It can neither end the line nor look like one of ours.
     """
 
+    @override
     def format(self, record: logging.LogRecord) -> str:
         moment = time.localtime(record.created)
         micros = int(record.created % 1 * 1_000_000)
@@ -55,6 +56,7 @@ class KlogFormatter(logging.Formatter):
 class JsonFormatter(logging.Formatter):
     """One JSON object for a record. As in Kubernetes, `ts` is in milliseconds, and only errors lack `v`."""
 
+    @override
     def format(self, record: logging.LogRecord) -> str:
         entry: dict[str, object] = {
             "ts": round(record.created * 1000, 3),
@@ -92,9 +94,11 @@ class _Shown:
     def of(cls, value: object) -> object:
         return value if isinstance(value, Number) else cls(value)
 
+    @override
     def __str__(self) -> str:
         return printable(str(self._value))
 
+    @override
     def __repr__(self) -> str:
         return printable(repr(self._value))
 

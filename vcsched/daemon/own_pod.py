@@ -5,6 +5,7 @@ import logging
 import socket
 from collections.abc import Mapping
 from pathlib import Path
+from typing import override
 
 from vcsched.kube.link import Reference
 from vcsched.kube.printable import printable_lines
@@ -38,6 +39,7 @@ class TerminationMessage(logging.Handler):
         self._path = path
         self._written = False
 
+    @override
     def emit(self, record: logging.LogRecord) -> None:
         if self._written:  # later messages are consequences of the first
             return

@@ -3,7 +3,7 @@
 from collections.abc import Callable, Hashable
 from dataclasses import dataclass
 from functools import partial
-from typing import TYPE_CHECKING, Any, ClassVar, Final, NamedTuple, Protocol
+from typing import TYPE_CHECKING, Any, ClassVar, Final, NamedTuple, Protocol, override
 
 if TYPE_CHECKING:
     from vcsched.model.waiting.blocked import RetryHint
@@ -98,6 +98,7 @@ class Explained(Point[Callable[..., bool]]):
         self.alike: dict[str, Callable[..., Hashable]] = {}  # by plugin
         self.under: dict[str, Callable[..., Any]] = {}
 
+    @override
     def add(
         self,
         plugin: Named,
@@ -185,6 +186,7 @@ class Vote[T](Point[Callable[[T], int]]):
         self._limits: set[str] = set()
         self._urging: set[str] = set()
 
+    @override
     def add(
         self,
         plugin: Named,
@@ -276,6 +278,7 @@ class FirstLimit(FirstFailure):
         super().__init__(turn)
         self.over_capabilities: Callable[..., list[Why]] | None = None
 
+    @override
     def __call__(self, *args: Any) -> Any:
         exceeded = [] if self.over_capabilities is None else self.over_capabilities(*args)
         return exceeded[0] if exceeded else self.of_plugins(*args)

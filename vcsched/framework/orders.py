@@ -5,7 +5,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from functools import cmp_to_key, partial
 from itertools import chain
 from numbers import Real
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, override
 
 from vcsched.columns.live import JoinedQueue, KeyedQueue, Line, LiveQueue, Waiting
 from vcsched.framework.combining import CurrentPlugin, Named, Point, Registered
@@ -44,6 +44,7 @@ class Order[T](Point[Callable[[T, T], int]]):
         self._tie_breakers: set[str] = set()
         self._waiting: dict[str, Callable[[Collection[T]], Waiting[T] | None]] = {}
 
+    @override
     def add(
         self,
         plugin: Named,

@@ -1,7 +1,7 @@
 """The extension points at which plugins register more than a function: filters, scores and votes on victims."""
 
 from collections.abc import Callable, Collection, Iterable, Sequence
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple, override
 
 from vcsched.framework.combining import ABSTAIN, CurrentPlugin, Named, Point, Registered
 from vcsched.search.rules import Filter, Reads, Score
@@ -20,6 +20,7 @@ class Filters(Point[Callable[..., Any]]):
         super().__init__(turn, *switches)
         self.filters: list[Filter] = []
 
+    @override
     def add(
         self,
         plugin: Named,
@@ -47,6 +48,7 @@ class Filters(Point[Callable[..., Any]]):
         if opening is not None:
             self.filters.append(Filter(opening.plugin, function, vector, reads, applies, version, hint))
 
+    @override
     def __bool__(self) -> bool:
         return bool(self.filters)
 
@@ -59,6 +61,7 @@ class Scores(Point[Callable[..., Any]]):
         self.scores: list[Score] = []
         self.batch = batch
 
+    @override
     def add(
         self,
         plugin: Named,
@@ -82,6 +85,7 @@ class Scores(Point[Callable[..., Any]]):
         if opening is not None:
             self.scores.append(Score(opening.plugin, function, vector, reads, applies, version, normalise))
 
+    @override
     def __bool__(self) -> bool:
         return bool(self.scores)
 
@@ -178,6 +182,7 @@ class Victims(Point[VictimFunction]):
         if self._opening(plugin) is not None:
             self._protectors.append(function)
 
+    @override
     def add(self, plugin: Named, function: VictimFunction, traits: VictimPolicyTraits = SILENT) -> None:
         """Register a function that votes on victims. `traits` describes how it votes."""
         super().add(plugin, function)

@@ -6,7 +6,7 @@ which equal shares can cause, or a plugin gives no key, callers fall back to a h
 """
 
 from collections.abc import Callable, Collection, Iterator, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, override
 
 from vcsched.columns.live import LiveQueue
 from vcsched.framework import orders
@@ -29,6 +29,7 @@ class VictimQueueOrder(Point[Callable[["Queue", "Queue", "Queue"], int]]):
         super().__init__(turn)
         self._keys: dict[str, Callable[[Queue, Collection[Queue]], Callable[[Queue], Any] | None]] = {}
 
+    @override
     def add(
         self,
         plugin: Named,

@@ -6,7 +6,7 @@ An administrator learns of them at the start, and the writer sends no patch that
 import asyncio
 from collections.abc import Iterable
 from contextlib import aclosing
-from typing import NamedTuple
+from typing import NamedTuple, override
 
 import msgspec
 
@@ -36,6 +36,7 @@ class Right(NamedTuple):
     group: str
     resource: str
 
+    @override
     def __str__(self) -> str:
         return f"{self.verb} {self.resource}" + (f" ({self.group})" if self.group else "")
 

@@ -1,7 +1,7 @@
 """PyYAML's safe loaders for texts that users write, with a `yaml.YAMLError` for every text that cannot be read."""
 
 from collections.abc import Iterator
-from typing import Any
+from typing import Any, override
 
 import yaml
 
@@ -10,6 +10,7 @@ MOST_ALIASED = 100_000  # values that the aliases of one text may expand to
 
 
 class _Constructor(yaml.constructor.SafeConstructor):
+    @override
     def construct_object(self, node: yaml.Node, deep: bool = False) -> Any:
         try:
             return super().construct_object(node, deep)

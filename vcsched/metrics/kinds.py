@@ -5,6 +5,7 @@ two counters of Volcano do not have (spec 02 §20).
 """
 
 from collections.abc import Iterable
+from typing import override
 
 from prometheus_client import CollectorRegistry, Counter, Gauge, generate_latest
 from prometheus_client.samples import Sample
@@ -40,6 +41,7 @@ class Family[Kind: (Counter, Gauge)]:
 class PlainCounter(Counter):
     """A counter whose series has exactly the given name."""
 
+    @override
     def _child_samples(self) -> Iterable[Sample]:
         return (Sample("", {}, self._value.get(), None, None),)
 

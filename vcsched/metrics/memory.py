@@ -6,6 +6,7 @@ import os
 from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
+from typing import override
 
 from prometheus_client.metrics_core import GaugeMetricFamily
 from prometheus_client.registry import Collector
@@ -22,6 +23,7 @@ class MemoryCollector(Collector):
         self.helpers: list[int] = []
         self._cgroup = cgroup
 
+    @override
     def collect(self) -> Iterator[GaugeMetricFamily]:
         used = sum(map(_resident_bytes, (os.getpid(), *self.helpers)))
         yield GaugeMetricFamily("vcsched_memory_bytes", "Resident memory, with the scheduler's I/O process", used)

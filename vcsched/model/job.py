@@ -7,7 +7,7 @@ attached only to be charged. Counts and flags are changed by `cache.accounting` 
 
 from dataclasses import dataclass
 from math import inf
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple, override
 
 from vcsched.model import readiness
 from vcsched.model.status import BINDING, BOUND, PENDING, PIPELINED, STATUSES
@@ -404,5 +404,6 @@ class Job:
         for task in self.pending.values():
             task.attempt = None
 
+    @override
     def __repr__(self) -> str:
         return f"Job({self.key})"

@@ -1,6 +1,6 @@
 """A node: its API object, its row, and the tasks on it (spec 01 §5). Sums are columns of the node table."""
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, override
 
 from vcsched.model.health import HEALTHY
 
@@ -27,6 +27,7 @@ class Node:
     def labels(self) -> dict[str, str]:
         return self.obj.metadata.labels
 
+    @override
     def __repr__(self) -> str:
         return f"Node({self.name})"
 

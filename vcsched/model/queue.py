@@ -2,7 +2,7 @@
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from itertools import chain
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, override
 
 if TYPE_CHECKING:
     from vcsched.kube.objects import Queue as QueueObject
@@ -65,6 +65,7 @@ class Queue:
         """Whether the queue admits jobs. A queue without a state counts as open, unless Volcano's rule is on."""
         return self._state == OPEN or (not self._state and not stateless_is_closed)
 
+    @override
     def __repr__(self) -> str:
         return f"Queue({self.name})"
 

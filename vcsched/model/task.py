@@ -4,7 +4,7 @@ Status, node and flags are changed by `cache.accounting` only, because every sum
 """
 
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple, override
 
 from mypy_extensions import mypyc_attr
 
@@ -236,5 +236,6 @@ class Task:
         """Whether a flaw, or a gate other than that of its queue, stops the task (spec 04 §2.8)."""
         return self.gated and (self.flaw != "" or self.gates != (QUEUE_ALLOCATION_GATE,))
 
+    @override
     def __repr__(self) -> str:
         return f"Task({self.key})"

@@ -4,7 +4,7 @@ It uses the scheduler's own amounts, including oversubscription, without room th
 requested resource with a weight lowers the score of nodes that do not have it.
 """
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, override
 
 from vcsched.framework.plugin import Plugin
 from vcsched.kube.keys import CPU, MEMORY
@@ -34,6 +34,7 @@ class Binpack(Plugin):
         given |= {name: _weight(args, f"binpack.{name}") for name in (CPU, MEMORY)}
         self.weights = {name: given[name] for name in in_order(given)}
 
+    @override
     def open(self, ssn: Session) -> None:
         if self.weight:
             ssn.node_order.add(self, vector=self.score, reads="room")

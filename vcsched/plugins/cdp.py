@@ -5,7 +5,7 @@ running pods only. It also applies to the gang actions (`gangVictimScope`).
 """
 
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, override
 
 from vcsched.eviction.victims.candidates import add_protection
 from vcsched.framework.plugin import PERMIT, Plugin
@@ -31,6 +31,7 @@ class Cooldown(Plugin):
         super().__init__(args)
         self._queues: Mapping[str, Queue] = {}
 
+    @override
     def open(self, ssn: Session) -> None:
         self._ssn, self._queues, now = ssn, ssn.queues, ssn.now
         ssn.cools_down = lambda task: (cooldown_end(task, self._queues) or now) > now
@@ -48,6 +49,7 @@ class Cooldown(Plugin):
                 self._ssn.wake_at(until)
         return free, PERMIT
 
+    @override
     def protection(self, job: Job, victim: Task, now: float) -> str:
         until = cooldown_end(victim, self._queues)
         return "" if until is None or until <= now else f"its cooldown lasts until {time_text(until, now)}"

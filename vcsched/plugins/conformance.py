@@ -1,7 +1,7 @@
 """conformance: pods that the cluster itself needs are never victims (spec 05 §5)."""
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, override
 
 from vcsched.eviction.victims.candidates import is_critical
 from vcsched.framework.plugin import PERMIT, Plugin
@@ -16,6 +16,7 @@ if TYPE_CHECKING:
 class Conformance(Plugin):
     name = "conformance"
 
+    @override
     def open(self, ssn: Session) -> None:
         traits = VictimPolicyTraits(judges_each=True, judges_alike=True, is_final=ssn.eviction_policy.protects)
         ssn.preemptable.add(self, not_critical, traits)

@@ -7,7 +7,7 @@ recorded condition consider only the number of pods.
 """
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, override
 
 from vcsched.columns.sparse import shrink
 from vcsched.eviction.release.partial_gangs import PartialGangs
@@ -56,6 +56,7 @@ class Gang(Plugin):
             may_be_zero=True,
         )
 
+    @override
     def open(self, ssn: Session) -> None:
         for key in ssn.cluster.departed:
             self._larger.pop(key, None)
@@ -88,6 +89,7 @@ class Gang(Plugin):
             partial_gangs.limit_s = self._complete_within_s
             ssn.after_actions = partial_gangs.release_due
 
+    @override
     def close(self, ssn: Session) -> None:
         """Conditions and metrics of the jobs that changed; the count of unready gangs is kept."""
         for key in ssn.cluster.departed:

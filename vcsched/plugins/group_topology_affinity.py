@@ -5,7 +5,7 @@ term closes every domain of that tier in which such a group has a pod, and a pre
 binds only the group that states it.
 """
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, override
 
 import numpy as np
 
@@ -42,9 +42,11 @@ class Rivals(Ledger):
         self._near: dict[tuple[Job, int], BoolArray] = {}
         self._watchers: dict[Job, set[tuple[Job, int]]] = {}
 
+    @override
     def apply(self, op: Op, again: Any = None) -> None:
         self.undo(op, None)
 
+    @override
     def undo(self, op: Op, token: Any) -> None:
         for key in self._watchers.pop(op.task.job, ()):
             self._near.pop(key, None)
@@ -96,6 +98,7 @@ class GroupTopologyAffinity(Plugin):
         self._labelled: dict[Job, None] = {}
         self._asking: dict[Job, GroupAntiAffinity] = {}
 
+    @override
     def open(self, ssn: Session) -> None:
         for job in (*ssn.cluster.departed.values(), *ssn.touched.values()):
             with ssn.isolate(job):

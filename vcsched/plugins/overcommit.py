@@ -11,7 +11,7 @@ part of the enlargement. A job that exceeds its user's cap does not count at all
 
 from collections.abc import Mapping
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, override
 
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin
 from vcsched.model.amounts.limits import excesses, listed
@@ -42,6 +42,7 @@ class Overcommit(Plugin):
             "pods-within", "5m", about="How long an admitted job without pods keeps its minimum."
         )
 
+    @override
     def open(self, ssn: Session) -> None:
         self._ssn = ssn
         ssn.admitted_jobs.pods_within_s = self._pods_within_s

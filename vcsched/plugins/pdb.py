@@ -10,7 +10,7 @@ from collections import Counter
 from collections.abc import Iterable, Sequence
 from itertools import islice
 from math import ceil
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple, override
 
 from vcsched.eviction.victims.candidates import add_protection
 from vcsched.framework.plugin import EVICT, PERMIT, Ledger, Op, Plugin
@@ -93,6 +93,7 @@ class Budgets(Ledger):
             self._exposed[queue] = Counter([each.key for task in tasks for each in self.of(task)])
         return self._exposed[queue][budget.key] - self._evicted[budget.key]
 
+    @override
     def apply(self, op: Op, again: Any = None) -> list[str]:
         """Subtract a victim from its budgets."""
         taken = []
@@ -106,6 +107,7 @@ class Budgets(Ledger):
             taken.append(budget.key)
         return taken
 
+    @override
     def undo(self, op: Op, token: list[str]) -> None:
         for key in token:
             self._spent[key].count -= 1
@@ -136,6 +138,7 @@ class Pdb(Plugin):
         super().__init__(args)
         self._budgets = Budgets()
 
+    @override
     def open(self, ssn: Session) -> None:
         self._strict = ssn.compat.pdb_strict
         self._budgets.begin(ssn)
@@ -150,6 +153,7 @@ class Pdb(Plugin):
     def vote(self, evictor: Any, candidates: Sequence[Task]) -> tuple[Sequence[Task], int]:
         return self.within_budgets(candidates, None if evictor is None else evictor.job), PERMIT
 
+    @override
     def protection(self, job: Job, victim: Task, now: float) -> str:
         """Name a budget that allows fewer evictions than the job needs among the pods of the victim's job."""
         pods = [victim] if victim.job is None else victim.job.tasks.values()

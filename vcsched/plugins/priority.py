@@ -5,7 +5,7 @@ tasks. Reclaim works between queues and ignores priority.
 """
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, override
 
 from vcsched.framework.plugin import PERMIT, Plugin, compare
 from vcsched.framework.rule_points import VictimPolicyTraits
@@ -24,6 +24,7 @@ type Victims = tuple[Sequence[Task], int]
 class Priority(Plugin):
     name = "priority"
 
+    @override
     def open(self, ssn: Session) -> None:
         ssn.job_order.add(self, higher_first, key=lambda job: -job.priority, lasts=True)
         ssn.sub_job_order.add(self, higher_first)

@@ -13,7 +13,7 @@ admissions of the same session count, and an earlier tier can overrule the plugi
 
 from collections import Counter
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple, override
 
 from vcsched.framework.orders import job_less, job_queue
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin
@@ -75,6 +75,7 @@ class QuotaAdmission(Plugin):
         self._unfit_since: dict[str, float] = {}  # by key, those in line that a quota's status alone rules out
         self._is_new = True  # nothing has been voted on since the restart or reload
 
+    @override
     def open(self, ssn: Session) -> None:
         self._ssn = ssn
         self._first: dict[tuple[str, str], Job | None] = {}  # in line, by namespace and name of the quota

@@ -7,7 +7,7 @@ could ever take it.
 """
 
 import math
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, override
 
 from vcsched.framework.plugin import ABSTAIN, PERMIT, Plugin, compare
 from vcsched.kube.keys import SLA_WAITING_TIME_SHORT
@@ -37,6 +37,7 @@ class Sla(Plugin):
             else:
                 args.unusable(SLA_WAITING_TIME_SHORT, text, "a duration above 0 such as 30m or 1h", None)
 
+    @override
     def open(self, ssn: Session) -> None:
         self._ssn = ssn
         ssn.job_order.add(self, self.earlier_deadline_first, key=self.order_key, lasts=True)
@@ -44,6 +45,7 @@ class Sla(Plugin):
         ssn.job_pipelined.add(self, self.vote)
         ssn.keeps_minimum = self.keeps_minimum
 
+    @override
     def close(self, ssn: Session) -> None:
         """Decide again whether overdue jobs keep their minimum, for all of them if a node has changed."""
         version, self._nodes_version = self._nodes_version, ssn.cluster.node_log.position

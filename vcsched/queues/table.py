@@ -1,6 +1,7 @@
 """The table of queues: what each one holds, requests and states in its spec (docs/design.md#tables)."""
 
 from collections.abc import Iterable
+from typing import override
 
 import numpy as np
 
@@ -41,6 +42,7 @@ class QueueTable(Table, QueueSums, columns=QueueColumns):
 
     BY_ROW = True  # like the job table
 
+    @override
     def _widen(self, width: int) -> None:
         before = len(self.capability)
         super()._widen(width)

@@ -6,7 +6,7 @@ a session. It is brought up to date when it is read, so a cluster without caps d
 
 from itertools import islice
 from math import inf
-from typing import TYPE_CHECKING, NamedTuple, Protocol
+from typing import TYPE_CHECKING, NamedTuple, Protocol, override
 
 from vcsched.columns.change_log import Cursor
 from vcsched.columns.space import PODS
@@ -53,6 +53,7 @@ class User(NamedTuple):
     name: str
     namespace: str
 
+    @override
     def __str__(self) -> str:
         return f"user {self.name}" if self.name else f"the unnamed user of namespace {self.namespace}"
 
@@ -80,40 +81,49 @@ class UserCap(Capability):
         self.held: dict[int, float] = {}
         self.expected: dict[int, float] = {}
 
+    @override
     def covers(self, job: Job | None) -> bool:
         return job is not None and any(each is self for each in self._caps.over(job))
 
+    @override
     def title(self, queue: str) -> str:
         return f"{title(self.queue, queue)} (for {self.user})"
 
+    @override
     def reason(self, queue: str, found: list[Excess], needs: Needs) -> Why:
         return over_user_cap(str(self.user), title(self.queue, queue), found, needs)
 
+    @override
     def wanted(self, task: Task, held_pods: float) -> dict[int, float]:
         """A request without names comes from `ask_with`, and may include the reservations of other users."""
         items = task.request.items if task.request.by_name else ()
         wanted = {column: amount for column, amount in items if self.most[column] < inf}
         return wanted if task.job is None else wanted | self.per_job(task.job)
 
+    @override
     def per_job(self, job: Job) -> dict[int, float]:
         column = self._state.space.index.get(JOBS)
         if column is None or self.most[column] == inf or job.is_service() or runs(self._state, job):
             return {}
         return {column: ONE}
 
+    @override
     def used(self, column: int) -> float:
         self._caps.follow()
         return self.held.get(column, 0.0)
 
+    @override
     def admitted(self, column: int) -> float:
         self._caps.follow()
         return self.expected.get(column, 0.0)
 
+    @override
     def held_below(self, queue: str, priority: int, column: int) -> float:
         self._caps.follow()
         lower = [held for job, held in self.holders.items() if job.priority < priority and job.queue_name == queue]
         return sum([held.get(column, 0.0) for held in lower], 0.0)
 
+    @override
     def is_obsolete(self) -> bool:
         return not self.jobs
 

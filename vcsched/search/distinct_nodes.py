@@ -4,7 +4,7 @@ Only cells of the node table can be read this way. A rule that reads more, such 
 row, gets `NeedsRows` and is then called for all rows.
 """
 
-from typing import TYPE_CHECKING, Any, NoReturn
+from typing import TYPE_CHECKING, Any, NoReturn, override
 
 from vcsched.search.nodes import Nodes
 
@@ -32,6 +32,7 @@ class DistinctNodes(Nodes):
         self.living = distinct.in_use & distinct.samples.alive[: self.k]
 
     @property
+    @override
     def cluster(self) -> NoReturn:
         raise NeedsRows
 
@@ -40,18 +41,23 @@ class DistinctNodes(Nodes):
         raise NeedsRows
 
     @property
+    @override
     def table(self) -> NoReturn:
         raise NeedsRows
 
     @property
+    @override
     def rows(self) -> NoReturn:
         raise NeedsRows
 
+    @override
     def label(self, key: str) -> NoReturn:
         raise NeedsRows
 
+    @override
     def attribute(self, read: Any) -> NoReturn:
         raise NeedsRows
 
+    @override
     def objects(self) -> NoReturn:
         raise NeedsRows

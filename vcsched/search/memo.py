@@ -7,7 +7,7 @@ every time.
 """
 
 from collections.abc import Iterable
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, override
 
 from vcsched.search.nodes import Cell, OneNode
 
@@ -32,26 +32,32 @@ class NotingNode(OneNode):
         self.read: set[tuple[str, int]] = set()
         self.only_cells = True
 
+    @override
     def amounts(self, column: str) -> Any:
         return _NotingCell(self, column)
 
+    @override
     def number(self, column: str) -> Any:
         self.read.add((column, -1))
         return super().number(column)
 
     @property
+    @override
     def rows(self) -> Any:
         self.only_cells = False
         return self.row
 
+    @override
     def objects(self) -> Any:
         self.only_cells = False
         return super().objects()
 
+    @override
     def label(self, key: str) -> Any:
         self.only_cells = False
         return super().label(key)
 
+    @override
     def attribute(self, read: Any) -> Any:
         self.only_cells = False
         return super().attribute(read)
@@ -65,6 +71,7 @@ class _NotingCell(Cell):
         self._node = node
         self._name = name
 
+    @override
     def __getitem__(self, resource: str) -> Any:
         column = self._node.table.space.index.get(resource)
         if column is not None:

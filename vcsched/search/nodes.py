@@ -1,6 +1,6 @@
 """Nodes as filters and scores see them: many rows as arrays, or one row as floats, with the same attributes."""
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, override
 
 import numpy as np
 
@@ -125,12 +125,15 @@ class OneNode(Nodes):
         super().__init__(cluster, row, 1)
         self.row = row
 
+    @override
     def amounts(self, column: str) -> Any:
         return Cell(getattr(self._table.cells, column), self._table.space.index, self.row)
 
+    @override
     def number(self, column: str) -> Any:
         return getattr(self._table.cells, column)[self.row]
 
+    @override
     def objects(self) -> list[Node | None]:
         return [self._cluster.node_at[self.row]]
 

@@ -2,7 +2,7 @@
 
 import datetime
 from collections.abc import Iterator, Mapping, Sequence
-from typing import Any, Unpack
+from typing import Any, Unpack, override
 
 import yaml
 
@@ -252,5 +252,6 @@ class ClusterObjects:
 class _Plain(yaml.SafeDumper):
     """Writes YAML without anchors: shared values are repeated."""
 
+    @override
     def ignore_aliases(self, data: Any) -> bool:
         return True

@@ -1,6 +1,6 @@
 """Parts of shared cards as a held resource. `cache.sharing` is their allocator."""
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, override
 
 from vcsched.cache.held.kind import HeldResource
 
@@ -18,52 +18,67 @@ class HeldCards(HeldResource):
 
     name = "cards"
 
+    @override
     def applies(self, task: Task) -> bool:
         return task.form.limits is not None
 
+    @override
     def join(self, task: Task) -> None:
         if task.node is not None:
             self.state.shared.moved(task, None)
 
+    @override
     def moved(self, task: Task, old: Node | None, was_hidden: bool) -> None:
         if task.node is not old or task.hidden != was_hidden:
             self.state.shared.moved(task, old)
 
+    @override
     def observed(self, task: Task) -> None:
         self.state.shared.follow(task)
 
+    @override
     def leave(self, task: Task, old: Node | None, *, for_good: bool) -> None:
         if task.cards is not None:
             self.state.shared.moved(task, old)
 
+    @override
     def is_selective(self, task: Task) -> bool:
         return self.state.shared.need(task.form) is not None
 
+    @override
     def offered(self, node: Node) -> Amounts:
         return self.state.shared.offered(node)
 
+    @override
     def charge(self, task: Task) -> Charge | None:
         return self.state.shared.charge(task)
 
+    @override
     def charge_on(self, task: Task, node: Node) -> Amounts | None:
         return self.state.shared.charge_on(task, node)
 
+    @override
     def charge_for(self, asked: Mapping[str, float]) -> Amounts:
         return self.state.shared.charge_for(asked)
 
+    @override
     def locks(self, task: Task) -> list[str]:
         return self.state.shared.locks(task)
 
+    @override
     def node_changed(self, node: Node, *, is_new: bool) -> str:
         shared = self.state.shared
         return shared.node_changed(node) if shared.settings is not None or node.name in shared.pools else ""
 
+    @override
     def node_gone(self, node: Node) -> None:
         self.state.shared.node_gone(node)
 
+    @override
     def settle(self) -> None:
         if self.state.shared.settings is not None:
             self.state.shared.advance(is_live=self.cache.options.is_live)
 
+    @override
     def is_loading(self) -> bool:
         return self.state.shared.awaits_config and self.cache.options.is_live

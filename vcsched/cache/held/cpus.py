@@ -1,6 +1,6 @@
 """Pinned CPUs as a held resource. `cache.held.numa` is their allocator."""
 
-from typing import TYPE_CHECKING, ClassVar
+from typing import TYPE_CHECKING, ClassVar, override
 
 from vcsched.cache.handlers import Handler, numatopologies
 from vcsched.cache.held.kind import HeldResource
@@ -27,15 +27,18 @@ class HeldCpus(HeldResource):
     _is_simulated = False
     _rejoining: tuple[str, Chosen | None] = "", None  # the node and CPUs of the task that is being read again
 
+    @override
     def applies(self, task: Task) -> bool:
         return task.form.pinned is not None or NUMA_CPUS in task.pod.metadata.annotations
 
+    @override
     def join(self, task: Task) -> None:
         (node_name, cpus), self._rejoining = self._rejoining, ("", None)
         task.cpus = cpus if node_name == task.node_name else None
         if self.state.numa:
             self.state.numa.follow(task)
 
+    @override
     def moved(self, task: Task, old: Node | None, was_hidden: bool) -> None:
         numa, is_tentative = self.state.numa, self.cache.accounting.tentative
         if task.node is not old:
@@ -45,10 +48,12 @@ class HeldCpus(HeldResource):
         if task.hidden != was_hidden and old is not None:
             numa.visibility_changed(old)
 
+    @override
     def observed(self, task: Task) -> None:
         if self.state.numa and task.cpus is None:
             self.state.numa.follow(task)
 
+    @override
     def leave(self, task: Task, old: Node | None, *, for_good: bool) -> None:
         if not for_good:
             self._rejoining = task.node_name, task.cpus
@@ -57,37 +62,46 @@ class HeldCpus(HeldResource):
         if old is not None and task.cpus is not None:
             self.state.numa.release(task, old)
 
+    @override
     def is_selective(self, task: Task) -> bool:
         return bool(self.state.numa)
 
+    @override
     def hide_leftovers(self, node: Node) -> bool:
         if not self.state.numa.has_departed(node):
             return False
         self.state.numa.hide_departed(node)
         return True
 
+    @override
     def show_leftovers(self, node: Node) -> None:
         self.state.numa.unhide_departed(node)
 
+    @override
     def expire(self, steady: float) -> Iterable[str]:
         return self.state.numa.leftovers.expire(steady)
 
+    @override
     def annotations(self, task: Task) -> dict[str, str] | None:
         return None if task.cpus is None else task.cpus.annotations
 
+    @override
     def node_changed(self, node: Node, *, is_new: bool) -> str:
         if is_new and self.state.numa:
             self.state.numa.on_node_added(node)
         return ""
 
+    @override
     def simulate(self) -> None:
         if not self._is_simulated:
             self._is_simulated = True
             self.state.numa.unpin_departed()
 
+    @override
     def objects(self) -> Iterable[Object]:
         return numatopologies.as_objects(self.state.numa)
 
+    @override
     def for_recording(self, obj: Object) -> Object | None:
         """Only a node's first report is recorded. Later ones follow from placements."""
         return None if self.state.numa.has_report(obj.metadata.name) else obj

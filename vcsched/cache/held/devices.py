@@ -1,6 +1,6 @@
 """DRA devices as a held resource. `cache.devices` is their allocator, and `ClaimWrites` their step before the bind."""
 
-from typing import TYPE_CHECKING, ClassVar
+from typing import TYPE_CHECKING, ClassVar, override
 
 from msgspec.structs import replace
 
@@ -36,19 +36,24 @@ class HeldDevices(HeldResource):
     }
     recorded = tuple(handlers)
 
+    @override
     def applies(self, task: Task) -> bool:
         known = self.state.devices
         return bool(task.pod.spec.resource_claims or known.inventory.backing) and known.basis(task) is not None
 
+    @override
     def join(self, task: Task) -> None:
         self.state.devices.join(task)
 
+    @override
     def moved(self, task: Task, old: Node | None, was_hidden: bool) -> None:
         self.state.devices.moved(task)
 
+    @override
     def leave(self, task: Task, old: Node | None, *, for_good: bool) -> None:
         self.state.devices.leave(task, for_good=for_good)
 
+    @override
     def for_lost_pods(self, like: Task, pods: list[Pod]) -> list[Pod]:
         """Replace each claim that the survivor names by an unused one with a similar name, shared by as many pods."""
         assert like.devices is not None
@@ -62,58 +67,75 @@ class HeldDevices(HeldResource):
                 ]
         return pods
 
+    @override
     def need(self, task: Task) -> Hashable | None:
         return self.state.devices.needs.of(task)
 
+    @override
     def awaits_objects(self, task: Task) -> bool:
         own = task.devices
         if own is None or self.state.devices.is_simulated:
             return False
         return bool(own.unresolved) or not all(claim.exists or claim.is_extended for claim in own.claims)
 
+    @override
     def ties(self, task: Task) -> bool:
         return task.devices is not None and task.devices.is_shared
 
+    @override
     def offered(self, node: Node) -> Amounts:
         return self.state.devices.inventory.offered.get(node.name, {})
 
+    @override
     def charge(self, task: Task) -> Charge | None:
         return self.state.devices.charges.of(task)
 
+    @override
     def charge_on(self, task: Task, node: Node) -> Amounts | None:
         return self.state.devices.charges.on(task, node)
 
+    @override
     def charge_for(self, asked: Mapping[str, float]) -> Amounts:
         return self.state.devices.charges.for_extended(asked)
 
+    @override
     def hide_leftovers(self, node: Node) -> bool:
         return self.state.devices.allocations.hide_vacated(node, True)
 
+    @override
     def show_leftovers(self, node: Node) -> None:
         self.state.devices.allocations.hide_vacated(node, False)
 
+    @override
     def pre_bind_steps(self) -> Iterable[PreBindStep]:
         return [ClaimWrites(self.cache.outbox, self.state, self.cache.steady)]
 
+    @override
     def node_changed(self, node: Node, *, is_new: bool) -> str:
         self.state.devices.inventory.node_changed(node.name)
         return ""
 
+    @override
     def node_gone(self, node: Node) -> None:
         self.state.devices.inventory.node_changed(node.name)
 
+    @override
     def settle(self) -> None:
         devices.settle(self.cache)
 
+    @override
     def begin_session(self) -> None:
         self.state.devices.begin_session()
 
+    @override
     def simulate(self) -> None:
         self.state.devices.simulate()
 
+    @override
     def objects(self) -> Iterable[Object]:
         return [*device_objects(self.state), *claim_objects(self.state)]
 
+    @override
     def for_recording(self, obj: Object) -> Object | None:
         is_from_template = type(obj) is ResourceClaim and bool(obj.metadata.owner_references)
         return None if is_from_template else without_configuration(obj)

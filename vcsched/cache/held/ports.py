@@ -1,6 +1,6 @@
 """Host ports as a held resource. `cache.affinity.counters` counts them with the other relations between pods."""
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, override
 
 from vcsched.cache.held.kind import HeldResource
 from vcsched.model.rules.ports import wanted_ports
@@ -15,6 +15,7 @@ class HeldPorts(HeldResource):
 
     name = "ports"
 
+    @override
     def applies(self, task: Task) -> bool:
         return task.form.compiled(_has_ports)
 

@@ -1,6 +1,6 @@
 """Volumes as a held resource. `cache.volumes` is their allocator, and `VolumeBinds` writes their claims."""
 
-from typing import TYPE_CHECKING, ClassVar
+from typing import TYPE_CHECKING, ClassVar, override
 
 from msgspec.structs import replace
 
@@ -34,14 +34,17 @@ class HeldVolumes(HeldResource):
     }
     _is_simulated = False
 
+    @override
     def applies(self, task: Task) -> bool:
         pod = task.pod
         return bool(pod.spec.volumes and (claims_of(pod) or attached_disks_of(pod)))
 
+    @override
     def join(self, task: Task) -> None:
         self.state.storage.join(task)
         self.moved(task, None, False)
 
+    @override
     def moved(self, task: Task, old: Node | None, was_hidden: bool) -> None:
         attachments = self.state.storage.attachments
         before, now = None if was_hidden else old, None if task.hidden else task.node
@@ -53,10 +56,12 @@ class HeldVolumes(HeldResource):
         if self._is_simulated and old is not None and task.node is None and not self.cache.accounting.tentative:
             attachments.detach_unused(old)
 
+    @override
     def leave(self, task: Task, old: Node | None, *, for_good: bool) -> None:
         self.moved(task, old, task.hidden)
         self.state.storage.leave(task)
 
+    @override
     def for_lost_pods(self, like: Task, pods: list[Pod]) -> list[Pod]:
         """Replace each claim that only the survivor uses by an unused one with a similar name, or leave it out."""
         prefix, claims = f"{like.namespace}/", self.state.storage.claims
@@ -67,18 +72,23 @@ class HeldVolumes(HeldResource):
                 pods = [_with_claim(pod, claim.name, name) for pod, name in zip(pods, names, strict=False)]
         return pods
 
+    @override
     def need(self, task: Task) -> Hashable | None:
         return self.state.storage.need(task) if task.volume_claims or task.disks else None
 
+    @override
     def awaits_objects(self, task: Task) -> bool:
         return any(not claim.is_bound and claim.wish is None for claim in task.volume_claims)
 
+    @override
     def ties(self, task: Task) -> bool:
         return bool(task.volume_claims)
 
+    @override
     def rivals(self, task: Task) -> list[Task]:
         return [user for claim in task.volume_claims if claim.is_exclusive for user in claim.users if user is not task]
 
+    @override
     def hide_leftovers(self, node: Node) -> bool:
         attachments = self.state.storage.attachments
         if not attachments.has_attachments(node):
@@ -86,18 +96,23 @@ class HeldVolumes(HeldResource):
         attachments.hide(node)
         return True
 
+    @override
     def show_leftovers(self, node: Node) -> None:
         self.state.storage.attachments.unhide(node)
 
+    @override
     def expire(self, steady: float) -> Iterable[str]:
         return self.state.storage.attachments.leftovers.expire(steady)
 
+    @override
     def capacity_written(self, node: Node) -> None:
         self.state.storage.attachments.show(node)
 
+    @override
     def begin_session(self) -> None:
         self.state.storage.settle()
 
+    @override
     def simulate(self) -> None:
         self._is_simulated = self.cache.cluster_state.storage.topologies.is_simulated = True
 

@@ -8,7 +8,7 @@ that it has. If it is still pending after `STRANDED_S`, the claim is deallocated
 
 import logging
 from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, override
 
 import msgspec
 
@@ -45,9 +45,11 @@ class ClaimWrites(PreBindStep):
         self._moved: set[str] = set()
         self._stranded: dict[ResourceClaim, float] = {}  # when each is to be deallocated
 
+    @override
     def takes(self, task: Task) -> bool:
         return task.job_key in self._devices.allocations.jobs
 
+    @override
     def begin(self, task: Task, node: Node) -> None:
         if self._devices.is_simulated:
             return
@@ -56,6 +58,7 @@ class ClaimWrites(PreBindStep):
                 self._unsent.setdefault(claim, {})[task.uid] = task
                 self._unanswered.setdefault(task.uid, set()).add(claim)
 
+    @override
     def end(self, task: Task, *, has_failed: bool) -> None:
         if self._devices.is_simulated:
             return  # nothing is written, so the pod keeps what was chosen until it ends
@@ -69,6 +72,7 @@ class ClaimWrites(PreBindStep):
 
     # ------------------------------------------------------------------ waiting
 
+    @override
     def state(self, task: Task, node: Node) -> str:
         if task.uid in self._errors:
             return self._errors[task.uid]
@@ -94,6 +98,7 @@ class ClaimWrites(PreBindStep):
                     return f"device {name} of pool {pool} was allocated to another claim in the meantime"
         return state
 
+    @override
     def awaited(self, task: Task) -> str:
         for claim in self._devices.allocations.claims_of(task):
             if not claim.is_reserved_for(task.uid):
@@ -104,6 +109,7 @@ class ClaimWrites(PreBindStep):
 
     # ------------------------------------------------------------------ writing
 
+    @override
     def advance(self) -> Iterable[str]:
         devices = self._devices
         if devices.is_simulated or not (self._unsent or devices.changed or self._stranded or self._moved):

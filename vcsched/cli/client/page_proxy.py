@@ -5,6 +5,7 @@ import re
 from collections.abc import Callable
 from contextlib import suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from typing import override
 from urllib.parse import quote
 
 import click
@@ -67,9 +68,11 @@ class _Handler(BaseHTTPRequestHandler):
         except click.ClickException as error:
             return 502, str(error).encode()
 
+    @override
     def handle(self) -> None:
         with suppress(ConnectionError):  # the browser has left
             super().handle()
 
+    @override
     def log_message(self, format: str, *args: object) -> None:
         """Log no requests."""

@@ -3,7 +3,7 @@
 import re
 import shlex
 from collections.abc import Collection, Iterator
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, override
 
 import click
 
@@ -56,6 +56,7 @@ class Directive(NamedTuple):
 class CommandForSlurmUsers(click.Command):
     """A command whose error for an option of Slurm names its own option for that."""
 
+    @override
     def make_context(self, *args: Any, **more: Any) -> click.Context:
         try:
             return super().make_context(*args, **more)

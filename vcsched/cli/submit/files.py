@@ -10,7 +10,7 @@ import os
 import tarfile
 from collections.abc import Sequence
 from pathlib import Path
-from typing import Any
+from typing import Any, override
 
 from vcsched.cli.client.asking import WrongUseError
 from vcsched.kube.printable import printable
@@ -30,6 +30,7 @@ class _TooLargeError(Exception):
 class _Bounded(io.BytesIO):
     """Stops the packing early, as a folder may hold a whole data set."""
 
+    @override
     def write(self, data: Any) -> int:
         if self.tell() + len(data) > MOST_BYTES:
             raise _TooLargeError

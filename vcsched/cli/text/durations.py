@@ -1,7 +1,7 @@
 """The types of options that take a duration, in the notations of `conf.duration`."""
 
 import math
-from typing import Any
+from typing import Any, override
 
 import click
 
@@ -20,6 +20,7 @@ class Seconds(click.FloatRange):
 
     name = "duration"
 
+    @override
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Any:
         seconds = duration_s(str(value))
         return super().convert(value if seconds is None else seconds, param, ctx)

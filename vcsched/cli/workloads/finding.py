@@ -1,7 +1,7 @@
 """Finds the workloads that commands name, and changes them with the user's own rights."""
 
 from collections.abc import Callable, Iterator, Sequence
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, override
 
 import click
 
@@ -63,6 +63,7 @@ class Found(NamedTuple):
     def path(self) -> str:
         return self.resource.path(self.obj["metadata"]["namespace"], self.obj["metadata"]["name"])
 
+    @override
     def __str__(self) -> str:
         return f"{self.source.name}/{self.obj['metadata']['name']}" + (
             "" if self.replica is None else f"-{self.replica}"

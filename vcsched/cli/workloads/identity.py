@@ -1,7 +1,7 @@
 """Tells a job from an earlier or later one of its name, and finds it among the objects or in the history."""
 
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, override
 
 from vcsched.cli.client.asking import NotFoundError, ask
 from vcsched.cli.explain.timeline import find_timeline
@@ -22,6 +22,7 @@ class Job:
     name: str
     uid: str = ""
 
+    @override
     def __str__(self) -> str:
         return f"{self.kind}/{self.name}" if self.kind else self.name
 

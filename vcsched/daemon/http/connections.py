@@ -10,6 +10,7 @@ import asyncio
 import logging
 import time
 from collections.abc import Callable
+from typing import override
 
 log = logging.getLogger(__name__)
 
@@ -23,6 +24,7 @@ class Seldom(logging.Filter):
 
     _said_at = -SAY_S
 
+    @override
     def filter(self, record: logging.LogRecord) -> bool:
         now = time.monotonic()
         if now - self._said_at < SAY_S:
@@ -101,12 +103,14 @@ class _Connection(asyncio.Protocol):
         self.pause_writing = inner.pause_writing  # type: ignore[method-assign]
         self.resume_writing = inner.resume_writing  # type: ignore[method-assign]
 
+    @override
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         assert isinstance(transport, asyncio.Transport)
         self._transport = transport
         self._inner.connection_made(transport)
         self._connections.opened(transport)
 
+    @override
     def connection_lost(self, error: Exception | None) -> None:
         self._connections.forget(self._transport)
         self._inner.connection_lost(error)

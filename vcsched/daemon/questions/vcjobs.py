@@ -6,7 +6,7 @@ session thread. Without permission to list vcjobs, none is known.
 
 import asyncio
 from collections.abc import Container, Mapping
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, override
 from urllib.parse import quote
 
 import msgspec
@@ -61,6 +61,7 @@ class Vcjob(Object, frozen=True, kw_only=True):
     spec: _Spec = part(_Spec)
     status: _Status = part(_Status)
 
+    @override
     def __hash__(self) -> int:  # the page's answers are cached by their arguments
         return hash(self.metadata.uid)
 

@@ -4,7 +4,7 @@ switch asks for it. They try nodes in a fixed order and take the first that work
 
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 from functools import partial
-from typing import TYPE_CHECKING, ClassVar
+from typing import TYPE_CHECKING, ClassVar, override
 
 import numpy as np
 
@@ -48,6 +48,7 @@ def reclaim_search(ssn: Session) -> VictimSearch:
 class _Reference(VictimSearch):
     skips_jobs: ClassVar[bool] = False
 
+    @override
     def make_room_for(self, job: Job, further: int = 0) -> None:
         """Try every task, because even a failed search moves the node at which the next one begins."""
         if self.ssn.topology.layout(job) is not None:
@@ -84,15 +85,18 @@ class _Reference(VictimSearch):
 class ReferencePreempt(_Reference):
     """`preemptNoReprieve`: the node with the best score on which enough pods may be evicted."""
 
+    @override
     def begin(self, rules: VictimRules) -> None:
         super().begin(rules)
         self._arguments = self.ssn.configuration.arguments_of(rules.action)
         self._samples = self._arguments.bool("enableTopologyAwarePreemption", False)
         self._errors = RoleErrors() if RoleErrors.are_kept(self.ssn, rules.action) else None
 
+    @override
     def reprieves(self) -> bool:
         return False
 
+    @override
     def exchange(self, task: Task, rules: VictimRules) -> bool:
         """Evict pods of the task's own job for it, and commit even if the job still cannot start."""
         assert task.job is not None
@@ -102,6 +106,7 @@ class ReferencePreempt(_Reference):
         self._committer.commit(statement, task.job)
         return True
 
+    @override
     def place(self, task: Task, parent: Statement, *, remember: bool = True) -> bool:
         ssn, ask = self.ssn, self.ssn.search.ask(task)
         if not _may_preempt_again(ssn, ask) or not self.pre_filters_pass(task):
@@ -238,17 +243,21 @@ class ReferenceReclaim(_Reference):
     """`reclaimNodeOrder: rotating` takes the first node in the sampled order on which enough pods may be evicted.
     `evictUnchecked` ignores free nodes, checks only resources after the evictions, and reprieves no victim."""
 
+    @override
     def begin(self, rules: VictimRules) -> None:
         super().begin(rules)
         self._rotates = self.ssn.compat.reclaim_node_order == "rotating"
         self._exhausted = _ExhaustedNodes(self.ssn)
 
+    @override
     def reprieves(self) -> bool:
         return self.ssn.eviction_policy.reclaim_spares
 
+    @override
     def free_node(self, ask: Ask) -> Node | None:
         return super().free_node(ask) if self.reprieves() else None
 
+    @override
     def place(self, task: Task, parent: Statement, *, remember: bool = True) -> bool:
         if not self._rotates:
             return super().place(task, parent)
@@ -271,6 +280,7 @@ class ReferenceReclaim(_Reference):
                 return True
         return False
 
+    @override
     def on_node(
         self,
         ctx: PreemptionContext,
@@ -283,6 +293,7 @@ class ReferenceReclaim(_Reference):
             return super().on_node(ctx, node, allowed, parent, limit)
         return self._without_reprieve(ctx, node, allowed, parent, partial(has_room, self.ssn, ctx.ask.task, node))
 
+    @override
     def _settle(self, statement: Statement, job: Job) -> None:
         made = list(statement.ops)
         super()._settle(statement, job)

@@ -1,7 +1,7 @@
 """The possible victims of `preempt`: the pods of less important jobs in the preemptor's queue."""
 
 import sys
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, override
 
 from vcsched.eviction.search.index import VictimIndex, VictimJobChanges, rows_of
 from vcsched.model.status import BOUND, EVICTABLE, RUNNING
@@ -35,9 +35,11 @@ class JobVictims(VictimIndex):
                 self._covered |= rows
             self.invalidate(rows & self._covered)
 
+    @override
     def covered(self, rows: Collection[int]) -> Collection[int]:
         return self._covered.intersection(rows)
 
+    @override
     def victims_on(self, node: Node) -> list[Victim]:
         jobs, priority = self._jobs, self._priority
         return [
@@ -52,6 +54,7 @@ class JobVictims(VictimIndex):
 
 
 class _OwnPods(JobVictims):
+    @override
     def gang_size(self, task: Task) -> int:
         """Return 0: a job that exchanges one of its pods for another keeps its minimum."""
         return 0

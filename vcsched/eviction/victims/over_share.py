@@ -2,7 +2,7 @@
 
 from math import inf
 from operator import gt, is_
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, override
 
 from vcsched.columns.change_log import Cursor
 from vcsched.eviction.search.index import VictimIndex, VictimJobChanges, rows_of
@@ -115,6 +115,7 @@ class OverShare(VictimIndex):
         assert queue is not None
         return bool(self._predictors) and all(each.owes(queue, ask.task.request) for each in self._predictors)
 
+    @override
     def victims_on(self, node: Node) -> list[Victim]:
         victims: list[Victim] = []
         current = self._current
@@ -130,13 +131,16 @@ class OverShare(VictimIndex):
                 victims.append((task, OWED))
         return victims
 
+    @override
     def version(self) -> Hashable:
         return self._version
 
+    @override
     def position(self) -> int:
         self._log_gains()
         return super().position()
 
+    @override
     def changed_since(self, position: int) -> list[int] | None:
         self._log_gains()
         return super().changed_since(position)

@@ -3,7 +3,7 @@
 import asyncio
 import logging
 from collections.abc import Coroutine
-from typing import Any
+from typing import Any, override
 
 import msgspec
 
@@ -31,6 +31,7 @@ class _PodReflector(Reflector[DetailedPod]):
 
     has_heard = False
 
+    @override
     def _take(self, line: bytes | msgspec.Raw) -> None:
         super()._take(line)
         self.has_heard = True

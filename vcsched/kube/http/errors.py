@@ -1,6 +1,7 @@
 """Errors of requests, with the data that the retry rules need."""
 
 import re
+from typing import override
 
 import msgspec
 
@@ -26,9 +27,11 @@ class ApiError(Exception):
         self.retry_after_s = retry_after_s
         self.sent = sent
 
+    @override
     def __reduce__(self) -> tuple[type[ApiError], tuple[object, ...]]:
         return ApiError, (self.status, self.reason, self.message, self.retry_after_s, self.sent)
 
+    @override
     def __str__(self) -> str:
         return f"{self.message} ({self.status} {self.reason})" if self.status else self.message
 

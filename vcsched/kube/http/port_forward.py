@@ -8,7 +8,7 @@ of each channel only repeats the port.
 import io
 from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import Any
+from typing import Any, override
 from urllib.parse import unquote, urlsplit
 
 import websocket
@@ -81,9 +81,11 @@ class _Reader(io.RawIOBase):
         self._opened: set[bytes] = set()
         self._unread = io.BytesIO()
 
+    @override
     def readable(self) -> bool:
         return True
 
+    @override
     def readinto(self, buffer: Any) -> int:
         while not (count := self._unread.readinto(buffer)):
             opcode, message = self._connection.recv_data()

@@ -4,6 +4,7 @@ import asyncio
 import socket
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
+from typing import override
 
 import aiohttp
 from aiohttp.connector import Connection
@@ -80,6 +81,7 @@ def _gated(fence: Fence) -> type[aiohttp.ClientRequest]:
     """Requests that ask the fence once more at the moment they leave, when connecting may have taken long."""
 
     class Gated(aiohttp.ClientRequest):
+        @override
         async def send(self, conn: Connection) -> aiohttp.ClientResponse:
             fence.check()
             return await super().send(conn)

@@ -14,6 +14,7 @@ import socket
 import threading
 import time
 from collections.abc import Callable, Iterable
+from typing import override
 
 from vcsched.kube.link import Inbound, Link, Outbound, Wrote
 from vcsched.kube.process.frames import Unpacker, pack_inbound, pack_outbound
@@ -54,6 +55,7 @@ class SessionEnd(Link):
         self._sender = threading.Thread(target=self._send_all, name="link", daemon=True)
         self._sender.start()
 
+    @override
     def drain(self) -> list[Inbound]:
         with contextlib.suppress(BlockingIOError):
             os.read(self._wake, 1 << 16)
@@ -83,6 +85,7 @@ class SessionEnd(Link):
                 raise
         return taken
 
+    @override
     def send(self, messages: Iterable[Outbound]) -> None:
         batch = list(messages)
         data, refused = pack_outbound(batch)
@@ -91,9 +94,11 @@ class SessionEnd(Link):
         for wrote in refused:
             self.put(wrote)
 
+    @override
     def wait(self, timeout_s: float) -> bool:
         return bool(self._poll.poll(max(0.0, timeout_s) * 1000.0))
 
+    @override
     def put(self, message: Inbound) -> None:
         super().put(message)
         with contextlib.suppress(BlockingIOError):  # a full pipe wakes as well
@@ -140,11 +145,13 @@ class IOEnd(Link, asyncio.Protocol):
         self._transport: asyncio.WriteTransport = made[0]
         self._transport.set_write_buffer_limits(_BACKLOG)
 
+    @override
     def put(self, message: Inbound) -> None:
         if not self._waiting:  # what is put in the same turn of the loop leaves together
             self._loop.call_soon(self._flush)
         self._waiting.append(message)
 
+    @override
     async def room(self) -> None:
         self._flush()
         await self._has_room.wait()
@@ -156,6 +163,7 @@ class IOEnd(Link, asyncio.Protocol):
                 while self.received < count:
                     await asyncio.sleep(0.005)
 
+    @override
     async def delivered(self, timeout_s: float) -> None:
         self._flush()
         with contextlib.suppress(TimeoutError):
@@ -177,6 +185,7 @@ class IOEnd(Link, asyncio.Protocol):
 
     # ---------------------------------------------------------------- asyncio.Protocol
 
+    @override
     def data_received(self, data: bytes) -> None:
         messages = self._unpacker.feed(data)
         if messages:
@@ -186,11 +195,14 @@ class IOEnd(Link, asyncio.Protocol):
                 if type(message) is Wrote:
                     self.put(message)
 
+    @override
     def connection_lost(self, error: Exception | None) -> None:
         self._on_cut(f"the link to the session thread is cut: {error or 'closed on its side'}")
 
+    @override
     def pause_writing(self) -> None:
         self._has_room.clear()
 
+    @override
     def resume_writing(self) -> None:
         self._has_room.set()

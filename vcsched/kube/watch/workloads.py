@@ -10,7 +10,7 @@ import time
 from collections.abc import Callable, Coroutine
 from contextlib import suppress
 from functools import partial
-from typing import Any
+from typing import Any, override
 
 from vcsched.kube.http.client import Client
 from vcsched.kube.http.errors import ApiError, FencedError
@@ -52,6 +52,7 @@ class _Watch(Reflector[Workload]):
         self.known.decode = partial(read, self._source, self._resource.api_version)
         self.known.versions_restart()
 
+    @override
     def _absent(self, error: ApiError) -> None:
         super()._absent(error)
         if error.status != 403:

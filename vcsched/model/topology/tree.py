@@ -5,7 +5,7 @@ means a faster network (spec 07 §3.6, docs/concepts/topology.md#hypernodes-and-
 """
 
 from collections.abc import Iterable, Iterator
-from typing import Any
+from typing import Any, override
 
 import numpy as np
 
@@ -56,6 +56,7 @@ class Domain:
             yield domain
             domain = domain.parent
 
+    @override
     def __repr__(self) -> str:
         return f"Domain({self.name})"
 

@@ -1,7 +1,7 @@
 """The plugin that connects `vcsched.autoscaling` to a session on a cluster with a node autoscaler."""
 
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, override
 
 from vcsched.autoscaling.arrivals import Arrivals
 from vcsched.autoscaling.replacements import Replacements
@@ -32,6 +32,7 @@ class Autoscaling(Plugin):
         self.was_on = False
         self._scale_ups, self._arrivals, self._replacements = ScaleUps(), Arrivals(), Replacements()
 
+    @override
     def open(self, ssn: Session) -> None:
         self.was_on = ssn.cache.autoscaler.is_on
         if not self.was_on:
@@ -44,6 +45,7 @@ class Autoscaling(Plugin):
         self._scale_ups.line.open(self, ssn, self._scale_ups.awaiting)
         self._arrivals.open(self, ssn, self._scale_ups)
 
+    @override
     def close(self, ssn: Session) -> None:
         self._scale_ups.line.close()
         self._replacements.update(ssn)

@@ -1,7 +1,7 @@
 """The filter and score that keep pods off bad nodes, and off nodes whose maintenance starts before the pods end."""
 
 from math import inf
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, override
 
 import numpy as np
 
@@ -30,6 +30,7 @@ class HealthRules(Plugin):
 
     name = "node-health"
 
+    @override
     def open(self, ssn: Session) -> None:
         health = ssn.cluster_state.health
         self._on_trial = [node for node in health.marked.values() if _is_on_trial(node.health)]
@@ -38,6 +39,7 @@ class HealthRules(Plugin):
             ssn.predicate.add(self, vector=self.refuse_second_job, reads="job")
         ssn.node_order.add(self, vector=self.score, reads="node")
 
+    @override
     def close(self, ssn: Session) -> None:
         """Schedule a session for when a maintenance or node pause ends, a maintenance comes too near for a job, or a
         namespace's run-time estimates are trusted again."""

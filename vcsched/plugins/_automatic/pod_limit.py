@@ -3,7 +3,7 @@ One rule serves both `proportion` and `capacity`."""
 
 from functools import partial
 from math import inf
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, override
 
 from vcsched.columns.space import PODS
 from vcsched.framework.plugin import ABSTAIN, REJECT, Plugin
@@ -37,6 +37,7 @@ class PodLimit(Plugin):
         super().__init__(args)
         self._lines = CapLines()
 
+    @override
     def open(self, ssn: Session) -> None:
         self._ssn, ssn.within_pod_limit = ssn, self.fits
         ssn.allocatable.add(self, self.fits, why=self.why_not, hint=self.hint, alike=self.alike, under=self.under)

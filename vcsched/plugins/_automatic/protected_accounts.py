@@ -2,7 +2,7 @@
 
 from collections import Counter
 from math import ceil, inf
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple, override
 
 import numpy as np
 
@@ -110,6 +110,7 @@ class Accounts(SumLedger):
         account = None if task.job is None or task.job.queue is None else self.of.get(task.job.queue)
         return account if account is not None and task in account.tasks else None
 
+    @override
     def count(self, task: Any, sign: float) -> None:
         if (account := self.charged_for(task)) is not None:
             self._moved.add(account)
@@ -123,6 +124,7 @@ class Accounts(SumLedger):
         account.held = self.held_by(account, placed)
         account.on_node = Counter([task.node.row for task in placed if task.node is not None])
 
+    @override
     def reset(self) -> None:
         for account in self._moved:
             self.recount(account)

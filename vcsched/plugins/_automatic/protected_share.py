@@ -11,7 +11,7 @@ and in pools of nodes; see `own_pools`."""
 
 from functools import partial
 from math import inf
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, override
 
 import numpy as np
 
@@ -102,6 +102,7 @@ class ProtectedShare(Plugin):
             self._queues = {queue for queue in state.queues.values() if protection_limit_s(queue, state.queues) < inf}
         return bool(self._queues or self._units or self._shelters)
 
+    @override
     def open(self, ssn: Session) -> None:
         self._ssn, self._by_group, self._names = ssn, heeds_groups(ssn), list(ssn.space.names)
         self._follow_jobs(ssn)

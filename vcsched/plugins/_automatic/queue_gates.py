@@ -7,7 +7,7 @@ node which is bought for it is not left unused. The pods of a gang's minimum are
 import math
 from collections.abc import Iterable
 from functools import cmp_to_key, partial
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, override
 
 from vcsched.columns.change_log import Cursor
 from vcsched.framework import orders
@@ -43,14 +43,17 @@ class _Reservations(Ledger):
         self.tasks[task.uid], self._requests[task.uid] = task, task.request
         self._count(task, 1.0)
 
+    @override
     def apply(self, op: Op, again: Any = None) -> Any:
         if op.kind != EVICT and op.task.uid in self.tasks:
             self._count(op.task, -1.0)
 
+    @override
     def undo(self, op: Op, token: Any) -> None:
         if op.kind != EVICT and op.task.uid in self.tasks:
             self._count(op.task, 1.0)
 
+    @override
     def reset(self) -> None:
         self.tasks, self.amounts, self._requests = {}, {}, {}
 
@@ -78,6 +81,7 @@ class QueueGates(Plugin):
         self._retry_at = math.inf
         self._beyond_help: set[object] = set()  # queue, priority and requests that no eviction helps in this round
 
+    @override
     def open(self, ssn: Session) -> None:
         self._ssn = ssn
         self._follow(ssn)
@@ -93,6 +97,7 @@ class QueueGates(Plugin):
         ssn.allocatable.add(self, self.fits, why=self.why_not, alike=self.is_reserved)
         ssn.reserved_nodes.add(self, self.admit_first)
 
+    @override
     def close(self, ssn: Session) -> None:
         """Remove the gates of the jobs that still fit their queues' limits after the session's actions have run."""
         if self._is_due():

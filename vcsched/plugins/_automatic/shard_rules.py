@@ -4,7 +4,7 @@ Both read only the node, so they compose with any node set, such as a topology d
 all others: the shard comes first among the nodes with idle resources, and then among those with releasing ones."""
 
 from collections.abc import Iterable
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, override
 
 import numpy as np
 
@@ -33,6 +33,7 @@ class ShardRules(Plugin):
         self._made_for: object = None
         self._is_hard = False
 
+    @override
     def open(self, ssn: Session) -> None:
         cache, shards = ssn.cache, ssn.cache.shards
         shards.refresh(ssn.steady)

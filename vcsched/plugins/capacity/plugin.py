@@ -9,7 +9,7 @@ class.
 import logging
 from collections.abc import Sequence
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, override
 
 import numpy as np
 
@@ -88,6 +88,7 @@ class Capacity(Plugin):
         self._charge_filter, self._type_filter = ChargeFilter(), TypeFilter()
         self._hints = RetryHints()
 
+    @override
     def open(self, ssn: Session) -> None:
         self._ssn = ssn
         self._stateless_is_closed = ssn.compat.stateless_queue_closed
@@ -110,6 +111,7 @@ class Capacity(Plugin):
         self._hints.begin(ssn, amounts, is_stopped=bool(self._global_fault))
         self._register(ssn, amounts)
 
+    @override
     def close(self, ssn: Session) -> None:
         """Write the gauges of queues, each with the amounts of its descendants."""
         self._gauges.leave(ssn, numbers_of(ssn, self._tree, self._limits, self._tolerance))

@@ -5,7 +5,7 @@ session opens, the sums of changed queues are recomputed; then each operation up
 """
 
 from math import isnan
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, override
 
 import numpy as np
 
@@ -63,6 +63,7 @@ class TreeUsage(SumLedger):
         """Invalidate the cached shares, because the deserved amounts have changed."""
         np.asarray(self.shares).fill(UNKNOWN)
 
+    @override
     def count(self, task: Task, sign: float) -> None:
         job = task.job
         if job is None or job.queue is None:

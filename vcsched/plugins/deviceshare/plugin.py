@@ -4,7 +4,7 @@ The cards and their use belong to the cluster state (`cache.sharing`), which get
 the configuration is loaded.
 """
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, override
 
 from vcsched.framework.plugin import Fit, Plugin
 from vcsched.framework.sharing import about_cards
@@ -32,9 +32,11 @@ class DeviceShare(Plugin):
         self._exclusive = read_rules(args)
         self._rules: CardRules | None = None
 
+    @override
     def shape_key(self, pod: Pod) -> Limits | None:
         return limits_of(pod, self._exclusive)
 
+    @override
     def open(self, ssn: Session) -> None:
         shared = self._shared = ssn.cluster.shared
         self._nodes, self._now = ssn.nodes, ssn.now
@@ -53,6 +55,7 @@ class DeviceShare(Plugin):
         """Return the annotations of a pod's bind."""
         return None if task.cards is None else self._shared.annotations(task, self._now)
 
+    @override
     def close(self, ssn: Session) -> None:
         for name in self._shared.changed:
             node = ssn.nodes.get(name)
@@ -67,6 +70,7 @@ class DeviceShare(Plugin):
                 return NodeCards(pool.ids, pool.board.cards, pods)
         return None
 
+    @override
     def explain(self, task: Task) -> str:
         """Say how many cards match a pod's request, or which selector matches none."""
         return about_cards(self._shared, task, list(self._nodes.values())) if self._rules is not None else ""

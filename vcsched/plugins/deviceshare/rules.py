@@ -1,7 +1,7 @@
 """The filter and score of deviceshare, and the ledger by which a placement takes its cards."""
 
 import math
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, override
 
 import numpy as np
 
@@ -59,11 +59,13 @@ class CardLedger(Ledger):
     def __init__(self, shared: SharedDevices) -> None:
         self._shared = shared
 
+    @override
     def apply(self, op: Op, again: Any = None) -> None:
         need = self._shared.need(op.task.form) if op.kind != EVICT else None
         if need is not None and (refusal := self._shared.take(op.task, need, op.node, to_bind=op.kind == ALLOCATE)):
             raise Refused(refusal)
 
+    @override
     def undo(self, op: Op, token: Any) -> None:
         """Do nothing: the cluster state follows the pod."""
 

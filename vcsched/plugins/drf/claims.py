@@ -7,7 +7,7 @@ third one.
 
 from collections.abc import Sequence
 from math import inf
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, override
 
 from vcsched.columns.space import PODS
 from vcsched.columns.table import cells
@@ -75,10 +75,12 @@ class Claims(Ledger):
 
     # ------------------------------------------------------------------ statements
 
+    @override
     def apply(self, op: Op, again: Any = None) -> None:
         if op.task.job is not None and op.task.job.queue is not None:
             self._highest.pop(op.task.job.queue.row, None)
 
+    @override
     def undo(self, op: Op, token: Any) -> None:
         self.apply(op)
 

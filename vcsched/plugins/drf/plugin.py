@@ -9,7 +9,7 @@ much it holds, and who has lost a pod is the next to take one. For `reclaim` que
 
 from collections.abc import Sequence
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, override
 
 from vcsched.columns.live import LiveQueue
 from vcsched.columns.space import PODS
@@ -44,6 +44,7 @@ class Drf(Plugin):
         self._parts = Parts()
         self._changes = 0  # of the cluster state, when blocked jobs were last unblocked
 
+    @override
     def open(self, ssn: Session) -> None:
         ssn.usable.refresh()
         self._shares = Shares(ssn.space, ssn.usable.in_service, ssn.job_table.cells.charged)
@@ -77,6 +78,7 @@ class Drf(Plugin):
             for job in [job for _, line in ssn.blocked_jobs.lines() for job in line if not job.pending_phase]:
                 ssn.blocked_jobs.lift(job)
 
+    @override
     def close(self, ssn: Session) -> None:
         self._parts.smallest.end(ssn)
         for job in ssn.touched.values():

@@ -9,7 +9,7 @@ are added in the order of rows, so that equal shares are equal to the last bit, 
 
 from collections.abc import Sequence
 from operator import attrgetter
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, override
 
 import numpy as np
 
@@ -94,6 +94,7 @@ class ShareTree(SumLedger):
 
     # ------------------------------------------------------------------ statements
 
+    @override
     def count(self, task: Task, sign: float) -> None:
         job = task.job
         if job is None or job.queue is None:

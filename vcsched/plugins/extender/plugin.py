@@ -8,7 +8,7 @@ Trials and replays make no calls.
 from collections.abc import Hashable, Sequence
 from functools import partial
 from itertools import islice
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, override
 
 from vcsched.framework.plugin import ABSTAIN, EVICT, PERMIT, REJECT, Ask, Fit, Ledger, Op, Plugin, Refused
 from vcsched.framework.rule_points import VictimPolicyTraits
@@ -62,6 +62,7 @@ class Extender(Plugin):
         self._overuse: dict[Queue, str] = {}  # why each queue was last called overused
         self._unready: set[Job] = set()  # that had their minimum, and were still not allowed to start
 
+    @override
     def open(self, ssn: Session) -> None:
         blocks, verbs = ssn.compat.extender_blocks, self._verbs
         endpoint = self._endpoint = self._endpoint or Endpoint(
@@ -109,6 +110,7 @@ class Extender(Plugin):
         if "allocateFunc" in verbs or "deallocateFunc" in verbs:
             ssn.ledgers.add(self, _Events(self, self._talk))
 
+    @override
     def close(self, ssn: Session) -> None:
         self._talk.end()
         self._answers.clear()
@@ -126,6 +128,7 @@ class Extender(Plugin):
             for container in (*pod.spec.containers, *pod.spec.init_containers)
         )
 
+    @override
     def shape_key(self, pod: Pod) -> Hashable:
         """The extender may decide by anything, so what it refuses for one job says nothing about another."""
         return (
@@ -235,6 +238,7 @@ class _Events(Ledger):
         self._plugin = plugin
         self._talk = talk
 
+    @override
     def apply(self, op: Op, again: Any = None) -> None:
         answer = self._tell("deallocateFunc" if op.kind == EVICT else "allocateFunc", op.task)
         refusal = answer.error_message if isinstance(answer, Handled) else ""
@@ -247,6 +251,7 @@ class _Events(Ledger):
             self._talk.ssn.retry_on(op.task.job, None)
             raise Refused(sentence)
 
+    @override
     def undo(self, op: Op, token: Any) -> None:
         self._tell("allocateFunc" if op.kind == EVICT else "deallocateFunc", op.task)
 

@@ -5,7 +5,7 @@ The ledger and its storage outlast a reload of the configuration. `between_queue
 
 import logging
 import math
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, override
 
 from vcsched.framework.plugin import ABSTAIN, REJECT, ConfigMaps, Fit, PastUse, Plugin, compare
 from vcsched.kube.keys import FAIRSHARE_WEIGHT
@@ -55,6 +55,7 @@ class FairShare(Plugin):
         self._shares: dict[str, dict[str, float]] = {}  # the same of max-min shares
         self._bad_weights: dict[str, str] = {}  # by namespace, as last reported
 
+    @override
     def prefetch_state(self, config_maps: ConfigMaps, state: dict[str, Any], steady: float) -> None:
         self._adopt(state)
         if self._settings.persists:
@@ -64,6 +65,7 @@ class FairShare(Plugin):
         """Continue with the ledger of the previous configuration, if it had one."""
         self.ledger, self._storage = state.setdefault(self.name, (self.ledger, Storage(self.ledger)))
 
+    @override
     def open(self, ssn: Session) -> None:
         settings = self._settings
         self._ssn, self._now, self._uses, self._shares = ssn, ssn.now, {}, {}
@@ -95,6 +97,7 @@ class FairShare(Plugin):
         self._tenants = Tenants(self._settings, self.ledger)
         self._queues = QueueHistory(self._settings, self.ledger)
 
+    @override
     def close(self, ssn: Session) -> None:
         if self._settings.persists and ssn.options.is_live:
             self._storage.save(ssn, self._settings)
@@ -193,6 +196,7 @@ class FairShare(Plugin):
 
     # ------------------------------------------------------------------ reports
 
+    @override
     def past_use(self, queue: Queue) -> list[PastUse]:
         ledger, now = self.ledger, self._now
         return [

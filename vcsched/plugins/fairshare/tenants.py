@@ -1,6 +1,6 @@
 """What each tenant holds and asks for in each queue, followed through the log of changed jobs (spec 11 A4)."""
 
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple, override
 
 from vcsched.columns.change_log import Cursor
 from vcsched.columns.journal import SumLedger
@@ -96,11 +96,13 @@ class Tenants(SumLedger):
         if not tenants:
             del self.of[queue]
 
+    @override
     def reset(self) -> None:
         for (tenant, resource), amount in self._moved.items():
             tenant.held[resource] -= amount
         self._moved.clear()
 
+    @override
     def count(self, task: Task, sign: float) -> None:
         if task.job is None or (counted := self._counted.get(task.job)) is None:
             return

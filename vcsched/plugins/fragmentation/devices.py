@@ -1,7 +1,7 @@
 """How much of a device a pod requests and a node has, for whole devices and for shared cards."""
 
 from collections import Counter
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, override
 
 import numpy as np
 
@@ -75,6 +75,7 @@ class SharedCards(Devices):
         grant = self._kind.grant(card, UNUSED, 0, part, request)
         return 0 if grant is None else max(1, ONE - rest(card, UNUSED.plus(grant)))
 
+    @override
     def requested(self, form: Form) -> float:
         request, total = self.request(form), 0
         for part in request.parts if request is not None else ():
@@ -82,17 +83,21 @@ class SharedCards(Devices):
             total += part.cards * next((size for card in self._common if (size := self.size(request, part, card))), ONE)
         return float(total)
 
+    @override
     def selector(self, form: Form) -> Hashable:
         request = self.request(form)
         return None if request is None else (request.models, request.not_models, request.mode)
 
+    @override
     def installed(self, nodes: Nodes) -> Any:
         boards, of_rows = self._boards_of(nodes)
         return np.array([0.0 if board is None else ONE * len(board.cards) for board in boards])[of_rows]
 
+    @override
     def need(self, form: Form) -> Hashable:
         return self.request(form)
 
+    @override
     def suffice(self, form: Form, nodes: Nodes) -> Any:
         request, (boards, of_rows) = self.request(form), self._boards_of(nodes)
         return np.array([self._serves(board, request) for board in boards], dtype=bool)[of_rows]

@@ -4,7 +4,7 @@ Counts for pods without devices, too: they leave the CPUs of nodes with free dev
 no node has a device, it says nothing. With `deviceshare` it also chooses the card.
 """
 
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple, override
 
 from vcsched.framework.plugin import Plugin
 from vcsched.plugins.fragmentation.card_worth import CardWorth
@@ -49,6 +49,7 @@ class Fragmentation(Plugin):
         self._mixes: dict[str, Mix] = {}
         self._values: dict[str, Values] = {}
 
+    @override
     def open(self, ssn: Session) -> None:
         if not self._points:
             return

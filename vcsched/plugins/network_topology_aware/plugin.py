@@ -1,6 +1,6 @@
 """The plugin itself: its arguments, and what it registers."""
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, override
 
 from vcsched.framework.plugin import Plugin
 from vcsched.kube.keys import CPU, MEMORY
@@ -47,6 +47,7 @@ class NetworkTopologyAware(Plugin):
         )
         self._scores = DomainScores(100.0 * weight, weights, fading if self._packs else None)
 
+    @override
     def open(self, ssn: Session) -> None:
         topology = ssn.topology
         topology.levels = self.levels

@@ -2,7 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Collection
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, override
 
 from vcsched.columns.change_log import Cursor
 from vcsched.columns.journal import SumLedger
@@ -52,9 +52,11 @@ class GroupUsage(SumLedger):
         key = queue, group, resource
         return self._at_open.get(key, 0.0) + self._in_session.get(key, 0.0)
 
+    @override
     def count(self, task: Task, sign: float) -> None:
         self._add(self._in_session, task, sign)
 
+    @override
     def reset(self) -> None:
         self._in_session.clear()
 

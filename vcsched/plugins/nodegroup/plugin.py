@@ -7,7 +7,7 @@ node. Limits depend on where other pods run; only queues that have limits pay fo
 import logging
 from collections.abc import Hashable
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, override
 
 import numpy as np
 
@@ -53,6 +53,7 @@ class NodeGroup(Plugin):
         self._faults: set[str] = set()
         self._warned: set[str] = set()
 
+    @override
     def open(self, ssn: Session) -> None:
         if self._read_queues(ssn) | self._read_nodes(ssn):
             self._usage = GroupUsage(frozenset(self._limits))
@@ -66,6 +67,7 @@ class NodeGroup(Plugin):
             ssn.limited_by_node.append(lambda task: bool(self.full(ssn.search.ask(task))))
         self._full_code = UNSCHEDULABLE if ssn.eviction_policy.preempt_spares else UNRESOLVABLE
 
+    @override
     def queue_key(self, queue: Queue) -> Hashable:
         return self._rules.get(queue.name)
 
@@ -105,6 +107,7 @@ class NodeGroup(Plugin):
     def score(self, ask: Ask, nodes: Nodes) -> Any:
         return nodes.label(NODE_GROUP).map(partial(self._rule(ask).score, in_order=self._in_order))
 
+    @override
     def explain(self, task: Task) -> str:
         """Name a limit that the pod would exceed, or the groups of its queue that have no nodes."""
         queue = task.job.queue_name if task.job is not None else ""

@@ -5,7 +5,7 @@ the weight. They use the Kubernetes view of a node, without oversubscription and
 score, a negative one reverses it.
 """
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, override
 
 from vcsched.framework.plugin import Plugin
 from vcsched.plugins.nodeorder.balanced import Balanced
@@ -45,6 +45,7 @@ class NodeOrder(Plugin):
         ]
         self._scorers = [scorer(weight) for scorer, weight in weights if weight]
 
+    @override
     def open(self, ssn: Session) -> None:
         for scorer in self._scorers:
             scorer.register(self, ssn)

@@ -4,7 +4,7 @@ Kubernetes' amounts: allocatable of the node object, and 100m cpu and 200 MiB me
 Scores are whole numbers; the divisions are exact up to 90 TB of memory a node.
 """
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, override
 
 from vcsched.kube.keys import CPU, MEMORY
 
@@ -33,6 +33,7 @@ class LeastAllocated:
 class MostAllocated(LeastAllocated):
     """The part that is used once the pod is placed, averaged over cpu and memory."""
 
+    @override
     def score(self, ask: Ask, nodes: Nodes) -> Any:
         """0 to 100, times the weight."""
         return _average(ask, nodes, _used_part) * self.weight

@@ -5,7 +5,7 @@ none is held to the policy of its node, since the kubelet holds it to that. Whic
 placed (`cache.held.numa`), and stands on the pod when it is bound.
 """
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, override
 
 import numpy as np
 
@@ -34,9 +34,11 @@ class NumaAware(Plugin):
             "weight", 1, about="Factor of the score, which prefers nodes where a pod spans fewer NUMA nodes."
         )
 
+    @override
     def shape_key(self, pod: Pod) -> Wanted | None:
         return wanted_by(pod)
 
+    @override
     def open(self, ssn: Session) -> None:
         self._cluster, self._numa = ssn.cluster, ssn.cluster.numa
         ssn.predicate.add(self, vector=self.refuse, reads="room", applies=self.matters)
@@ -103,6 +105,7 @@ class NumaAware(Plugin):
 
     # ------------------------------------------------------------------ what people are told
 
+    @override
     def explain(self, task: Task) -> str:
         """Of the nodes that have room for the pod, but not CPUs side by side, the one that lacks least."""
         asked = task.form.pinned

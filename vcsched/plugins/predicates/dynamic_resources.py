@@ -4,7 +4,7 @@ Nodes are scored by the `firstAvailable` alternatives that they can serve. Devic
 free again when that choice is undone (`DeviceLedger`). Spec 06 §2.17.
 """
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, override
 
 import numpy as np
 
@@ -102,12 +102,14 @@ class DeviceLedger(Ledger):
     def __init__(self, ssn: Session) -> None:
         self._allocations = ssn.cluster.devices.allocations
 
+    @override
     def apply(self, op: Op, again: Any = None) -> bool:
         if op.task.devices is None or op.kind == EVICT:
             return False
         self._allocations.choose(op.task, op.node, to_bind=op.kind == ALLOCATE)
         return True
 
+    @override
     def undo(self, op: Op, token: bool) -> None:
         if token:
             self._allocations.release(op.task)

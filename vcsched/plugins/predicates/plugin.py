@@ -6,7 +6,7 @@ This includes what is wrong with the claims of a pod, and pods that need a part 
 is not built yet.
 """
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, override
 
 from vcsched.conf.node_health import maintenance_lead_s, set_aside_arguments
 from vcsched.framework.plugin import Fit, Form, Plugin
@@ -82,6 +82,7 @@ class Predicates(Plugin):
         self._nominated = NominatedFilter()
         self._problems: dict[Form, Fit | None] = {}
 
+    @override
     def open(self, ssn: Session) -> None:
         self._problems = {}  # found once a session: to look for them in a weak dictionary takes longer than anything
         self._nodes = ssn.nodes
@@ -133,6 +134,7 @@ class Predicates(Plugin):
                 ssn, by_ports=self._ports, by_affinity=self._pod_affinity is not None
             ).holds
 
+    @override
     def explain(self, task: Task) -> str:
         """Name a node selector that was misspelt or is for another cluster, and count the devices of claims."""
         labels = node_affinity.missing_labels(task, self._nodes.values()) if self._node_affinity else ""

@@ -4,7 +4,7 @@ can be made. Spec 06 §2.15.
 Which volume a pod gets is decided with its node, and is undone with it (`VolumeLedger`).
 """
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, override
 
 import numpy as np
 
@@ -95,10 +95,12 @@ class VolumeLedger(Ledger):
     def __init__(self, ssn: Session) -> None:
         self._choices = ssn.cluster.storage.choices
 
+    @override
     def apply(self, op: Op, again: Any = None) -> bool:
         task = op.task
         return bool(task.volume_claims) and op.kind != EVICT and self._choices.choose(task, op.node)
 
+    @override
     def undo(self, op: Op, token: bool) -> None:
         if token:
             self._choices.release(op.task)

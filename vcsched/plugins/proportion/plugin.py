@@ -7,7 +7,7 @@ queue that is not open admits no jobs.
 
 import math
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, override
 
 import numpy as np
 
@@ -84,6 +84,7 @@ class Proportion(Plugin):
         self._contested: list[int] = []  # the columns of which queues request more than there is
         self._overused: dict[str, bool] = {}  # by queue, as last found
 
+    @override
     def open(self, ssn: Session) -> None:
         self._ssn, self._with_all_pods = ssn, None
         self._usable, self._types = ssn.usable, ssn.type_columns
@@ -161,6 +162,7 @@ class Proportion(Plugin):
             harmless = beside_restarts(self._tolerance, shared, held, most_held, (self._ahead[0] - requested) * alive)
             np.maximum(bound, np.minimum(harmless, self.limit), out=bound)
 
+    @override
     def close(self, ssn: Session) -> None:
         if len(self._overused) > len(ssn.queues):
             self._overused = {name: each for name, each in self._overused.items() if name in ssn.queues}
@@ -417,6 +419,7 @@ class Proportion(Plugin):
             return why
         return over_share(queue, dearest(found), needs) if found else self._divided_excess(queue, task) or ""
 
+    @override
     def protection(self, job: Job, victim: Task, now: float) -> str:
         """Return a note if a job may not evict only because just-deleted pods of other queues may return, or ""."""
         queue = job.queue

@@ -5,7 +5,7 @@ are named, and plugins that protect pods can still remove them.
 """
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, override
 
 from vcsched.framework.plugin import Plugin
 from vcsched.model.gotext import parse_duration
@@ -39,6 +39,7 @@ class Rescheduling(Plugin):
         self._params = params.read(args.get("strategies"), args.unusable)
         self._last: float | None = None  # steady time of the last round
 
+    @override
     def open(self, ssn: Session) -> None:
         self._ssn = ssn
         if self._last is None:

@@ -18,7 +18,7 @@ This module connects the parts to the session:
     lending    guests on reserved nodes
 """
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, override
 
 from vcsched.conf.duration import short_duration
 from vcsched.framework.plugin import Plugin
@@ -86,6 +86,7 @@ class Reservation(Plugin):
         self._rules = Rules(self._table, self._ranking, self._planner, self._upkeep, self._guests, learns)
         self._is_new = True  # no session since the restart or reload has been able to place every kind of pod
 
+    @override
     def open(self, ssn: Session) -> None:
         """End the reservations that are no longer needed, and register the filter and the queue limit if any remain."""
         rules, order, turns = self._rules, self._order, self._ranking.turns
@@ -135,6 +136,7 @@ class Reservation(Plugin):
             self._selection.restore(self._unplanned)
             self._unplanned = []
 
+    @override
     def close(self, ssn: Session) -> None:
         """Renew the reservations whose expected time has passed, and reserve for jobs that have waited too long."""
         self._selection.suspend(self._upkeep.finish())

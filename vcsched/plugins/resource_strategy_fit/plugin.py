@@ -4,7 +4,7 @@ All three are formulas over the cells of one node (spec 06 §7.3 to §7.5).
 """
 
 from collections.abc import Hashable
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, override
 
 from vcsched.framework.plugin import UNRESOLVABLE, Ask, Nodes, Plugin, Verdict
 from vcsched.kube.keys import CPU, MEMORY, SCORING_TYPE, SCORING_WEIGHTS
@@ -53,6 +53,7 @@ class ResourceStrategyFit(Plugin):
             name: (ratios.get(f"{name}.{CPU}", 1.0), ratios.get(f"{name}.{MEMORY}", 1.0)) for name in names if is_on
         }
 
+    @override
     def open(self, ssn: Session) -> None:
         if self._weight:
             ssn.node_order.add(self, vector=self.score, reads="room")
@@ -61,6 +62,7 @@ class ResourceStrategyFit(Plugin):
         if self._kept:
             ssn.predicate.add(self, vector=self.refuse, reads="room", applies=self.uses_no_device)
 
+    @override
     def shape_key(self, pod: Pod) -> Hashable:
         annotations = pod.metadata.annotations
         kind = annotations.get(SCORING_TYPE)

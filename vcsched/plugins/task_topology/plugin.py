@@ -1,6 +1,6 @@
 """The plugin itself: the order of pods and the score of nodes, by bucket (spec 07 §2.4-2.6)."""
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, override
 
 import numpy as np
 
@@ -36,12 +36,14 @@ class JobBuckets(Ledger):
             self._built[job] = Buckets(job, self._jobs[job], counts_running=self._is_exact)
         return self._built[job]
 
+    @override
     def apply(self, op: Op, again: Any = None) -> Buckets | None:
         buckets = self.of(op.task) if op.kind != EVICT else None
         if buckets is not None:
             buckets.move(op.task, op.node.row, 1)
         return buckets
 
+    @override
     def undo(self, op: Op, token: Buckets | None) -> None:
         if token is not None and self._is_exact:
             token.move(op.task, op.node.row, -1)
@@ -58,6 +60,7 @@ class TaskTopology(Plugin):
         self._jobs: dict[Job, Affinities] = {}
         self._flaws: dict[Job, str] = {}  # that were reported
 
+    @override
     def open(self, ssn: Session) -> None:
         for job in ssn.cluster.departed.values():
             self._jobs.pop(job, None)

@@ -6,7 +6,7 @@ and none are evicted from it.
 """
 
 from collections.abc import Hashable, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, override
 
 import numpy as np
 
@@ -64,9 +64,11 @@ class Tdm(Plugin):
         period = parse_duration(text)
         return self.args.unusable(_PERIOD, text, "a duration such as 1m", 60.0) if period is None else period
 
+    @override
     def shape_key(self, pod: Pod) -> Hashable:
         return podflags.revocable_zone(pod.metadata)
 
+    @override
     def open(self, ssn: Session) -> None:
         self._ssn = ssn
         self._closed = {**self._flaws}

@@ -2,7 +2,7 @@
 
 import math
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any, ClassVar
+from typing import TYPE_CHECKING, Any, ClassVar, override
 
 import numpy as np
 
@@ -90,6 +90,7 @@ class NodeLoads(Ledger):
         self.measured[:, row], self._due[row] = (load.cpu, load.memory), due
         self.idle[row] = state.idle
 
+    @override
     def apply(self, op: Op, again: Any = None) -> Estimate | None:
         """Add the estimate of a placed task, or remove that of an evicted one. Returns the estimate that it had."""
         state = self._rows.get(op.node.row) if op.node is not None else None
@@ -100,6 +101,7 @@ class NodeLoads(Ledger):
         self.idle[op.node.row] = state.idle
         return before
 
+    @override
     def undo(self, op: Op, token: Estimate | None) -> None:
         state = self._rows.get(op.node.row) if op.node is not None else None
         if state is not None:

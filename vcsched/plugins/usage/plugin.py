@@ -4,7 +4,7 @@
 so it is never mistaken for an idle node.
 """
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, override
 
 import numpy as np
 
@@ -41,6 +41,7 @@ class Usage(Plugin):
         self._overloaded: BoolArray = np.zeros((2, 0), dtype=np.bool_)  # cpu and memory, by row
         self._window_s = 0.0
 
+    @override
     def open(self, ssn: Session) -> None:
         self._window_s = self._window_s or interval_s(ssn.configuration.metrics)
         version = self._loads.version

@@ -3,7 +3,7 @@
 import base64
 from collections.abc import Mapping
 from functools import cached_property
-from typing import ClassVar
+from typing import ClassVar, override
 
 from vcsched.controllers import kinds
 from vcsched.controllers.job.plugins.base import (
@@ -28,6 +28,7 @@ class Env(Plugin):
 
     name = "env"
 
+    @override
     def change_pod(self, pod: Obj, task: Task, index: int) -> None:
         add_env(all_containers(pod), {"VK_TASK_INDEX": index, "VC_TASK_INDEX": index})
 
@@ -42,9 +43,11 @@ class Svc(Plugin):
         "inject-hosts-env": True,
     }
 
+    @override
     def flaw(self) -> str:
         return "the name of the job becomes that of a Service and must not contain '.'" if "." in self.job.name else ""
 
+    @override
     def companions(self) -> list[Companion]:
         job = self.job
         labels = {keys.JOB_NAME: job.name, keys.JOB_NAMESPACE: job.namespace}
@@ -66,6 +69,7 @@ class Svc(Plugin):
             found.append(Companion(kinds.NETWORK_POLICY, job.name, {"spec": policy}))
         return found
 
+    @override
     def change_pod(self, pod: Obj, task: Task, index: int) -> None:
         spec, name = pod["spec"], f"{self.job.name}-svc"
         spec["hostname"], _, spec["subdomain"] = self.host(task, index).partition(".")
@@ -77,9 +81,11 @@ class Svc(Plugin):
                     {"name": key, "valueFrom": {"configMapKeyRef": {"name": name, "key": key}}} for key in variables
                 )
 
+    @override
     def data_bytes(self) -> int:
         return 2 * self.all_hosts_bytes
 
+    @override
     def container_bytes(self, task: Task) -> int:
         return super().container_bytes(task) + (self._env_bytes if self.flags.is_on("inject-hosts-env") else 0)
 
@@ -100,11 +106,13 @@ class Ssh(Plugin):
         "ssh-port": 22,
     }
 
+    @override
     def flaw(self) -> str:
         if bool(self.flags.text("ssh-private-key")) != bool(self.flags.text("ssh-public-key")):
             return "give both --ssh-private-key and --ssh-public-key, or neither"
         return ""
 
+    @override
     def companions(self) -> list[Companion]:
         lines = ["StrictHostKeyChecking no", "UserKnownHostsFile /dev/null"]
         for host in (host for task in self.job.spec.tasks for host in self.hosts(task)):
@@ -113,6 +121,7 @@ class Ssh(Plugin):
         config = {"config": _base64("\n".join(lines) + "\n")}
         return [Companion(kinds.SECRET, f"{self.job.name}-ssh", data=config, generate=self._keys)]
 
+    @override
     def change_pod(self, pod: Obj, task: Task, index: int) -> None:
         name, path = f"{self.job.name}-ssh", self.flags.text("ssh-key-file-path")
         # In a sub-path, because sshd refuses keys in the world-writable root of a Secret volume.
@@ -120,6 +129,7 @@ class Ssh(Plugin):
         secret = {"secretName": name, "items": items, "defaultMode": 0o600 if path == _ROOT_SSH else 0o644}
         add_volume(pod, {"name": name.replace(".", "-"), "secret": secret}, {"mountPath": path, "subPath": ".ssh"})
 
+    @override
     def data_bytes(self) -> int:
         total, words = 0, len(f"Host\n  HostName\n  Port {self.flags.number('ssh-port')}\n")
         for task in self.job.spec.tasks:  # each host is named three times, once without its domain
@@ -127,6 +137,7 @@ class Ssh(Plugin):
             total += 3 * self.hosts_bytes(task) + host_count(task) * (words - len(domain) - 1)
         return total
 
+    @override
     def container_bytes(self, task: Task) -> int:
         return super().container_bytes(task) + len(self.flags.text("ssh-key-file-path"))
 

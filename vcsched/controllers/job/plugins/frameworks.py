@@ -4,7 +4,7 @@ import json
 import shlex
 from collections.abc import Mapping
 from functools import cached_property
-from typing import ClassVar
+from typing import ClassVar, override
 
 from vcsched.controllers import kinds
 from vcsched.controllers.job.plugins.base import Companion, Plugin, Value, add_env, all_containers, open_port
@@ -33,6 +33,7 @@ class PyTorch(Plugin):
         "wait-master-image": "busybox:1.36.1",
     }
 
+    @override
     def change_pod(self, pod: Obj, task: Task, index: int) -> None:
         master, port = self.role("master"), self.flags.number("port")
         if master is None:
@@ -66,12 +67,14 @@ class TensorFlow(Plugin):
         roles = {role: [f"{host}:{port}" for host in self.hosts(self.role(role))] for role in self._TYPES}
         return {role: hosts for role, hosts in roles.items() if hosts}
 
+    @override
     def change_pod(self, pod: Obj, task: Task, index: int) -> None:
         if self.job.replicas > 1:
             role = next((role for role in self._TYPES if self.role(role) is task), task.name)
             config = {"cluster": self._cluster, "task": {"type": role, "index": index}}
             add_env(pod["spec"]["containers"], {"TF_CONFIG": json.dumps(config, separators=(",", ":"))})
 
+    @override
     def container_bytes(self, task: Task) -> int:
         return super().container_bytes(task) + sum(self.hosts_bytes(self.role(role)) for role in self._TYPES)
 
@@ -82,14 +85,17 @@ class Mpi(Plugin):
     name = "mpi"
     defaults: ClassVar[Mapping[str, Value]] = {**_ROLES, "port": 22}
 
+    @override
     def flaw(self) -> str:
         return self.missing_role("master")
 
+    @override
     def change_pod(self, pod: Obj, task: Task, index: int) -> None:
         open_port(pod["spec"]["containers"], "mpijob-port", self.flags.number("port"))
         if task is self.role("master"):
             add_env(all_containers(pod), {"MPI_HOST": ",".join(self.hosts(self.role("worker")))})
 
+    @override
     def container_bytes(self, task: Task) -> int:
         workers = self.role("worker") if task is self.role("master") else None
         return super().container_bytes(task) + self.hosts_bytes(workers)
@@ -109,6 +115,7 @@ class Ray(Plugin):
         "clientPort": 10001,
     }
 
+    @override
     def flaw(self) -> str:
         return self.missing_role("head")
 
@@ -117,12 +124,14 @@ class Ray(Plugin):
         flags = {"gcs": "port", "dashboard": "dashboardPort", "client-server": "clientPort"}
         return {name: self.flags.number(flag) for name, flag in flags.items()}
 
+    @override
     def companions(self) -> list[Companion]:
         job = self.job
         selector = {keys.JOB_NAME: job.name, keys.JOB_NAMESPACE: job.namespace, keys.TASK_SPEC: self.flags.text("head")}
         ports = [{"name": name, "port": port, "targetPort": port} for name, port in self._ports.items()]
         return [Companion(kinds.SERVICE, f"{job.name}-head-svc", {"spec": {"selector": selector, "ports": ports}})]
 
+    @override
     def change_pod(self, pod: Obj, task: Task, index: int) -> None:
         head = self.job.tasks[self.flags.text("head")]
         gcs, dashboard, client = self._ports.values()
@@ -143,6 +152,7 @@ class HcclRank(Plugin):
     name = "hcclrank"
     defaults: ClassVar[Mapping[str, Value]] = _ROLES
 
+    @override
     def change_pod(self, pod: Obj, task: Task, index: int) -> None:
         variables = (one for container in pod["spec"]["containers"] for one in reversed(container.get("env", ())))
         rank = next((one["value"] for one in variables if one.get("name") == "RANK" and one.get("value")), None)

@@ -4,7 +4,7 @@ Only the slices of a pool's newest generation count, and its devices can be allo
 """
 
 from collections import Counter
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple, override
 
 from vcsched.kube.objects.devices import DeviceAttribute
 from vcsched.model.amounts.quantity import QuantityError
@@ -153,6 +153,7 @@ class Pool:
         self.usage = Usage()
         self.read()
 
+    @override
     def __str__(self) -> str:
         return f"{self.driver}/{self.name}"
 

@@ -2,7 +2,7 @@
 
 from collections import Counter
 from collections.abc import Mapping
-from typing import Annotated, Any
+from typing import Annotated, Any, override
 
 import msgspec
 
@@ -78,6 +78,7 @@ class Ascend(Kind):
         self.memory, self.cores = config.resource_memory_name, self._cores
         self.resources = config.resource_name, config.resource_memory_name, "", self._cores
 
+    @override
     def registered(self, node: Node, maps: Maps) -> dict[str, Card]:
         key, annotations = keys.HAMI_REGISTER_PREFIX + self.name, node.metadata.annotations
         if key not in annotations or not amount_of(node.status.allocatable, self._config.resource_name):
@@ -100,10 +101,12 @@ class Ascend(Kind):
             )
         return by_id(cards, f"annotation {key}")
 
+    @override
     def offered(self, cards: Cards) -> dict[str, int]:
         memory = sum(max(card.memory, self._config.memory_capacity) for card in cards)
         return {self._config.resource_memory_name: memory, self._cores: 100 * len(cards)}
 
+    @override
     def request(self, limits: Limits) -> Request | None:
         parts, config = limits.parts(*self.resources), self._config
         if not parts:
@@ -129,9 +132,11 @@ class Ascend(Kind):
         """Return the memory and name of the smallest template that is large enough, or else those of a whole card."""
         return next((each for each in self._templates if each[0] >= memory), (self._config.memory_allocatable, ""))
 
+    @override
     def accepts(self, card: Card, request: Request) -> bool:
         return card.is_healthy and card.model == self.name and request.mode in ("", card.mode)
 
+    @override
     def grant(self, card: Card, use: Use, number: int, part: ContainerRequest, request: Request) -> Grant | None:
         memory, template = part.memory_on(card), ""
         if not request.mode:
@@ -141,21 +146,25 @@ class Ascend(Kind):
         fits = has_capacity(card, use, memory, part.cores, 100 if request.mode else card.cores)
         return Grant(number, memory, part.cores, template, requested=memory) if fits else None
 
+    @override
     def rank(self, position: int, card: Card, use: Use, policy: str) -> tuple[Any, ...]:
         return -_card_score(card, use, policy), position
 
+    @override
     def select(self, candidates: list[Candidate], count: int, cards: Cards) -> list[Candidate]:
         """Take cards from the network with the most candidates first."""
         sizes = Counter(cards[each.position].network for each in candidates)
         order = {network: place for place, (network, _) in enumerate(sizes.most_common())}
         return sorted(candidates, key=lambda each: order[cards[each.position].network])[:count]
 
+    @override
     def score(self, request: Request, cards: Cards, uses: Uses, picks: Picks, policy: str) -> float:
         first = {grant.part: at for at, grant in reversed(picks)}
         networks = Counter(cards[at].network for at, _ in picks if cards[at].network != UNKNOWN)
         together = 10 * max(networks.values(), default=0) / len(picks)
         return together + sum(_card_score(cards[at], uses[at], policy) for at in first.values())
 
+    @override
     def annotations(self, request: Request, shares: Shares, node: str, now_ns: int) -> dict[str, str]:
         text = ";" * request.init_containers + "".join([f"{each};" for each in encode(shares, self.name)])
         now, runtime = str(now_ns // NS), []
@@ -173,9 +182,11 @@ class Ascend(Kind):
             keys.HAMI_BIND_TIME: now,
         }
 
+    @override
     def shares(self, pod: Pod, request: Request, cards: Mapping[str, Card]) -> Shares:
         return decode(pod.metadata.annotations.get(self._allocated, ""))
 
+    @override
     def lock(self, request: Request) -> str:
         return keys.HAMI_LOCK
 

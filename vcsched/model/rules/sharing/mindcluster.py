@@ -5,7 +5,7 @@ writes `huawei.com/AscendReal` to the pod. Until then the pod is in flight, and 
 """
 
 from collections.abc import Mapping, Sequence
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, override
 
 import msgspec
 
@@ -77,10 +77,12 @@ class MindCluster(Kind):
     memory_noun = "AI CPU count"
     resources = (keys.NPU_CORE,)
 
+    @override
     def config_maps(self, node: Node) -> tuple[MapKey, ...]:
         name = node.metadata.name
         return ("kube-system", f"mindx-dl-deviceinfo-{name}"), ("mindx-dl", f"mindx-dl-nodeinfo-{name}")
 
+    @override
     def registered(self, node: Node, maps: Maps) -> dict[str, Card]:
         total, server = amount_of(node.status.capacity, keys.NPU_CORE), node.metadata.labels.get(keys.NPU_SERVER, "")
         if not total:
@@ -97,6 +99,7 @@ class MindCluster(Kind):
         chips = _chip_ids(node) or list(map(str, range(total // cores)))
         return {chip: Card(_MODEL, _CPUS, cores, cores, is_up and chip not in down) for chip in chips}
 
+    @override
     def request(self, limits: Limits) -> Request | None:
         asking = [cores for amounts in limits.containers if (cores := dict(amounts).get(keys.NPU_CORE))]
         if not asking:
@@ -114,6 +117,7 @@ class MindCluster(Kind):
             template[4] = "vir04_4c_dvpp" if dvpp == "yes" else "vir04_3c_ndvpp"
         return Request(self.name, (ContainerRequest(1, cores=cores, template=template.get(cores, "")),))
 
+    @override
     def alternatives(self, request: Request, cards: Cards, uses: Uses) -> Sequence[tuple[ContainerRequest, ...]]:
         part, per_chip = request.parts[0], cards[0].cores
         if not part.cores % per_chip:
@@ -122,6 +126,7 @@ class MindCluster(Kind):
         names = (part.template, TEMPLATES[part.template].fallback) if part.template else ()
         return [(part._replace(template=name),) for name in names if name and in_flight <= {_IN_FLIGHT + name}]
 
+    @override
     def grant(self, card: Card, use: Use, number: int, part: ContainerRequest, request: Request) -> Grant | None:
         if not part.template:
             return None if use.containers else Grant(number, card.memory, card.cores)
@@ -135,18 +140,22 @@ class MindCluster(Kind):
             return None
         return Grant(number, cpus, cores, part.template, frozenset((_DVPP + dvpp, _IN_FLIGHT + part.template)))
 
+    @override
     def rank(self, position: int, card: Card, use: Use, policy: str) -> tuple[Any, ...]:
         return -use.cores, -use.memory, position
 
+    @override
     def score(self, request: Request, cards: Cards, uses: Uses, picks: Picks, policy: str) -> float:
         """Prefer nodes that need no fallback template, and then the fuller ones."""
         is_as_requested = picks[0][1].label in ("", request.parts[0].template)
         return 8.0 * is_as_requested + 8 * sum(use.cores for use in uses) / sum(card.cores for card in cards)
 
+    @override
     def annotations(self, request: Request, shares: Shares, node: str, now_ns: int) -> dict[str, str]:
         chips = ",".join([f"{chip}-{grant.label}" if grant.label else chip for chip, grant in shares])
         return {keys.NPU_PREDICATE_TIME: str(now_ns), keys.NPU_CORE: chips}
 
+    @override
     def shares(self, pod: Pod, request: Request, cards: Mapping[str, Card]) -> Shares:
         real, shares = pod.metadata.annotations.get(keys.ASCEND_REAL), []
         for entry in listed(pod.metadata.annotations.get(keys.NPU_CORE, "")):

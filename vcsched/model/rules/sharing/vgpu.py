@@ -1,7 +1,7 @@
 """vGPU: memory and cores of NVIDIA cards through volcano-vgpu-device-plugin, by HAMi-core or MIG (spec 07 §8, §9)."""
 
 from collections.abc import Mapping
-from typing import Any
+from typing import Any, override
 
 from vcsched.kube import keys
 from vcsched.kube.objects import Node, Pod
@@ -56,6 +56,7 @@ class Vgpu(Kind):
         self.resources = self._count, self.memory, self.percent, self.cores
         self._factor = max(1, config.gpu_memory_factor)
 
+    @override
     def registered(self, node: Node, maps: Maps) -> dict[str, Card]:
         if not amount_of(node.status.allocatable, self._count):
             return {}
@@ -71,10 +72,12 @@ class Vgpu(Kind):
         geometries = mig.geometries_of(model, self._config) if mode == MIG else ()
         return card_id, Card(model, memory, 100, slots, is_healthy, MIG if geometries else HAMI_CORE, geometries)
 
+    @override
     def offered(self, cards: Cards) -> dict[str, int]:
         memory = sum(card.memory for card in cards)
         return {self.percent: 100 * len(cards), self.cores: 100 * len(cards), self.memory: memory}
 
+    @override
     def request(self, limits: Limits) -> Request | None:
         parts = limits.parts(*self.resources)
         if not parts:
@@ -93,6 +96,7 @@ class Vgpu(Kind):
             limits.marks,
         )
 
+    @override
     def accepts(self, card: Card, request: Request) -> bool:
         if not card.is_healthy or _VENDOR not in card.model or request.mode not in ("", card.mode):
             return False
@@ -100,10 +104,12 @@ class Vgpu(Kind):
             return any(name in card.model.upper() for name in request.models)
         return not request.not_models or not any(name in card.model.upper() for name in request.not_models)
 
+    @override
     def conflicts(self, card: Card, use: Use, request: Request) -> bool:
         """Exclusivity rules do not apply to MIG cards, whose instances are isolated."""
         return any(card.mode != MIG or mark.startswith(GROUP_MARK) for mark in request.marks & use.marks)
 
+    @override
     def grant(self, card: Card, use: Use, number: int, part: ContainerRequest, request: Request) -> Grant | None:
         memory = part.memory_on(card)
         if not has_capacity(card, use, memory, part.cores, card.cores):
@@ -116,11 +122,13 @@ class Vgpu(Kind):
         slot, size = found
         return Grant(number, size // self._factor, part.cores, slot, request.marks | {mig.MIG_MARK + slot}, memory)
 
+    @override
     def rank(self, position: int, card: Card, use: Use, policy: str) -> tuple[Any, ...]:
         if policy == BINPACK:
             return -use.memory, position
         return (use.containers, position) if policy == SPREAD else (-position,)
 
+    @override
     def score(self, request: Request, cards: Cards, uses: Uses, picks: Picks, policy: str) -> float:
         if policy == SPREAD:
             return 100.0 * len({at for at, _ in picks if not uses[at].containers})
@@ -130,6 +138,7 @@ class Vgpu(Kind):
             total += 100 * used[at] / cards[at].memory
         return total
 
+    @override
     def annotations(self, request: Request, shares: Shares, node: str, now_ns: int) -> dict[str, str]:
         named = tuple([(f"{card_id}[{grant.label}]" if grant.label else card_id, grant) for card_id, grant in shares])
         text = ";".join(encode(named, _VENDOR))
@@ -142,6 +151,7 @@ class Vgpu(Kind):
             keys.VGPU_BIND_TIME: str(now_ns // NS),
         }
 
+    @override
     def shares(self, pod: Pod, request: Request, cards: Mapping[str, Card]) -> Shares:
         shares = []
         for name, grant in decode(pod.metadata.annotations.get(keys.VGPU_IDS, "")):
@@ -152,5 +162,6 @@ class Vgpu(Kind):
             shares.append((card_id, Grant(grant.part, memory, grant.cores, slot, marks, grant.requested)))
         return tuple(shares)
 
+    @override
     def lock(self, request: Request) -> str:
         return "hamivgpu"

@@ -28,7 +28,7 @@ help: ## Show this list
 
 venv: $(READY) ## Make .venv with vcsched (editable) and the tools of its tests
 
-python:
+python: ## Check that the Python of .python-version is there, or say how to get it
 	@test -n "$(PYTHON)" || { echo "Python $(PYTHON_VERSION) is not found. Install it, for example with" \
 		"'uv python install $(PYTHON_VERSION)' or 'pyenv install $(PYTHON_VERSION)', or run: make PYTHON=/path/to/python" >&2; exit 1; }
 

@@ -50,7 +50,7 @@ def page():
     results = load()
     rows = ["# Benchmark results", "", "<!-- Generated from results.json by make docs. -->", ""]
     rows += ["What vcsched costs, and how it compares. [The method](README.md) explains how to repeat each figure,"]
-    rows += ["and [where the public traces come from](README.md#public-traces)."]
+    rows += ["and [where the public traces come from](README.md#public-traces). Times and memory are from Python 3.11."]
     for section in results.sections:
         rows += ["", f"## {section.title}", "", *([section.note, ""] if section.note else [])]
         rows += ["| measurement | result | command and method | hardware |", "|---|---|---|---|"]

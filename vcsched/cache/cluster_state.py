@@ -83,7 +83,7 @@ class ClusterState:
         self.job_table = JobTable(self.space)
         self.queue_table: QueueTable = QueueTable(self.space)
         self.user_caps: UserCaps = UserCaps(self)
-        self.limits = Limits(self)
+        self.limits: Limits = Limits(self)
 
         self.node_at: list[Node | None] = []
         self.nodes_by_name: dict[str, Node] = {}
@@ -130,11 +130,11 @@ class ClusterState:
         self.freed_log = RowLog()  # rows that a pod has left for good, or whose node object changed
         self.job_log: ChangeLog[Job] = ChangeLog()  # jobs whose pods, phase, queue or PodGroup changed
         self.queue_log: ChangeLog[Queue] = ChangeLog()  # queues whose jobs or sums changed
-        self.distinct = DistinctRows(self.nodes, self.room_log)  # nodes with the same room
+        self.distinct: DistinctRows[NodeTable] = DistinctRows(self.nodes, self.room_log)  # nodes with the same room
         self.overcounted: dict[str, float] = {}  # by resource: what several nodes offer, and exists only once
         self._totals: dict[str, tuple[tuple[int, int, int], FloatArray]] = {}
         self.job_in_turn = ""  # key of the job that an action last turned to, for the watchdog
-        self.epoch = 0  # counts renumberings of rows
+        self.epoch: int = 0  # counts renumberings of rows
         self.changes = 0  # counts everything that came in from outside and everything committed
         self.global_version: int = 0  # counts what may change any answer: queues, the clock, the numbers of rows
 

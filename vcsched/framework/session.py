@@ -38,6 +38,7 @@ if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
     from vcsched.cache.cluster_view import ClusterView
     from vcsched.cache.sums.tables import JobSums, NodeSums
+    from vcsched.columns.space import Space
     from vcsched.columns.table import BoolArray, FloatArray, IntArray
     from vcsched.conf.compat import Compatibility
     from vcsched.conf.configuration import Configuration
@@ -46,11 +47,13 @@ if TYPE_CHECKING:
     from vcsched.metrics.metrics import Metrics
     from vcsched.model.amounts.type_columns import TypeColumns
     from vcsched.model.job import Job
+    from vcsched.model.node import Node
     from vcsched.model.queue import Queue
     from vcsched.model.subjob import SubJob
     from vcsched.model.task import Task
     from vcsched.model.waiting.blocked import RetryCondition, RetryHint
     from vcsched.model.waiting.hold import Hold
+    from vcsched.queues.limits import Limits
     from vcsched.queues.table import QueueSums
     from vcsched.reporting.reporter import Reporter
     from vcsched.search.rules import Ask
@@ -100,19 +103,19 @@ class Session(Points):
         cluster_state = self.cluster_state = cache.cluster_state
         self.cluster: ClusterView = cluster_state
         self.accounting = cache.accounting
-        self.jobs = cluster_state.attached
-        self.queues = cluster_state.queues
-        self.nodes = cluster_state.nodes_by_name
-        self.space = cluster_state.space
+        self.jobs: dict[str, Job] = cluster_state.attached
+        self.queues: dict[str, Queue] = cluster_state.queues
+        self.nodes: dict[str, Node] = cluster_state.nodes_by_name
+        self.space: Space = cluster_state.space
         self.node_table: NodeSums = cluster_state.nodes
         self.job_table: JobSums = cluster_state.job_table
         self.queue_table: QueueSums = cluster_state.queue_table
-        self.limits = cluster_state.limits
+        self.limits: Limits = cluster_state.limits
         self.queue_shares: Shares = NoShares(self.queue_table)  # a plugin that divides the cluster replaces them
-        self.touched = cluster_state.news()
+        self.touched: dict[str, Job] = cluster_state.news()
         self.total: FloatArray = np.zeros(0)
 
-        self.ledgers = Ledgers()
+        self.ledgers: Ledgers = Ledgers()
         self.journal: list[Op] = []
         self.conditions = Conditions(uid, self.now)
         self.placed: dict[str, Job] = {}
@@ -125,8 +128,8 @@ class Session(Points):
         self.turn.faults = faults
         self.blocked_jobs = blocked_jobs
         self._conditions_of: dict[str, list[RetryCondition]] = {}  # by job, of its refusals in this session
-        self.usable = usable
-        self.admitted_jobs = admitted_jobs
+        self.usable: Usable = usable
+        self.admitted_jobs: AdmittedJobs = admitted_jobs
         self._reporter = reporter
         self.diagnoser = reporter.diagnoser
         self.reminders = reporter.reminders

@@ -62,6 +62,8 @@ class Proportion(Plugin):
     _reported: FloatArray  # `_due`, plus the uncontested requests of pods that cannot start
     allowance: FloatArray
     limit: FloatArray
+    _bounds: tuple[Cells, Cells]
+    _lasting_bound: Cells
     _by_weight: Cells  # the usable nodes, divided among the queues with jobs by weight alone
     _ssn: Session
 

@@ -203,13 +203,13 @@ class _Reader:
     def _map(
         self, node: yaml.Node | None, what: str, known: Collection[str], noun: str = "a known key"
     ) -> dict[str, yaml.Node]:
-        """Return the known keys of a map. Others are ignored with a warning, unless one seems to stand for `tiers`:
-        ignoring that would turn all plugins off, and pods would be bound without any filter."""
+        """Return the known keys of a map. Others are ignored with a warning, unless one seems to stand for `tiers` or
+        `plugins`: ignoring that would turn plugins off, and pods would be bound without their filters and limits."""
         pairs = self._pairs(node, what)
-        lacks_tiers = "tiers" in known and "tiers" not in pairs
+        lacking = next((key for key in ("tiers", "plugins") if key in known and key not in pairs), "")
         for key, (at, value) in pairs.items():
-            if key not in known and lacks_tiers and isinstance(value, yaml.SequenceNode):
-                message = f'{what}: "{key}" is not {noun}, and there are no tiers; did you mean tiers?'
+            if key not in known and lacking and isinstance(value, yaml.SequenceNode) and value.value:
+                message = f'{what}: "{key}" is not {noun}, and there are no {lacking}; did you mean {lacking}?'
                 self.add(*at, "error", message, refuses=True)
             elif key not in known:
                 owner = f"plugin {self._text(pairs['name'][1], 'name')}" if "name" in pairs else what

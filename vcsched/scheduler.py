@@ -257,6 +257,8 @@ class Scheduler:
         finally:
             ssn.close()
         report_faults(cache, self.faults)
+        while self.faults.of_plugins:
+            self.metrics.plugin_failed(*self.faults.of_plugins.popitem())
         cache.outbox.flush()
         # jobs that wait for a time are skipped until then, so an earlier session's time still applies
         self.wake = min((at for at in (self.wake, ssn.wake) if at is not None), default=None)

@@ -33,6 +33,7 @@ SERIES = {
     "VcschedSchedulerRestarting": RESTARTS,
     "VcschedSchedulerMemoryNearLimit": MEMORY,
     "VcschedConfigurationRefused": {"vcsched_configuration_valid": ("1x40", "0x40")},
+    "VcschedPluginFailing": {'vcsched_plugin_errors_total plugin="p"': ("0x20 1x20", "0+1x40")},
     "VcschedSlowSessions": {f"{SESSIONS}_count": ("0+6x40",) * 2, f"{SESSIONS}_sum": ("0+600x40", "0+54000x40")},
     "VcschedApiErrors": {
         'rest_client_requests_total code="200"': ("0+30x40",) * 2,

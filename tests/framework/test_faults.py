@@ -86,6 +86,7 @@ def test_only_the_pods_that_a_plugin_fails_for_wait_and_it_is_named(world: Sessi
     assert world.bound("bad") == 0
     assert "plugin broken" in world.why("bad")
     assert world.cache.cluster_state.total("used")[CPU] == 4000
+    assert b'vcsched_plugin_errors_total{plugin="broken"}' in world.scheduler.metrics.exposition()
 
     world.scheduler.plugins.remove(broken)
     world.cache.cluster_state.changes += 1

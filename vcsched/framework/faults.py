@@ -6,6 +6,7 @@ The traceback identifies the plugin, so calls to plugins need no handler each: a
 
 import logging
 import time
+from collections import Counter
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING
 
@@ -30,6 +31,7 @@ class Faults:
         self._name_of = {_root(type(plugin).__module__): name for name, plugin in plugins}
         self._clock = clock
         self.left_out: set[str] = set()  # plugins that did not open last time, and so missed which jobs had changed
+        self.of_plugins: Counter[str] = Counter()  # errors by plugin that the metrics have not counted yet
         self._counts: dict[str, int] = {}
         self._said_at: dict[str, float] = {}
 
@@ -37,6 +39,8 @@ class Faults:
         """Log an exception and its consequence, and return a sentence for the affected job. If `plugin` is not given,
         it is taken from the traceback."""
         plugin = plugin or self.culprit(error)
+        if plugin:
+            self.of_plugins[plugin] += 1
         what = error_text(error)
         sentence = f"plugin {plugin} failed: {what}" if plugin else f"the scheduler failed: {what}"
         now = self._clock()

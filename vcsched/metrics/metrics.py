@@ -133,10 +133,13 @@ class Metrics:
         )
         self._valid = Gauge(
             "vcsched_configuration_valid",
-            "0 while the configuration is invalid or a plugin fails",
+            "0 while the configuration is invalid or a plugin is left out",
             registry=self.registry,
         )
         self._valid.set(1)
+        self._plugin_errors = Family(
+            Counter("vcsched_plugin_errors_total", "Errors that plugins raised", ("plugin",), registry=self.registry)
+        )
         self._failing = Gauge(
             "vcsched_sessions_failing", "1 on the leader while its sessions keep failing", registry=self.registry
         )
@@ -223,6 +226,9 @@ class Metrics:
         if work != self._plugins_work:
             self._plugins_work = work
             self._valid.set(work and self._file_valid)
+
+    def plugin_failed(self, plugin: str, times: int) -> None:
+        self._plugin_errors.at(plugin).inc(times)
 
     def set_sessions_failing(self, are_failing: bool) -> None:
         self._failing.set(are_failing)

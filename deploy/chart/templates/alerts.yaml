@@ -34,6 +34,11 @@
   for: 5m
   severity: warning
   summary: scheduler.conf is invalid and not in force.
+- alert: VcschedPluginFailing
+  expr: sum by (plugin) (rate(vcsched_plugin_errors_total{ {{- $scheduler -}} }[10m])) > 0
+  for: 15m
+  severity: warning
+  summary: Plugin {{ "{{ $labels.plugin }}" }} keeps raising errors, so the jobs concerned do not start.
 - alert: VcschedSlowSessions
   expr: >-
     sum(rate(volcano_e2e_scheduling_latency_milliseconds_sum{ {{- $scheduler -}} }[10m]))

@@ -7,6 +7,7 @@ import subprocess
 import sys
 import threading
 import urllib.request
+from functools import partial
 from urllib.parse import urlsplit
 
 import pytest
@@ -95,7 +96,9 @@ def test_a_token_goes_over_plain_http_only_to_this_machine(daemon, token, sent):
 def test_ctrl_c_ends_a_question_that_gets_no_answer():
     with socket.create_server(("127.0.0.1", 0)) as silent:
         line = [sys.executable, "-m", "vcsched", "queues", f"--daemon=:{silent.getsockname()[1]}"]
-        with subprocess.Popen(line, stderr=subprocess.PIPE, text=True) as command, silent.accept()[0] as connection:
+        default = partial(signal.signal, signal.SIGINT, signal.SIG_DFL)  # a shell's background jobs ignore it
+        command = subprocess.Popen(line, stderr=subprocess.PIPE, text=True, preexec_fn=default)
+        with command, silent.accept()[0] as connection:
             connection.recv(1)
             command.send_signal(signal.SIGINT)
 

@@ -2,6 +2,7 @@
 
 import gzip
 import json
+import sys
 from pathlib import Path
 
 import click
@@ -34,6 +35,7 @@ RECORDING, DUMP = SAMPLES / "format-2.rec.gz", SAMPLES / "snapshot-format-1.json
 FORMAT_3 = SAMPLES / "format-3.rec.gz"
 CONF = racks.CONF.format(actions="enqueue, allocate", more=racks.AWARE, first="", shares="proportion")
 WITH_NUMA = configuration(plugins=[{"name": "numa-aware"}])
+WITH_DEVICES = pytest.mark.skipif(sys.version_info >= (3, 15), reason="device selectors need CEL, which has no build")
 
 
 def indexed_job(world, name, pods):
@@ -77,6 +79,7 @@ def check(path):
 
 
 @pytest.mark.slow
+@WITH_DEVICES
 def test_derived_gangs_hypernodes_and_devices_are_replayed(tmp_path):
     recording, dump = write_both(tmp_path)
 
@@ -86,6 +89,7 @@ def test_derived_gangs_hypernodes_and_devices_are_replayed(tmp_path):
 
 
 @pytest.mark.parametrize("path", [RECORDING, DUMP], ids=lambda path: path.name)
+@WITH_DEVICES
 def test_the_samples_open_whole(path):
     check(path)
 
@@ -128,6 +132,7 @@ def write_format_3(folder):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("is_sample", [True, False], ids=["sample", "new"])
+@WITH_DEVICES
 def test_a_recording_of_format_3_keeps_the_devices_and_cpus_of_running_pods(tmp_path, is_sample):
     workload = read(FORMAT_3 if is_sample else write_format_3(tmp_path), None)
     course = Course(workload, WITH_NUMA)

@@ -30,7 +30,7 @@ venv: $(READY) ## Make .venv with vcsched (editable) and the tools of its tests
 
 python: ## Check that the Python of .python-version is there, or say how to get it
 	@test -n "$(PYTHON)" || { echo "Python $(PYTHON_VERSION) is not found. Install it, for example with" \
-		"'uv python install $(PYTHON_VERSION)' or 'pyenv install $(PYTHON_VERSION)', or run: make PYTHON=/path/to/python" >&2; exit 1; }
+		"'uv python install $(PYTHON_VERSION)' or 'pyenv install $(PYTHON_VERSION)', or add PYTHON=/path/to/python to this command" >&2; exit 1; }
 
 $(READY): pyproject.toml .python-version
 	@$(BIN)/python $(HAS_VERSION) || { $(MAKE) --silent python && $(PYTHON) -m venv --clear $(VENV); }

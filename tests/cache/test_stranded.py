@@ -139,7 +139,7 @@ def test_the_job_is_told_of_its_own_opt_out_and_the_lists_name_it_and_its_node()
         return "\n".join(lines(msgspec.to_builtins(waiting(world.cache, world.scheduler, {}))))
 
     assert world.events(keys.REASON_NODE_NOT_READY)[0].about.kind == "Job"
-    assert "node n-1, which is not ready; its job forbids force deletion" in listed()
+    assert "node n-1, which is not ready; its job does not allow force deletion" in listed()
     assert not waiting(world.cache, world.scheduler, {"hidden": ["default"]}).stranded
     assert capacity(world.cache, world.scheduler, {}).marked == {"not ready": ["n-1"]}
     set_ready(world, "Unknown", "n-1", taints=[{"key": keys.TAINT_OUT_OF_SERVICE, "effect": "NoExecute"}])

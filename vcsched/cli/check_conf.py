@@ -36,8 +36,8 @@ def check_conf(file: Path, output: str, plugins_dir: str) -> None:
 
     FILE is a scheduler.conf, a ConfigMap, chart values or a HelmRelease with one, or `shipped`.
 
-    Ends with status 0 if the scheduler would accept it, 1 if there is an error. With -o wide it also lists
-    the arguments of the plugins in the file, with type, default and meaning.
+    Ends with status 0 if the scheduler would accept it, 1 if there is an error, and 2 if it cannot be read.
+    With -o wide it also lists the arguments of the plugins in the file, with type, default and meaning.
 
     \b
     Example:

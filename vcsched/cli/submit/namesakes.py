@@ -40,7 +40,7 @@ def await_end(cluster: Cluster, wanted: Obj) -> None:
         said = f"pod {pod} of the deleted job/{name} may still run on node {node}"
         if not wanted.get("force_delete"):
             raise click.ClickException(
-                f"{said}, and write over this job's files; submit again once it is gone, or give another --name and "
-                "other paths"
+                f"{said}, and write over this job's files; submit again once an administrator has removed it, give "
+                "another --name and other output paths, or accept two copies with --force-delete"
             )
         say(f"Warning: {said}")

@@ -15,8 +15,8 @@ ANNOTATE_POD: Final = (
     f"Kubernetes cannot end a pod there: {IF_HARMLESS}, annotate the pod {SAFE_TO_FORCE_DELETE}=true; or, {TAINT_NODE}"
 )
 OPTED_OUT: Final = (
-    f"its job forbids force deletion: {IF_HARMLESS}, annotate the pod "
-    f"{SAFE_TO_FORCE_DELETE}=true with --overwrite; or, {TAINT_NODE}"
+    f"its job does not allow force deletion (submit --force-delete): {IF_HARMLESS}, an administrator can annotate the "
+    f"pod {SAFE_TO_FORCE_DELETE}=true with --overwrite; or, {TAINT_NODE}"
 )
 IS_TAINTED: Final = "the node is marked out of service, so Kubernetes ends the pod"
 TOLERATES_TAINT: Final = "the node is marked out of service, but the pod tolerates that taint: delete the pod"

@@ -26,7 +26,7 @@ ALLOWANCE, PER_DEVICE = 40_000_000, 20_000
 FEW = 4
 MOST_KINDS = 200_000
 TOO_COSTLY = "exceeds the cost limit"
-NO_RUNTIME = "CEL needs the package cel-expr-python; install it, or run the scheduler on a Python for which it is built"
+NO_RUNTIME = "CEL needs the package cel-expr-python; run the scheduler on Python 3.14, on x86-64 or arm64"
 
 
 def has_runtime() -> bool:

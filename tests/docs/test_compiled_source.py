@@ -101,6 +101,18 @@ def test_a_weakly_referenced_class_says_so():
     assert [node.name for _, node in CLASSES if node.name in weak and "weakrefs=True" not in heading(node)] == []
 
 
+def test_no_loop_is_continued_or_left_from_inside_a_with_block():
+    def jumps(node):
+        if isinstance(node, ast.Continue | ast.Break):
+            yield node.lineno
+        elif not isinstance(node, ast.For | ast.While):
+            for child in ast.iter_child_nodes(node):
+                yield from jumps(child)
+
+    blocks = [(module, node) for module, tree in TREES.items() for node in ast.walk(tree) if isinstance(node, ast.With)]
+    assert [f"{module}:{line}" for module, block in blocks for line in jumps(block)] == []
+
+
 def test_the_field_types_of_records_exist_at_import_time():
     """mypyc looks up the class of a dataclass or NamedTuple field on import, unless it compiles that class, too."""
     missing = []

@@ -167,21 +167,25 @@ class Successors:
             job.is_recovering = False
             if job.attached:
                 self._cache.accounting.touch(job)
-        for job, lost in list(self._lost.items()):
-            with self._cache.cluster_state.job_faults.isolate(job):
-                left = {uid: each for uid, each in lost.items() if each.until > now}
-                if left and job.failures:
-                    left = lost  # the controller creates all of them together, when its last pause is over
-                needed = _needed(job, left.values()) if job.attached and job.is_partial_gang() else []
-                if not needed:
-                    del self._lost[job]
-                    continue
-                self._lost[job] = left
-                tasks = [pods.build(self._cache, as_replacement(pod), ours=True) for pod in needed]
-                if tasks and not any(task.flaw for task in tasks):
-                    self.expected[job] = tasks
-                    for task in tasks:
-                        pods.insert(self._cache, task, PENDING)
+        for job in list(self._lost):
+            with faults.isolate(job):
+                self._expect_replacements(job, now)
+
+    def _expect_replacements(self, job: Job, now: float) -> None:
+        lost = self._lost[job]
+        left = {uid: each for uid, each in lost.items() if each.until > now}
+        if left and job.failures:
+            left = lost  # the controller creates all of them together, when its last pause is over
+        needed = _needed(job, left.values()) if job.attached and job.is_partial_gang() else []
+        if not needed:
+            del self._lost[job]
+            return
+        self._lost[job] = left
+        tasks = [pods.build(self._cache, as_replacement(pod), ours=True) for pod in needed]
+        if tasks and not any(task.flaw for task in tasks):
+            self.expected[job] = tasks
+            for task in tasks:
+                pods.insert(self._cache, task, PENDING)
 
     def _still_lacks_pods(self, job: Job) -> bool:
         """Return whether a gang is partially bound, or is recovering with no pod on a node and no stopped owner."""

@@ -18,6 +18,8 @@ PYTEST := $(BIN)/pytest -n 2 --dist worksteal
 test test-slow test-all test-newest compiled: export PYTHONHASHSEED ?= 1
 # numpy would start a spinning thread for each core in every process.
 test test-slow test-all test-newest compiled e2e fuzz soak week week-bounds: export OPENBLAS_NUM_THREADS = 1
+# The pinned operators and the comparisons with kube-scheduler have been checked on this version.
+operators-test fuzz: export E2E_KUBERNETES ?= 1.36
 
 .DEFAULT_GOAL := help
 .PHONY: help python venv demo test test-slow test-all test-newest lint native compiled decisions e2e e2e-scale operators-test cluster-test page screenshots fuzz soak week week-bounds bench bench-check bench-full bench-campus bench-worlds bench-e2e bench-chart docs site dist check-arm64 format clean

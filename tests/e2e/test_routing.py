@@ -29,6 +29,7 @@ GPU, OURS, DEFAULT = "nvidia.com/gpu", "volcano", "default-scheduler"
 DAEMON_SETS = "system:serviceaccount:kube-system:daemon-set-controller"
 DAEMON_SET = {"apiVersion": "apps/v1", "kind": "DaemonSet", "name": "d", "uid": "1", "controller": True}
 MIRROR = {"kubernetes.io/config.mirror": "1"}
+BEFORE_POLICIES = "--emulated-version=1.34"
 EXAMPLE = str(Path(__file__).with_name("pod-without-scheduler-name.yaml"))
 VOLCANO = {"apiVersion": "scheduling.volcano.sh/v1beta1", "spec": {"weight": 1}}
 LABELS = {"devices": "devices", "all": "all", "kube-system": "all", SYSTEM: "all"}
@@ -153,7 +154,7 @@ def shared_site(request, tmp_path_factory):
     has_webhook = request.param == "webhook"
     with ExitStack() as stack:
         flags = (stack.enter_context(tunnel()), "--enable-aggregator-routing")
-        flags += ("--emulated-version=1.34",) if has_webhook else ()
+        flags += (BEFORE_POLICIES,) if has_webhook else ()
         plane = stack.enter_context(ControlPlane(tmp_path_factory.mktemp("routing"), flags=flags))
         yield Site(plane, has_webhook, stack)
 
@@ -279,7 +280,7 @@ def test_a_routed_pod_counts_for_its_queue_waits_while_vcsched_is_down_and_is_fr
     of_scheduler = site.plane.certificate_kubeconfig("system:kube-scheduler", "none")
     of_daemon_sets = site.plane.service_account_kubeconfig("kube-system", "daemon-set-controller")
     with (
-        beside.kube_scheduler(tmp_path, of_scheduler, DEFAULT),
+        beside.kube_scheduler(tmp_path, of_scheduler, DEFAULT, *([BEFORE_POLICIES] if site.has_webhook else [])),
         beside.controllers(tmp_path, of_daemon_sets, ["daemonset-controller"]),
     ):
         scheduler = site.scheduler()

@@ -56,7 +56,6 @@ class Diagnoser:
         self._cache, self._state, self._compat = cache, cache.cluster_state, configuration.compatibility
         self.supply = Supply(cache, usable)
         self._findings = Findings(self.supply)
-        self.capabilities = cache.cluster_state.limits  # the name under which releases offered it
         self.borrowers: Borrowers | None = None
         self.outage: Why | None = None
 

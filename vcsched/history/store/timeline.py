@@ -16,7 +16,13 @@ from vcsched.history.store.query import Query, QueryError
 from vcsched.history.store.steps import outcome
 from vcsched.history.store.tables import jobs, runs
 from vcsched.history.task_lists import failed_tasks_text
-from vcsched.kube.keys import DISRUPTION_TARGET, REASON_EVICTION_API, REASON_NODE_LOST, REASON_PREEMPTION
+from vcsched.kube.keys import (
+    DISRUPTION_TARGET,
+    REASON_EVICTION_API,
+    REASON_KUBELET,
+    REASON_NODE_LOST,
+    REASON_PREEMPTION,
+)
 from vcsched.kube.workloads.failures import Exit, failed_first, failures_text, is_text_of
 from vcsched.model.work import hours_text
 
@@ -33,7 +39,7 @@ _CAUSES = {
     "DeletionByPodGC": "the loss of the node",
     REASON_NODE_LOST: "the loss of the node",
     "gang": "the scheduler, because the gang was incomplete",
-    "TerminationByKubelet": "the kubelet (node pressure, shutdown or a critical pod)",
+    REASON_KUBELET: "the kubelet (node pressure, shutdown or a critical pod)",
     DISRUPTION_TARGET: "an unknown cause",
 }
 

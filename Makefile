@@ -66,10 +66,10 @@ native: $(READY) ## Build the compiled wheel as the image does, and install it i
 	$(BIN)/pip install --quiet --no-deps --no-index --target build/compiled build/wheel/vcsched-*.whl
 	ln -s ../../benchmarks ../../docs ../../spec ../../deploy ../../examples ../../pyproject.toml build/compiled
 	cp -r tests build/compiled # a link would lead back to the source
-	cd build/compiled && ../../$(BIN)/python -c 'import vcsched.framework.session as m; assert m.__file__.endswith(".so")'
+	cd build/compiled && $(CURDIR)/$(BIN)/python -c 'import vcsched.framework.session as m; assert m.__file__.endswith(".so")'
 
 compiled: native ## Run the session tests on that wheel
-	cd build/compiled && PYTHONPATH=. ../../$(PYTEST) -m "$(NO_CLUSTER) and not inside" \
+	cd build/compiled && PYTHONPATH=. $(CURDIR)/$(PYTEST) -m "$(NO_CLUSTER) and not inside" \
 		$(addprefix tests/,actions cache cases columns daemon/test_watchdog.py devices eviction framework matrix model plugins scheduling search topology) \
 		tests/week/faults/test_autoscaled_queues.py \
 		$(if $(wildcard ../shared/cases),--cases ../../../shared/cases)
@@ -126,7 +126,7 @@ bench-full: $(READY) ## Measure at full size
 	$(BIN)/python -m benchmarks full
 
 bench-campus: native ## Measure a realistic cluster on the compiled wheel (ONLY=capacity)
-	cd build/compiled && PYTHONPATH=$$PWD ../../$(BIN)/python -m benchmarks campus $(addprefix --only ,$(ONLY))
+	cd build/compiled && PYTHONPATH=$$PWD $(CURDIR)/$(BIN)/python -m benchmarks campus $(addprefix --only ,$(ONLY))
 
 bench-worlds: $(READY) ## Measure seven other workloads (ONLY=backlog BASELINE=main)
 	$(BIN)/python -m benchmarks worlds $(addprefix --only ,$(ONLY)) $(addprefix --baseline ,$(BASELINE))

@@ -5,6 +5,8 @@ import gc
 import logging
 import os
 import socket
+import subprocess
+import sys
 import threading
 
 import pytest
@@ -15,7 +17,7 @@ from vcsched.daemon.questions.answers import TRIED, answers
 from vcsched.daemon.trials import branch
 from vcsched.daemon.trials.branch import Branch, TookTooLongError
 
-pytestmark = [pytest.mark.slow, pytest.mark.inside]
+pytestmark = pytest.mark.slow
 
 LOCKS = type(threading.Lock()), type(threading.RLock())
 EXTENDER = """\
@@ -48,20 +50,19 @@ def hold_all_locks():
     os.read(waits, 1)
 
 
-@pytest.fixture
-def _forks_with_locks_held(monkeypatch):
+def fork_with_locks_held():
     run = branch._run
 
     def run_with_locks_held(work, pipe):
-        monkeypatch.setattr(branch, "_run", run)  # a branch has one thread, so its own branches inherit no other lock
+        branch._run = run  # a branch has one thread, so its own branches inherit no other lock
         hold_all_locks()
         run(work, pipe)
 
-    monkeypatch.setattr(branch, "_run", run_with_locks_held)
+    branch._run = run_with_locks_held
 
 
-@pytest.mark.usefixtures("_forks_with_locks_held")
-def test_every_trial_answers_although_all_locks_are_held(tmp_path):
+def main(folder):
+    fork_with_locks_held()
     with socket.create_server(("127.0.0.1", 0)) as silent:
         world = SessionWorld(BUILT_IN + EXTENDER % silent.getsockname()[1])
         world.nodes(1, cpu=2)
@@ -69,17 +70,20 @@ def test_every_trial_answers_although_all_locks_are_held(tmp_path):
         world.gang("waits", pods=2, cpu=1)
         world.gang("asks-the-extender", cpu=0)
         world.session()
-        handlers = answers(str(tmp_path))
+        handlers = answers(folder)
+        for name, args in QUESTIONS:
+            assert handlers[name](world.cache, world.scheduler, args).answer(120) is not None, name
 
-        found = [handlers[name](world.cache, world.scheduler, args).answer(60) for name, args in QUESTIONS]
+    with pytest.raises(TookTooLongError):  # shows that the locks are held, and that such a trial is ended
+        Branch(lambda: world.scheduler.metrics.set_evictions_paused(True)).answer(1)
 
-    assert None not in found
+
+def test_every_trial_answers_although_all_locks_are_held(tmp_path):
+    """It has a process of its own, since a search for locks among the objects of all tests takes minutes."""
+    subprocess.run([sys.executable, "-m", __name__, str(tmp_path)], check=True)
+
     assert {name for name, _ in QUESTIONS} >= TRIED
 
 
-@pytest.mark.usefixtures("_forks_with_locks_held")
-def test_a_trial_that_does_need_such_a_lock_is_ended_at_its_time_limit(world):
-    metrics = world.scheduler.metrics
-
-    with pytest.raises(TookTooLongError):
-        Branch(lambda: metrics.set_evictions_paused(True)).answer(1)
+if __name__ == "__main__":
+    main(sys.argv[1])

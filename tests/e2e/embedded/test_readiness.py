@@ -27,10 +27,11 @@ def test_a_standby_is_ready_only_with_a_valid_file_and_working_watches(server, c
     leader = daemon(ELECT)
     cluster.wait(lambda: "all initial lists" in leader.log)
     server.fault(verb="watch", resource="podgroups.*", code=403, count=None)
-    standby = daemon(ELECT, ready="/healthz", configuration="actions: [")
+    standby = daemon(ELECT, ready="/healthz")
 
     cluster.wait(lambda: "podgroups cannot be watched" in readiness(standby))
-    assert "volcano-scheduler.conf is refused: line 1" in readiness(standby)
+    standby.configure("actions: [")
+    cluster.wait(lambda: "volcano-scheduler.conf is refused: line 1" in readiness(standby))
     server.call(lambda simulation: simulation.faults.clear())
     cluster.wait(lambda: "cannot be watched" not in readiness(standby))
     assert not standby.answers("/readyz")

@@ -5,6 +5,7 @@ import os
 import re
 import subprocess
 import sys
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -71,6 +72,7 @@ def test_a_seed_gives_the_same_writes_in_another_process_and_without_the_judge()
 @pytest.mark.slow
 def test_the_command_plays_the_company_and_prints_how_to_repeat_it(capsys, monkeypatch):
     monkeypatch.setattr(command, "play_company", lambda seed, hours, conf: play_company(seed, hours // 24, conf))
+    monkeypatch.setattr(command, "ProcessPoolExecutor", ThreadPoolExecutor)  # another process would lack that patch
 
     command.main(["--scenario", "company", "--seeds", "2", "--conf", "gang", "--days", "1", "--examples"])
 

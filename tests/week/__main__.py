@@ -11,7 +11,7 @@ from tests.week import report
 from tests.week.cluster.scheduler import CONFIGURATIONS
 from tests.week.company import configurations
 from tests.week.company.figures import company_figures
-from tests.week.company.play import play_company
+from tests.week.company.play import play_company_days
 from tests.week.figures import figures, scaling_figures
 from tests.week.judge.findings import Findings
 from tests.week.play import play, play_scaling
@@ -52,14 +52,10 @@ def _parse(arguments):
     return asked
 
 
-def _play_company(conf, seed, days):
-    return play_company(seed, 24 * days, conf)
-
-
 def main(arguments=None):
     asked = _parse(arguments)
     if asked.scenario == "company":
-        run, figures_of, option = _play_company, company_figures, " ARGS=--scenario=company"
+        run, figures_of, option = play_company_days, company_figures, " ARGS=--scenario=company"
     elif asked.autoscaler:
         run, figures_of = partial(play_scaling, asked.autoscaler), scaling_figures
         option = f" ARGS=--autoscaler={asked.autoscaler}"

@@ -25,3 +25,8 @@ def play_company(seed, hours, conf="plain", *, judged=True, observe=None):
             CompanyJudge(cluster, findings, seed)
         cluster.run(hours * HOUR)
     return findings
+
+
+def play_company_days(conf, seed, days):
+    """Play whole days. A process pool can call this, and no function of `__main__`."""
+    return play_company(seed, 24 * days, conf)

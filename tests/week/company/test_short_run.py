@@ -12,7 +12,7 @@ import pytest
 
 from tests.week import __main__ as command
 from tests.week import report
-from tests.week.company import events, evictions
+from tests.week.company import events, evictions, play
 from tests.week.company.bounds import BOUNDS, CONF, HOURS, SEED
 from tests.week.company.figures import company_figures
 from tests.week.company.play import play_company
@@ -71,7 +71,7 @@ def test_a_seed_gives_the_same_writes_in_another_process_and_without_the_judge()
 
 @pytest.mark.slow
 def test_the_command_plays_the_company_and_prints_how_to_repeat_it(capsys, monkeypatch):
-    monkeypatch.setattr(command, "play_company", lambda seed, hours, conf: play_company(seed, hours // 24, conf))
+    monkeypatch.setattr(play, "play_company", lambda seed, hours, conf: play_company(seed, hours // 24, conf))
     monkeypatch.setattr(command, "ProcessPoolExecutor", ThreadPoolExecutor)  # another process would lack that patch
 
     command.main(["--scenario", "company", "--seeds", "2", "--conf", "gang", "--days", "1", "--examples"])

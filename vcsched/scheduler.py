@@ -143,6 +143,8 @@ class Scheduler:
         self._admitted_jobs, self.diagnoser = AdmittedJobs(), Diagnoser(self.cache, configuration, self._usable)
         self._reporter = Reporter(self.diagnoser, self.reminders, self.queue_statuses)
         self.plugins = plugins
+        for name in names:
+            self.metrics.plugin_failed(name, 0)  # a rate misses the first error of a series that begins with it
         self.faults = Faults((opening.plugin, plugin) for opening, plugin in plugins)
         self.actions: list[Any] = [self.registry.build_action(name) for name in configuration.actions]
         self.cache.set_bare_pods(configuration.compatibility.bare_pods == "schedule")

@@ -13,11 +13,12 @@ custom:
   scheduler_enable: true
   # false installs the scheduler alone, for a cluster that keeps Volcano's controllers and webhooks.
   controller_enable: true
-  # The ValidatingAdmissionPolicies. Default: as controller_enable.
+  # The admission policies. Default: as controller_enable. Before Kubernetes 1.36, the controllers' webhook replaces the one for
+  # interrupted pods (docs/reference/job-commands.md#interrupted-pods); under Argo CD, that needs webhook_cert_manager.
   admission_enable: ~
-  # The webhook, for what policies cannot do (docs/concepts/controllers.md#admission). Helm makes its certificate; under Argo CD,
-  # which would make a new one with each sync, let cert-manager do it.
+  # The webhook's checks and defaults, for what policies cannot do (docs/concepts/controllers.md#admission).
   webhook_enable: false
+  # Helm makes the webhook's certificate; under Argo CD, which would make a new one with each sync, let cert-manager do it.
   webhook_cert_manager: false
   # In namespaces with the label vcsched.io/route=devices, pods that ask for devices go to vcsched, whatever scheduler they
   # name; with vcsched.io/route=all, all pods do (docs/reference/routing.md). Before Kubernetes 1.36, this starts the webhook.

@@ -65,7 +65,7 @@ def test_the_chart_installs_what_the_kustomizations_do(webhook):
         "scheduler_replicas": 1,
         "controller_replicas": 1,
         "webhook_enable": webhook,
-        "webhook_cert_manager": True,
+        "webhook_cert_manager": webhook,
         "history_enable": False,  # it comes with the chart only
         "scheduler_resources": container(expected[SCHEDULER])["resources"],
         "controller_resources": container(expected[THE_CONTROLLERS])["resources"],

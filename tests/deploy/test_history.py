@@ -8,6 +8,7 @@ from tests.deploy.rendering import CHART, RenderError, chart, rights
 from tests.deploy.test_chart import container
 from tests.week.faults.marks import known_fault
 from vcsched.cli.history import history
+from vcsched.history.settings import Settings
 from vcsched.kube.workloads import kinds
 
 pytestmark = pytest.mark.slow
@@ -58,6 +59,14 @@ def test_jobs_are_not_deleted_if_their_records_would_be_lost_first(more):
     with pytest.raises(RenderError, match="history_delete_finished_after_days"):
         chart(custom={"history_delete_finished_after_days": 30, **more})
     assert CliRunner().invoke(history, ["--database=x", "--delete-finished-after-days=30", *flags]).exit_code == 2
+
+
+def test_the_chart_compares_the_deletion_with_the_history_s_default_retention():
+    lasting, days = {"history_volume_enable": True}, Settings.retention_days
+
+    assert HISTORY in chart(custom={"history_delete_finished_after_days": days - 1, **lasting})
+    with pytest.raises(RenderError, match="history_retention_days"):
+        chart(custom={"history_delete_finished_after_days": days, **lasting})
 
 
 def test_the_values_of_a_release_without_history_give_the_same_objects():

@@ -39,13 +39,21 @@ def test_a_grant_adds_tls_and_keeps_plain_metrics():
     objects = chart(MONITORING, user_access=GRANTED)
 
     proxied = {name for _, resource, _, name in rights(objects["Role/vcsched-user-questions"]) if "proxy" in resource}
-    assert proxied == {"https:vcsched-tls:https"}
+    assert proxied == {"https:vcsched-tls:https", "https:vcsched-tls-all:https"}
     for name in COMPONENTS:
         assert [each["name"] for each in objects[f"Service/vcsched-{name}-service"]["spec"]["ports"]] == [
             "metrics",
             "https",
         ]
         assert objects[f"ServiceMonitor/vcsched-{name}"] == chart(MONITORING)[f"ServiceMonitor/vcsched-{name}"]
+
+
+def test_users_have_one_service_of_the_ready_schedulers_and_one_of_all():
+    objects = chart(user_access=GRANTED)
+
+    ready, every = objects["Service/vcsched-tls"]["spec"], objects["Service/vcsched-tls-all"]["spec"]
+    assert "publishNotReadyAddresses" not in ready
+    assert every == ready | {"publishNotReadyAddresses": True}
 
 
 def test_an_upgrade_cannot_begin_without_the_secret_of_the_certificate():
@@ -67,6 +75,7 @@ def test_with_tls_required_only_tls_ports_are_reachable_and_the_scraper_has_a_to
     assert served == {"https", "webhook"}
     assert {name for *_, name in rights(objects["Role/vcsched-user-questions"])} == {
         "https:vcsched-tls:https",
+        "https:vcsched-tls-all:https",
         "vcsched-caller",
     }
     for name in COMPONENTS:

@@ -4,10 +4,21 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - ../../controllers
+  - ../interruptions
   - configurations.yaml
+  - interruptions.yaml
   - service.yaml
   - certificate.yaml
+replacements:
+  - source: { kind: MutatingAdmissionPolicy, fieldPath: spec.matchConditions }
+    targets:
+      - select: { kind: MutatingWebhookConfiguration, name: vcsched-interruptions }
+        fieldPaths: [webhooks.0.matchConditions]
 patches:
+  # The policy is only read, and not applied: Kubernetes before 1.36 lacks its kind.
+  - target: { kind: MutatingAdmissionPolicy.* }
+    patch: |
+      - { op: add, path: /metadata/annotations, value: { config.kubernetes.io/local-config: "true" } }
   - target: { kind: Deployment, name: vcsched-controllers }
     patch: |
       - { op: add, path: /spec/template/spec/containers/0/args/-, value: "--webhook-address=:8443" }

@@ -7,9 +7,14 @@
 {{- end }}
 {{- end }}
 
+{{/* Not empty if some requests are refused while the webhook does not answer. */}}
+{{- define "vcsched.requiresWebhook" -}}
+{{- if or .Values.custom.webhook_enable (eq (include "vcsched.routesBy" .) "webhook") }}true{{ end }}
+{{- end }}
+
 {{/* Not empty if the controllers serve the webhook, for any purpose. */}}
 {{- define "vcsched.servesWebhook" -}}
-{{- if or .Values.custom.webhook_enable (eq (include "vcsched.routesBy" .) "webhook") }}true{{ end }}
+{{- if or (include "vcsched.requiresWebhook" .) (eq (include "vcsched.failsInterruptedBy" .) "webhook") }}true{{ end }}
 {{- end }}
 
 {{/* Selects the namespaces whose label has one of these `values`. */}}

@@ -9,25 +9,35 @@ proxy of a Service, and not by port-forward, which would show them every namespa
 {{- end }}
 {{- $user := dict "root" . "component" "user" }}
 {{- $name := print .Release.Name "-user" }}
+{{- /* Commands ask the second Service if the first has no leader, since a leader whose sessions fail is not ready.
+Alone, it would also send them to the pods of a dead node for as long as those exist. */}}
+{{- range list "vcsched-tls" "vcsched-tls-all" }}
 ---
 apiVersion: v1
 kind: Service
 metadata:
-  name: vcsched-tls
-  namespace: {{ .Release.Namespace | quote }}
+  name: {{ . }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "vcsched.labels" $user | nindent 4 }}
 spec:
+  {{- if eq . "vcsched-tls-all" }}
+  publishNotReadyAddresses: true
+  {{- end }}
   selector:
-    {{- include "vcsched.selector" (dict "root" . "component" "scheduler") | nindent 4 }}
+    {{- include "vcsched.selector" (dict "root" $ "component" "scheduler") | nindent 4 }}
   ports:
     - { name: https, port: 443, targetPort: https }
+{{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 {{ include "vcsched.metadata" (merge (dict "suffix" "-questions") $user) }}
 rules:
-  - { apiGroups: [""], resources: [services/proxy], resourceNames: ["https:vcsched-tls:https"], verbs: [get, create] }
+  - apiGroups: [""]
+    resources: [services/proxy]
+    resourceNames: ["https:vcsched-tls:https", "https:vcsched-tls-all:https"]
+    verbs: [get, create]
   # caller.yaml
   - { apiGroups: [""], resources: [serviceaccounts/token], resourceNames: [vcsched-caller], verbs: [create] }
 ---

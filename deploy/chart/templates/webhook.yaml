@@ -1,11 +1,12 @@
 {{- /*
-The optional webhook, served by the controllers. Its self-signed certificate is made at the first install and kept on
+The webhook, served by the controllers. Its self-signed certificate is made at the first install and kept on
 upgrades; with custom.webhook_cert_manager, cert-manager issues it. Without custom.webhook_enable, it only routes pods
-(_routing.tpl).
+(_routing.tpl) and fails interrupted ones (_interruptions.tpl).
 
-A configuration that is not yet in force is applied with `failurePolicy: Ignore`, since no pod serves the webhook. A hook
-waits until one does, and a later hook replaces the configuration by the final one. That stays part of the release, so
+A configuration with `failurePolicy: Fail` that is not yet in force is applied with `Ignore`, since no pod serves the webhook.
+A hook waits until one does, and a later hook replaces the configuration by the final one. That stays part of the release, so
 `helm uninstall` deletes it. Where the cluster cannot be seen, as in `helm template`, only the final one is rendered.
+Interrupted pods have a configuration of their own, which always has `Ignore` and so is never staged or replaced.
 */}}
 {{- if include "vcsched.servesWebhook" . }}
 {{- if not .Values.custom.controller_enable }}
@@ -54,6 +55,7 @@ spec:
 {{- $events := "post-install,post-upgrade,post-rollback" }}
 {{- $seesCluster := lookup "v1" "Namespace" "" "kube-system" }}
 {{- $isStaged := false }}
+{{- $objects := list }}
 {{- range .Files.Get "files/admission/webhook/configurations.yaml" | splitList "\n---\n" }}
 {{- $object := fromYaml . }}
 {{- $webhooks := $.Values.custom.webhook_enable | ternary $object.webhooks list }}
@@ -61,9 +63,14 @@ spec:
 {{- /* First, because only a pod of this scheduler gets the scheduling gate. */}}
 {{- $webhooks = concat (include "vcsched.routingWebhooks" $ | fromYamlArray) $webhooks }}
 {{- end }}
-{{- if not $webhooks }}{{ continue }}{{ end }}
-{{- $_ := set $object "webhooks" $webhooks }}
-{{- $metadata := dict "name" $.Release.Name "labels" (include "vcsched.labels" $this | fromYaml) }}
+{{- if $webhooks }}{{ $objects = append $objects (set $object "webhooks" $webhooks) }}{{ end }}
+{{- end }}
+{{- if eq (include "vcsched.failsInterruptedBy" .) "webhook" }}
+{{- $objects = append $objects (include "vcsched.interruptionsWebhook" . | fromYaml) }}
+{{- end }}
+{{- $fails := `"failurePolicy":"Fail"` }}
+{{- range $object := $objects }}
+{{- $metadata := dict "name" (print $.Release.Name (trimPrefix "vcsched" $object.metadata.name)) "labels" (include "vcsched.labels" $this | fromYaml) }}
 {{- if not $caBundle }}
 {{- $_ := set $metadata "annotations" (dict "cert-manager.io/inject-ca-from" (print $.Release.Namespace "/" $name)) }}
 {{- end }}
@@ -72,8 +79,8 @@ spec:
 {{- if $caBundle }}{{ $_ := set .clientConfig "caBundle" $caBundle }}{{ end }}
 {{- end }}
 {{- $_ := set $object "metadata" $metadata }}
-{{- $live := (lookup $object.apiVersion $object.kind "" $.Release.Name).webhooks | default list }}
-{{- if and $seesCluster (not (contains `"failurePolicy":"Fail"` (toJson $live))) }}
+{{- $live := (lookup $object.apiVersion $object.kind "" $metadata.name).webhooks | default list }}
+{{- if and $seesCluster (contains $fails (toJson $object)) (not (contains $fails (toJson $live))) }}
 {{- $isStaged = true }}
 {{- $hook := dict "helm.sh/hook" $events "helm.sh/hook-weight" "1" "meta.helm.sh/release-name" $.Release.Name "meta.helm.sh/release-namespace" $.Release.Namespace }}
 ---

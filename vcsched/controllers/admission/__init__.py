@@ -1,1 +1,1 @@
-"""The admission rules that a ValidatingAdmissionPolicy cannot express, and the optional webhook (spec 08 §3)."""
+"""The admission rules that a ValidatingAdmissionPolicy cannot express, and the webhook (spec 08 §3)."""

@@ -1,12 +1,14 @@
 """The kopf operator that serves the webhook. It watches nothing, and logs in only to discover the API's resources."""
 
 import asyncio
-from typing import Any
+from collections.abc import AsyncIterator
+from typing import Any, override
 
 import aiohttp
 import kopf
 from yarl import URL
 
+from vcsched.controllers.objects import at
 from vcsched.kube.http.login import Login
 
 _IDENTITY: Any = "vcsched"  # kopf's default needs a user name, which the image's user does not have
@@ -44,6 +46,24 @@ class Server:
             await login.renew(login.credential)
         self._logged_in = True
         return kopf.AiohttpSession(server=login.server, aiohttp_session=_session(login))
+
+
+class StatelessWebhookServer(kopf.WebhookServer):
+    """Hides the uid of each reviewed object from kopf.
+
+    kopf keeps a record for each uid that it reviews in an update or a deletion, until a watch shows that the object is
+    gone. Nothing is watched here, so the records would pile up. Objects without a uid share one.
+    """
+
+    @override
+    async def __call__(self, fn: kopf.WebhookFn) -> AsyncIterator[kopf.WebhookClientConfig]:
+        async def review(request: Any, **options: Any) -> Any:
+            for version in ("object", "oldObject"):
+                (at(request, "request", version, "metadata") or {}).pop("uid", None)
+            return await fn(request, **options)
+
+        async for config in super().__call__(review):
+            yield config
 
 
 def _session(login: Login) -> aiohttp.ClientSession:

@@ -1,4 +1,4 @@
-"""The optional admission webhook, served by kopf under Volcano's paths such as `/jobs/validate`."""
+"""The admission webhook, served by kopf under Volcano's paths such as `/jobs/validate`."""
 
 import logging
 import ssl
@@ -11,6 +11,7 @@ import kopf
 from vcsched import reading
 from vcsched.controllers import cronjob, hypernode, jobflow, kinds
 from vcsched.controllers.admission import pods, queues
+from vcsched.controllers.admission.server import StatelessWebhookServer
 from vcsched.controllers.cluster import Cluster
 from vcsched.controllers.job import validation
 from vcsched.controllers.job.spec import read_job, with_defaults
@@ -50,7 +51,7 @@ class Webhook:
         logging.getLogger("kopf.objects").addFilter(lambda record: "failed permanently" not in record.getMessage())
         host, port = self._files.address
         files = self._files
-        settings.admission.server = kopf.WebhookServer(
+        settings.admission.server = StatelessWebhookServer(
             addr=host or None, port=port, certfile=files.cert_file, pkeyfile=files.key_file
         )
         mutations: dict[Resource, Mutation] = {
@@ -70,8 +71,9 @@ class Webhook:
         for resource, mutation in mutations.items():
             selector = resource.group, resource.version, resource.plural
             kopf.on.mutate(*selector, id=f"{resource.plural}/mutate", registry=registry)(_mutating(mutation))
-        route = kopf.on.mutate(kinds.POD.group, kinds.POD.version, kinds.POD.plural, id="pods/route", registry=registry)
-        route(_mutating(self._route_pod))
+        selector = kinds.POD.group, kinds.POD.version, kinds.POD.plural
+        kopf.on.mutate(*selector, id="pods/route", registry=registry)(_mutating(self._route_pod))
+        kopf.on.mutate(*selector, id="pods/interrupted", subresource="status", registry=registry)(_fail_interrupted)
         for resource, check in validations.items():
             selector = resource.group, resource.version, resource.plural
             kopf.on.validate(*selector, id=f"{resource.plural}/validate", registry=registry)(self._validating(check))
@@ -178,6 +180,15 @@ def _mutating(mutation: Mutation) -> Any:
             patch.update(await mutation(dict(body)))
 
     return handler
+
+
+async def _fail_interrupted(*, body: kopf.Body, patch: kopf.Patch, **_: Any) -> None:
+    """Turn the reported success of a pod into a failure, as the policy in `deploy/admission/interruptions` does.
+
+    That policy's match conditions decide which pods are sent here. This must not raise: kopf answers an exception with
+    a refusal, to which `failurePolicy: Ignore` does not apply.
+    """
+    patch.status.update(phase="Failed", reason=body.status.get("reason") or "Interrupted")
 
 
 def _by_itself(flaw: Callable[[Obj], str]) -> Validation:

@@ -1,0 +1,32 @@
+{{/* What the policy and the webhook for interrupted pods have in common (docs/reference/job-commands.md#interrupted-pods). */}}
+
+{{/*
+"policy", "webhook" or "": what fails an interrupted pod that has exited with 0.
+
+Where the cluster cannot be seen, as in `helm template`, each rendering would make a new certificate. There, the webhook is
+not started for this purpose alone, unless cert-manager issues the certificate.
+*/}}
+{{- define "vcsched.failsInterruptedBy" -}}
+{{- $custom := .Values.custom }}
+{{- if include "vcsched.isOn" (dict "value" $custom.admission_enable "otherwise" $custom.controller_enable) }}
+{{- if .Capabilities.APIVersions.Has "admissionregistration.k8s.io/v1/MutatingAdmissionPolicy" -}}
+policy
+{{- else if and $custom.controller_enable (or (include "vcsched.requiresWebhook" .) $custom.webhook_cert_manager (lookup "v1" "Namespace" "" "kube-system")) -}}
+webhook
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The text of the policy and its binding, for the release's scheduler names. */}}
+{{- define "vcsched.interruptionsPolicy" -}}
+{{- $names := include "vcsched.schedulerNames" . | fromJsonArray | default (list "volcano") }}
+{{- .Files.Get "files/admission/interruptions/policy.yaml" | replace "['volcano']" (printf "['%s']" (join "', '" $names)) }}
+{{- end }}
+
+{{/* The MutatingWebhookConfiguration, with the policy's match conditions. */}}
+{{- define "vcsched.interruptionsWebhook" -}}
+{{- $policy := include "vcsched.interruptionsPolicy" . | splitList "\n---\n" | first | fromYaml }}
+{{- $object := .Files.Get "files/admission/webhook/interruptions.yaml" | fromYaml }}
+{{- $_ := set (first $object.webhooks) "matchConditions" $policy.spec.matchConditions }}
+{{- toYaml $object }}
+{{- end }}

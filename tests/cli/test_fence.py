@@ -1,6 +1,7 @@
 """Two pods of one rank run at once, as after a force deletion, and the older one overwrites nothing."""
 
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -268,6 +269,8 @@ def test_a_fenced_command_keeps_variables_whose_names_sh_would_drop(data, tmp_pa
         ("--force-delete solver", True, False, False),
         ("--volume d:/d torchrun train.py", True, True, False),
         ("--volume d:/d /opt/venv/bin/python3.12 train.py", True, True, False),
+        ("--volume d:/d /opt/conda/bin/torchrun train.py", True, True, False),
+        ("--volume d:/d /usr/local/bin/torchrun train.py", False, False, True),
         ("--volume d:/d /app/train.sh", True, True, False),
         ("--volume d:/d --log-dir /d/logs solver", True, True, False),
         ("--volume d:/d --force-delete python train.py", True, True, False),
@@ -285,7 +288,8 @@ def test_a_pod_is_replaced_only_if_it_is_fenced_or_the_user_asks_for_it(line, is
 
     assert (said, tolerated) == (("true", [60]) if is_replaced else ("false", []))
     assert any("vcsched-fence" in word for word in words) == is_fenced
-    assert is_fenced or "python" in line or words == line.split()[len(line.split()) - len(words) :]
+    own = words[words.index("vcsched") + 1 :] if "vcsched" in words else words
+    assert own == re.sub(r"--(volume|secret|log-dir) \S+|--(no-)?force-delete", "", line).split()
     assert ("Warning" in job.done.stderr, "fence" in job.done.stderr) == (is_warned, is_fenced or is_warned)
 
 

@@ -60,6 +60,28 @@ def test_a_command_whose_image_may_have_no_shell_stays_as_it_is(line):
     assert Submitted(line).container["command"] == line.split()
 
 
+@pytest.mark.parametrize("tool", ["torchrun", "accelerate", "deepspeed"])
+@pytest.mark.parametrize("line", [".local/bin/{1}", "--volume d:{0} .local/bin/{1}", "-e PATH={0} {1}"])
+def test_a_tool_starts_from_a_folder_that_has_no_python(tmp_path, tool, line):
+    folder = tmp_path / "image/.local/bin"
+    write(folder / tool, "#!/bin/sh\necho $1", 0o755)
+
+    assert Submitted(f"{line.format(folder, tool)} ran").run() == ("ran\n", 0)
+
+
+@pytest.mark.parametrize("folder", ["", "/opt/conda/bin/", "/opt/venv/bin/", ".venv/bin/", "/miniforge3/envs/a/bin/"])
+def test_a_tool_on_the_path_or_in_a_python_environment_is_supervised(folder):
+    words = Submitted(f"{folder}torchrun a.py").container["command"]
+
+    assert (words[0], words[-2:]) == (f"{folder}python3", [f"{folder}torchrun", "a.py"])
+
+
+def test_a_script_of_the_image_starts_with_a_path_that_has_no_shell(tmp_path):
+    write("../image/a.sh", "#!/bin/sh\necho ran", 0o755)
+
+    assert Submitted(f"-e PATH={tmp_path} ./a.sh").run() == ("ran\n", 0)
+
+
 def test_a_program_of_the_image_still_runs_and_the_log_names_the_way_to_the_local_one():
     write("t.sh", "#!/bin/sh\necho local")
     write("../image/t.sh", "#!/bin/sh\necho image", 0o755)

@@ -33,6 +33,9 @@ _SHELL = re.compile(r"(.*/)?(ba|da|a|z|k)?sh|.*\.(ba)?sh")
 _WORK = f"{FOLDER}/.work"
 _PYTHON = re.compile(r"python[0-9.]*")
 _PYTHON_TOOLS = ("torchrun", "accelerate", "deepspeed")
+_HAS_PYTHON = re.compile(r"(.*/)?([^/]*venv|[^/]*conda[0-9]*|envs/[^/]+)/bin/?|/usr/bin/?")
+"""Folders that have `python3` beside their tools. pip also installs tools into ~/.local/bin and /usr/local/bin, for a
+Python that is elsewhere."""
 _FIND_SHELL = """\
 import os, sys
 is_plain = all(name.replace("_", "a").isalnum() and not name[0].isdigit() for name in os.environ)
@@ -94,11 +97,15 @@ def shell_for(wanted: Obj) -> list[str]:
     folder, name = posixpath.split(first)
     if name == "bash":
         return [first, "--posix"]
+    path = wanted["env"].get("PATH")  # it replaces that of the image
     if _SHELL.fullmatch(name):
-        return [first if name == "sh" else "sh"]
+        return [first if name == "sh" else "sh" if path is None else "/bin/sh"]
     if _PYTHON.fullmatch(name):
         return [first, "-c", _FIND_SHELL]
-    return [posixpath.join(folder, "python3"), "-c", _FIND_SHELL] if name in _PYTHON_TOOLS else []
+    searched = folder or path
+    if name in _PYTHON_TOOLS and (searched is None or any(map(_HAS_PYTHON.fullmatch, searched.split(":")))):
+        return [posixpath.join(folder, "python3"), "-c", _FIND_SHELL]
+    return []
 
 
 def own_fields(wanted: Obj) -> dict[str, str]:

@@ -9,6 +9,7 @@ import click
 from vcsched.cli.client.cluster import Cluster
 from vcsched.cli.explain.words import listed
 from vcsched.cli.logs.progress import LOG_FILE, Progress, say
+from vcsched.cli.submit import launcher
 from vcsched.cli.workloads.finding import (
     PLAIN,
     POD,
@@ -28,9 +29,9 @@ from vcsched.kube.objects import KINDS, Pod
 from vcsched.kube.workloads.outline import at, items, text
 
 _MAY_STILL_WRITE = (
-    "had a pod on a node that was not ready. Until that node is back or turned off, the pod may go on writing, "
-    "so give a new job other paths for its checkpoints and logs"
+    "had a pod on a node that was not ready. Until that node is back or turned off, the pod may go on writing"
 )
+_OTHER_PATHS = "give a new job other paths for its checkpoints and logs"
 
 
 @click.command(epilog="Example: vcsched cancel job/train   or: vcsched cancel -l sweep=17")
@@ -80,7 +81,15 @@ def _delete(
     if others := [str(each) for each in objects if each is not found]:
         say(f"{found} {deleted} together with {listed(others[::-1], 10)}")  # controllers first
     if hit_by_outages(cluster, job.namespace) & {each.obj["metadata"]["uid"] for each in objects}:
-        say(f"Warning: {found} {_MAY_STILL_WRITE}")
+        say(f"Warning: {found} {_MAY_STILL_WRITE}{_against_two_writers(found)}")
+
+
+def _against_two_writers(found: Found) -> str:
+    """Return the end of the warning. A fence stops the old pod only for a job of the same name."""
+    if not launcher.is_fenced(found.obj):
+        return f", so {_OTHER_PATHS}"
+    name = found.obj["metadata"]["name"]
+    return f". Submit again with --name {name} and the same volumes, so that the fence stops it; or {_OTHER_PATHS}"
 
 
 def _objects_of(cluster: Cluster, found: Found) -> list[Found]:

@@ -121,6 +121,12 @@ def own_fields(wanted: Obj) -> dict[str, str]:
     return fields
 
 
+def is_fenced(job: Obj) -> bool:
+    """Return whether a Job has a fence, by which a later job of its name stops its pods."""
+    containers = items(job, "spec.template.spec.containers")
+    return any(each["name"] == "VCSCHED_JOB" for container in containers for each in items(container, "env"))
+
+
 def variables(wanted: Obj) -> dict[str, str]:
     """Return the variables that carry the files, and those from which `logs` learns what the program does."""
     found = _packed_files(wanted)

@@ -69,7 +69,8 @@ def shell(command: tuple[str, ...], rank: int | None, **wanted: Any) -> None:
     if rank is not None:
         raise click.UsageError("--rank is for a running job; leave out --image")
     wanted |= {"command": ("sleep", str(wanted["time_s"])), "pods": 1, "rack": "", "retries": 0, "array": None}
-    wanted |= {"script": None, "files": (), "log_dir": "", "log_file": "", "fence": {}}
+    wanted |= {"script": None, "files": (), "log_dir": "", "log_file": ""}
+    wanted |= {"fence": {}, "no_force_delete": True}  # no fence stops what `kubectl exec` has started
     options.expand_gpu_type(wanted)
     options.complete(wanted)
     for name in {"SIGTERM", "SIGHUP"} & set(dir(signal)):  # a closed terminal must free the resources, too

@@ -3,7 +3,8 @@
 `parse` turns the text of `scheduler.conf` into a frozen `Configuration` or raises `ConfigurationError` with
 everything that is wrong and where. The grammar is Volcano's: a wrong type or an unknown action refuses the
 whole text, an unknown plugin is skipped, other unknown keys are ignored. `findings` lists everything that the
-reference ignores without a message. One key is ours: `compatibility` (see `compat`).
+reference ignores without a message. A typing error that would lose a plugin refuses the text too. One key is
+ours: `compatibility` (see `compat`).
 
 `loader` decides which text is in force, and what happens to a bad one.
 """
@@ -14,7 +15,7 @@ from typing import TYPE_CHECKING, Any
 
 import yaml
 
-from vcsched.conf import compat, go_yaml, switches
+from vcsched.conf import compat, go_yaml, lost_plugins, switches
 from vcsched.conf.advice import advise
 from vcsched.conf.arguments import Arguments
 from vcsched.conf.compat import Compatibility
@@ -30,6 +31,7 @@ MOST_KEYS = 1_024  # of a map
 
 _TOP = ("actions", "tiers", "configurations", "metrics", "compatibility")
 _PLUGIN = ("name", "arguments", *switches.DEFAULTS)
+_PASSED_OVER = ("; ignored", "; it is skipped")
 
 
 def parse(
@@ -40,11 +42,13 @@ def parse(
     """Read a configuration text. Without known names every action or plugin name counts as known."""
     reader = _Reader()
     try:
-        configuration = reader.read(text, known_actions)
+        configuration = reader.read(text, known_actions, known_plugins)
     except go_yaml.YamlError as error:
         reader.add(error.line, error.column, "error", str(error), refuses=True)
         configuration = Configuration(())
     findings = [*reader.findings, *advise(configuration, known_actions, known_plugins)]
+    refused = {finding[:2] for finding in findings if finding.refuses}  # what refuses the text is not also passed over
+    findings = [each for each in findings if not (each[:2] in refused and each.message.endswith(_PASSED_OVER))]
     findings.sort(key=lambda finding: finding[:2])
     if configuration.compatibility.unknown_plugins == "skip":  # then a file that is refused does not end the process
         findings = [finding._replace(unknown=False) for finding in findings]
@@ -79,6 +83,7 @@ class _Reader:
 
     def __init__(self) -> None:
         self.findings: list[Finding] = []
+        self._maps: list[tuple[yaml.Node | None, str]] = []  # each with its key that leads to plugins
 
     def add(self, line: int, column: int, severity: Severity, message: str, *, refuses: bool = False) -> None:
         self.findings.append(Finding(line, column, severity, message, refuses))
@@ -86,13 +91,15 @@ class _Reader:
     def refuse(self, node: yaml.Node, message: str) -> None:
         self.add(*go_yaml.place(node), "error", message, refuses=True)
 
-    def read(self, text: str, known_actions: Collection[str] | None) -> Configuration:
+    def read(
+        self, text: str, known_actions: Collection[str] | None, known_plugins: Collection[str] | None
+    ) -> Configuration:
         root = go_yaml.compose(text)
         keys = self._map(root, "the configuration", _TOP)
         if root is not None and not isinstance(root, yaml.MappingNode) and not _is_null(root):
             return Configuration(())
         actions = self._actions(keys.get("actions"), text, known_actions)
-        return Configuration(
+        configuration = Configuration(
             actions,
             tuple(self._tier(item) for item in self._list(keys.get("tiers"), "tiers")),
             self._configurations(keys.get("configurations")),
@@ -100,6 +107,10 @@ class _Reader:
             self._compatibility(keys.get("compatibility")),
             places={key: go_yaml.place(node) for key, node in keys.items()},
         )
+        listed = {entry.name for entry in configuration.entries()}
+        for node, own_key in (root, "tiers"), *self._maps:
+            self.findings += lost_plugins.in_map(node, own_key, listed, known_plugins)
+        return configuration
 
     # -- parts of the file
 
@@ -128,10 +139,12 @@ class _Reader:
 
     def _tier(self, node: yaml.Node) -> Tier:
         keys = self._map(node, "a tier", ("plugins",))
+        self._maps.append((node, "plugins"))
         return Tier(tuple(self._plugin(item) for item in self._list(keys.get("plugins"), "plugins")))
 
     def _plugin(self, node: yaml.Node) -> PluginEntry:
         keys = self._map(node, "a plugin", _PLUGIN, "a switch")
+        self._maps.append((node, "name"))
         name = self._text(keys.get("name"), "the name of a plugin")
         enabled = dict(switches.DEFAULTS)
         for switch in switches.DEFAULTS.keys() & keys.keys():
@@ -149,6 +162,7 @@ class _Reader:
         found: dict[str, Arguments] = {}
         for item in self._list(node, "configurations"):
             keys = self._map(item, "an entry of configurations", ("name", "arguments"))
+            self._maps.append((item, ""))
             name = self._text(keys.get("name"), "the name of an entry of configurations")
             arguments = self._arguments(keys.get("arguments"), f"action {name}", {})
             if name in found:
@@ -203,13 +217,15 @@ class _Reader:
     def _map(
         self, node: yaml.Node | None, what: str, known: Collection[str], noun: str = "a known key"
     ) -> dict[str, yaml.Node]:
-        """Return the known keys of a map. Others are ignored with a warning, unless one seems to stand for `tiers` or
-        `plugins`: ignoring that would turn plugins off, and pods would be bound without their filters and limits."""
+        """Return the known keys of a map. Others are ignored with a warning, unless one seems to stand for `tiers`,
+        `plugins` or the `name` of a plugin. Ignoring that would turn plugins off, with their filters and limits."""
         pairs = self._pairs(node, what)
-        lacking = next((key for key in ("tiers", "plugins") if key in known and key not in pairs), "")
+        needed = ("name",) if known is _PLUGIN else ("tiers", "plugins")
+        lacking = next((key for key in needed if key in known and key not in pairs), "")
         for key, (at, value) in pairs.items():
-            if key not in known and lacking and isinstance(value, yaml.SequenceNode) and value.value:
-                message = f'{what}: "{key}" is not {noun}, and there are no {lacking}; did you mean {lacking}?'
+            if key not in known and _may_stand_for(lacking, key, value):
+                there = "is" if lacking == "name" else "are"
+                message = f'{what}: "{key}" is not {noun}, and there {there} no {lacking}; did you mean {lacking}?'
                 self.add(*at, "error", message, refuses=True)
             elif key not in known:
                 owner = f"plugin {self._text(pairs['name'][1], 'name')}" if "name" in pairs else what
@@ -236,6 +252,15 @@ class _Reader:
             self.refuse(node, f"{what} must be text, not {_kind(node)}")
             return ""
         return go_yaml.text_of(node)
+
+
+def _may_stand_for(lacking: str, key: str, value: yaml.Node) -> bool:
+    """Return whether an unknown key may be the misspelt `lacking`. One that is only misplaced is for `lost_plugins`."""
+    if key in ("tiers", "plugins", "name"):
+        return False
+    if lacking == "tiers":
+        return isinstance(value, yaml.SequenceNode) and bool(value.value)
+    return lacking == "name" or (lacking == "plugins" and key not in _PLUGIN and bool(value.value))
 
 
 def _is_null(node: yaml.Node) -> bool:

@@ -1,0 +1,58 @@
+"""Finds the plugins that a forgotten dash or a wrong indentation takes out of a configuration.
+
+Such a text is valid YAML, and Volcano reads it without those plugins. Pods would then be bound without their filters
+and limits, so it is refused. A repeated or misplaced key that loses no plugin stays accepted.
+"""
+
+from collections.abc import Collection, Iterator
+
+import yaml
+
+from vcsched.conf import go_yaml
+from vcsched.conf.findings import Finding
+
+_LISTS = ("tiers", "plugins")
+_MOST_NAMED = 5
+_REMEDIES = {
+    "tiers": "put all tiers into one list, under a key without indentation",
+    "plugins": 'begin each tier with "- plugins:", directly under tiers',
+    "name": 'begin each plugin with "- name:", under the plugins of a tier',
+}
+
+
+def in_map(
+    node: yaml.Node | None, own_key: str, listed: Collection[str], known: Collection[str] | None
+) -> Iterator[Finding]:
+    """Yield a refusal for each key of a map that hides a plugin which is not among those `listed` in the tiers.
+
+    `own_key` is the one of `tiers`, `plugins` and `name` that belongs into this map, or "" for the entry of an action.
+    `known` are the plugins that exist.
+    """
+    if not isinstance(node, yaml.MappingNode):
+        return
+    pairs = [(key, value) for key, value in node.value if isinstance(key.value, str) and key.value in _REMEDIES]
+    last = next((key for key, _ in reversed(pairs) if key.value == own_key), None)
+    for key, value in pairs:
+        if key is last or (key.value == "name" and not own_key):
+            continue
+        lost = [name for name in dict.fromkeys(_names(key.value, value)) if name not in listed]
+        if last is not None and key.value == own_key:
+            at, cause = last, f'"{own_key}" repeats the key in line {go_yaml.place(key)[0]}'
+        else:
+            at, cause = key, f'"{key.value}" does not belong at this level'
+            if key.value == "name" and last is not None:  # it may be a label of a tier or of the file
+                lost = [name for name in lost if name in (known or ())]
+        if lost:
+            names = ", ".join(lost[:_MOST_NAMED]) + ", ..." * (len(lost) > _MOST_NAMED)
+            message = f"{cause}, so plugin{'s' * (len(lost) > 1)} {names} would be lost; {_REMEDIES[key.value]}"
+            yield Finding(*go_yaml.place(at), "error", message, refuses=True)
+
+
+def _names(key: str, value: yaml.Node) -> Iterator[str]:
+    """Yield the names of the plugins in the value of a key."""
+    if key == "name" and isinstance(value, yaml.ScalarNode) and (name := go_yaml.text_of(value)):
+        yield name
+    elif key in _LISTS and isinstance(value, yaml.SequenceNode):
+        for item in value.value:
+            for inner, node in go_yaml.pairs(item) if isinstance(item, yaml.MappingNode) else ():
+                yield from _names(inner.value, node) if isinstance(inner.value, str) else ()

@@ -7,8 +7,10 @@ import os
 import threading
 from contextlib import suppress
 from pathlib import Path
+from textwrap import indent
 
 import pytest
+import yaml
 from click.testing import CliRunner
 
 from tests.stub_server import serving
@@ -105,6 +107,26 @@ def test_a_recording_of_too_many_events_is_refused(refusal, monkeypatch):
 def test_nested_brackets_are_refused_for_their_depth(refusal, line, form, depth):
     Path("a.yaml").write_text(form % ("[" * depth + "]" * depth))
     assert "nest" in refusal(line, "a.yaml")
+
+
+NESTED = "actions: allocate\ncustom:\n" + f"- {'[' * 300}{']' * 300}\n" * 330
+
+
+@pytest.mark.parametrize("line", [line for line, name in LINES.items() if name == "a.conf"])
+@pytest.mark.parametrize(
+    ("text", "said"),
+    [
+        (NESTED, "a.conf:3:201: nested more than 200 deep"),
+        ("kind: ConfigMap\ndata:\n  scheduler.conf: |\n" + indent(NESTED, "    "), "a.conf:6:205: nested"),
+        ("a: " + "[" * 100_000, "nested more than 200 deep"),
+    ],
+    ids=["plain", "ConfigMap", "unclosed"],
+)
+def test_a_nested_configuration_is_refused_before_the_slow_parser_reads_it(refusal, monkeypatch, line, text, said):
+    monkeypatch.delattr(yaml.scanner.Scanner, "fetch_flow_sequence_start")
+    Path("a.conf").write_text(text)
+
+    assert said in refusal(line, "a.conf")
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-be", "utf-32"])

@@ -4,10 +4,11 @@ from datetime import UTC, date, datetime
 from typing import Any
 
 import pytest
+import yaml
 from hypothesis import given
 from hypothesis import strategies as st
 
-from vcsched.conf.go_yaml import YamlError, compose, pairs, place, scalar, value_of
+from vcsched.conf.go_yaml import YamlError, _Loader, compose, pairs, place, scalar, value_of
 
 
 @pytest.mark.parametrize(
@@ -91,7 +92,7 @@ def test_nodes_know_their_line_and_column() -> None:
         ("a: &a [*a]", 1, 4),
         ("x: &x {<<: *x}", 1, 4),
         ("a: {<<: 5}", 1, 9),
-        ("[" * 3000, 1, 1),
+        ("[\n" * 3000, 201, 1),
     ],
 )
 def test_what_cannot_be_read_is_told_with_its_place(text: str, line: int, column: int) -> None:
@@ -108,6 +109,28 @@ def test_a_small_text_that_comes_to_too_much_is_refused_where_it_does(line: str)
     with pytest.raises(YamlError, match="comes to more than 100,000 values") as caught:
         load(text)
     assert caught.value.line == 6
+
+
+def test_a_text_at_the_limit_of_nesting_is_read() -> None:
+    assert str(load("[" * 200 + "]" * 200)) == "[" * 200 + "]" * 200
+
+
+def test_too_many_values_are_refused_where_the_limit_is_passed() -> None:
+    with pytest.raises(YamlError, match="more than 100,000 values") as caught:
+        compose("- a\n" * 200_000)
+    assert caught.value.line == 100_000
+
+
+@pytest.mark.slow
+@given(st.lists(st.sampled_from(["[", "]", "{", "}", ", ", ": ", "a", "\n", " ", "- ", "? ", "b" * 600])).map("".join))
+def test_the_scanner_finds_the_same_tokens_as_that_of_pyyaml(text: str) -> None:
+    def tokens(loader: type[yaml.SafeLoader]) -> str:
+        try:
+            return str([(each, each.start_mark.index) for each in yaml.scan(text, loader)])
+        except yaml.YAMLError as error:
+            return str(error)
+
+    assert tokens(_Loader) == tokens(yaml.SafeLoader)
 
 
 @pytest.mark.slow

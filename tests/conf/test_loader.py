@@ -42,6 +42,17 @@ def test_a_good_file_is_taken_whole_and_shown_in_the_log(file: Path, caplog: pyt
     assert caplog.messages[:2] == ["Successfully loaded Scheduler conf as follows:", "actions: allocate"]
 
 
+def test_a_reload_refuses_nested_brackets_at_the_limit_and_keeps_the_configuration(file: Path) -> None:
+    file.write_text("actions: allocate\n")
+    loader = Loader(str(file), Names())
+    loader.load()
+
+    file.write_text("actions: enqueue\nnotes:\n" + f"- {'[' * 300}{']' * 300}\n" * 330)
+
+    assert (loader.load(), loader.current.actions) == (False, ("allocate",))
+    assert loader.error == "line 3, column 201: nested more than 200 deep"
+
+
 def test_what_is_doubtful_is_warned_about_with_file_and_place(file: Path, caplog: pytest.LogCaptureFixture) -> None:
     file.write_text("actions: allocate\ntiers: [{plugins: [{name: gang}, {name: gang}]}]\n")
     Loader(str(file), Names()).load()

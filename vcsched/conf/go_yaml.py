@@ -37,6 +37,7 @@ _MOMENT = re.compile(
     r"(\d{1,2}):(\d{1,2}):(\d{1,2})(\.\d*)?([zZ]|[-+]\d\d:\d\d)?"
 )
 _DEEPEST = 200
+_LONGEST_KEY = 1024  # characters of a key without `?`, by YAML's specification
 _MOST = 100_000  # values, aliases counted as often as they are used; a long text counts for several
 LONGEST = 1 << 20  # characters of a text; a ConfigMap holds no more
 
@@ -58,6 +59,19 @@ class _Loader(yaml.SafeLoader):
             return _PREFIX + _tag(scalar(value))
         return _PREFIX + {yaml.ScalarNode: "str", yaml.SequenceNode: "seq"}.get(kind, "map")
 
+    # For each token, PyYAML looks at the possible key of every open bracket. They are ordered by age, so the oldest is
+    # enough, and the time to read a text does not grow with its depth.
+
+    @override
+    def next_possible_simple_key(self) -> int | None:
+        return next((key.token_number for key in self.possible_simple_keys.values()), None)
+
+    @override
+    def stale_possible_simple_keys(self) -> None:
+        oldest = next(iter(self.possible_simple_keys.values()), None)
+        if oldest is not None and (oldest.line != self.line or self.index - oldest.index > _LONGEST_KEY):
+            super().stale_possible_simple_keys()
+
     @override
     def compose_scalar_node(self, anchor: Any) -> yaml.ScalarNode:
         event: Any = self.peek_event()  # type: ignore[no-untyped-call]
@@ -71,11 +85,37 @@ class _Loader(yaml.SafeLoader):
         return node
 
 
-def compose(text: str) -> yaml.Node | None:
-    """The node tree of the first document, None for an empty text; YamlError where it cannot be read."""
+def check_limits(text: str) -> None:
+    """Raise `YamlError` where a text becomes too long, or its first document too deep or too large.
+
+    This uses the parser in C and builds nothing, so it takes no noticeable time. It leaves syntax errors and aliases
+    to `compose`.
+    """
     if len(text) > LONGEST:
         line, column = text.count("\n", 0, LONGEST) + 1, LONGEST - text.rfind("\n", 0, LONGEST)
         raise YamlError("longer than 1 MiB", line, column)
+    depth = values = 0
+    events: Iterator[Any] = yaml.parse(text, yaml.CSafeLoader)
+    try:
+        for event in events:
+            if isinstance(event, yaml.DocumentEndEvent):
+                return
+            depth += isinstance(event, yaml.CollectionStartEvent) - isinstance(event, yaml.CollectionEndEvent)
+            values += isinstance(event, yaml.NodeEvent)
+            if depth > _DEEPEST:
+                raise YamlError(f"nested more than {_DEEPEST} deep", *place(event))
+            if values > _MOST:
+                raise YamlError(f"comes to more than {_MOST:,} values", *place(event))
+    except yaml.MarkedYAMLError as error:
+        if "nesting depth" in str(error.problem) and (at := error.problem_mark):  # libyaml reads ahead to its own limit
+            raise YamlError(f"nested more than {_DEEPEST} deep", at.line + 1, at.column + 1) from None
+    except yaml.YAMLError, UnicodeError:
+        return
+
+
+def compose(text: str) -> yaml.Node | None:
+    """The node tree of the first document, None for an empty text; YamlError where it cannot be read."""
+    check_limits(text)
     try:
         loader = _Loader(text)
         try:

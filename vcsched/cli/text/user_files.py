@@ -9,6 +9,7 @@ import yaml
 
 from vcsched import reading
 from vcsched.cli.client.asking import WrongUseError
+from vcsched.conf import go_yaml
 from vcsched.kube import yaml_text
 from vcsched.kube.printable import printable
 
@@ -32,7 +33,12 @@ def read_configuration(file: Path | str) -> str:
     from vcsched.cli.migrate.nested_values import unwrapped  # that package imports this module
 
     name = reading.name_of(file)
-    return _configuration_in(unwrapped(read_text(file), name), name)
+    text = _configuration_in(unwrapped(read_text(file), name), name)
+    try:
+        go_yaml.check_limits(text)
+    except go_yaml.YamlError as error:
+        raise WrongUseError(printable(f"{name}:{error.line}:{error.column}: {error}")) from None
+    return text
 
 
 def _configuration_in(text: str, name: str) -> str:
@@ -43,8 +49,9 @@ def _configuration_in(text: str, name: str) -> str:
     if not _HOLDERS.search(text):
         return text
     try:
-        documents = [_fields(node) for node in yaml.compose_all(text, yaml.SafeLoader)]
-    except yaml.YAMLError, RecursionError, ValueError:
+        yaml_text.check(text)
+        documents = [_fields(node) for node in yaml.compose_all(text, yaml.CSafeLoader)]
+    except yaml.YAMLError, ValueError:
         return text  # the reader of configurations says what is wrong
     node = _in_config_map(documents, name) or _in_values(documents, name)
     if node is None:

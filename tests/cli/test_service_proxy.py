@@ -14,13 +14,19 @@ from vcsched.kube.serving import tls_context
 
 ISSUED = f"head.{base64.urlsafe_b64encode(json.dumps({'aud': ['vcsched']}).encode()).decode().rstrip('=')}.signature"
 REFUSED = 503, {"reason": "ServiceUnavailable", "message": "error trying to reach service: connection refused"}
+NO_ENDPOINTS = 503, {"reason": "ServiceUnavailable", "message": 'no endpoints available for service "vcsched-tls"'}
+STANDS_BY = 503, {"message": f"{failover.STANDBY}; b leads"}
+STARTS = 503, {"message": "no answer yet: the watches have not been tried yet"}
+FORBIDDEN = 403, {"reason": "Forbidden", "message": "services is forbidden"}
 
 
 class ApiServer:
-    """`proxied` has the Service and the token of each question. `refusals` are answered first."""
+    """`proxied` has the Service and the token of each question. `refusals` are answered first. The Service that
+    includes unready pods gives the answers in `of_all`."""
 
     def __init__(self):
         self.proxied, self.refusals, self.impersonated, self.issues_tokens = [], [], set(), True
+        self.of_all = []
 
     def __call__(self, path, body, headers):
         self.impersonated.add((headers["Impersonate-User"], *headers.get_all("Impersonate-Group", ())))
@@ -29,6 +35,8 @@ class ApiServer:
         if path.endswith("/token"):
             return {"status": {"token": ISSUED}} if self.issues_tokens else (403, {"reason": "Forbidden"})
         self.proxied.append((path.split("/")[6], headers[TOKEN_HEADER]))
+        if "vcsched-tls-all" in path:
+            return self.of_all.pop(0) if self.of_all else NO_ENDPOINTS
         return self.refusals.pop(0) if self.refusals else {"jobs": []}
 
     def jobs(self, *flags, **environment):
@@ -95,3 +103,26 @@ def test_a_question_is_not_repeated_after_the_time_limit_or_a_scheduler_s_own_re
     api.refusals = [refusal]
 
     assert (api.jobs(VCSCHED_RETRY_SECONDS=seconds).exit_code, len(api.proxied)) == (1, 1)
+
+
+@pytest.mark.parametrize("of_ready", [[NO_ENDPOINTS], [STANDS_BY] * 12], ids=["one replica", "a standby"])
+def test_an_unready_leader_is_reached_at_once_past_pods_that_start_or_stand_by(api, of_ready):
+    api.refusals, api.of_all = list(of_ready), [STANDS_BY, REFUSED, STARTS, {"jobs": []}]
+
+    done = api.jobs(VCSCHED_RETRY_SECONDS="0")
+
+    assert (done.exit_code, api.of_all, "waiting" in done.stderr) == (0, [], False)
+    assert api.proxied[-1] == ("https:vcsched-tls-all:https", ISSUED)
+
+
+@pytest.mark.parametrize(
+    ("of_all", "said"),
+    [([STARTS] * 12, "the watches"), ([FORBIDDEN], "not ready"), ([REFUSED] * 12, "not ready")],
+    ids=["starting", "chart of 0.5.0", "not listening"],
+)
+def test_without_a_leader_the_error_is_the_most_precise_one(api, of_all, said):
+    api.refusals, api.of_all = [NO_ENDPOINTS], list(of_all)
+
+    done = api.jobs(VCSCHED_RETRY_SECONDS="0")
+
+    assert (done.exit_code, said in done.stderr) == (1, True)

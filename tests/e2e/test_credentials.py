@@ -240,6 +240,18 @@ def test_the_page_takes_an_account_s_token_and_a_question_outlasts_a_failover(si
     assert seen(ada) == "a"
 
 
+def test_a_leader_that_has_left_the_service_of_ready_pods_still_answers(site, monkeypatch):
+    site.install()
+    leader, standby = site.scheduler(), site.scheduler()
+    ada = site.plane.certificate_kubeconfig("ada", "team-a")
+    site.route("vcsched-tls", standby.port)
+    site.route("vcsched-tls-all", leader.port, leader.port, standby.port, site.port())  # nothing listens on the last
+    monkeypatch.setattr(failover, "_PAUSE_S", 0.1)
+
+    assert seen(ada) == "a"
+    assert failover.STANDBY in fetch(f"{standby.healthz}/jobs")[1]
+
+
 def test_with_tls_required_all_metrics_need_the_scraper_s_token_and_usage_is_answered(site, tmp_path):
     site.install(required=True)
     plane, port = site.plane, site.port()

@@ -1,9 +1,13 @@
 """Reaches the scheduler through the API server's proxy of a Service, for a user who may not port-forward.
 
 The scheduler is shown a token that names the user and is of no use at the API server (`kube.caller_tokens`).
+
+A leader whose sessions fail is not ready, but can say why jobs wait. It is reached through a second Service, which
+includes unready pods. That one is asked last, since it also keeps the pods of a dead node, where a request hangs.
 """
 
 import time
+from contextlib import suppress
 from dataclasses import replace
 
 import click
@@ -17,7 +21,9 @@ from vcsched.kube.http.login import Login
 from vcsched.kube.keys import TOKEN_HEADER
 from vcsched.kube.printable import printable
 
-_SERVICE = "https:vcsched-tls:https"
+_READY_PODS, _ALL_PODS = "https:vcsched-tls:https", "https:vcsched-tls-all:https"
+_NO_ENDPOINTS, _UNREACHED = b"no endpoints available", b"error trying to reach service"  # said by the API server
+_STARTING = "no answer yet"
 _TRIES = 12  # the proxy picks a replica at random
 _ASK_FOR_A_GRANT = "ask an administrator to add you to the chart's value user_access"
 
@@ -44,7 +50,17 @@ class ServiceProxy:
     def send(self, request: Request) -> Answer:
         """Return the answer of the leader, or else of a standby or of the proxy. Raises `click.ClickException`."""
         token = self._given or self._token()
-        path = f"/api/v1/namespaces/{self._home}/services/{_SERVICE}/proxy{request.target}"
+        answer = self._ask(_READY_PODS, token, request)
+        if answer[0] == 503 and answer[1].startswith((STANDBY.encode(), _NO_ENDPOINTS)):
+            with suppress(NoAccessError):  # the chart of 0.5.0 has no such Service
+                status, body = self._ask(_ALL_PODS, token, request)
+                if not body.startswith((_NO_ENDPOINTS, _UNREACHED)):
+                    return status, body
+        return answer
+
+    def _ask(self, service: str, token: str, request: Request) -> Answer:
+        """Ask through one Service, again while the proxy picks a pod that says at once that it cannot answer."""
+        path = f"/api/v1/namespaces/{self._home}/services/{service}/proxy{request.target}"
         # The proxy removes the Authorization header, so the token has a header of its own.
         with connected(replace(self._login, impersonation=(*self._login.impersonation, (TOKEN_HEADER, token)))) as api:
             for _ in range(_TRIES):
@@ -55,19 +71,20 @@ class ServiceProxy:
                     status, text = self._refusal(error)
                 finally:
                     self._login.credential = api.client.login.credential  # it may have been renewed
-                if not text.startswith(STANDBY):
+                is_starting = text.startswith(_STARTING) or text.endswith("connection refused")
+                if not (text.startswith(STANDBY) or (service == _ALL_PODS and is_starting)):
                     break
         return status, text.encode()
 
     def _refusal(self, error: ApiError) -> tuple[int, str]:
         if error.reason in ("Forbidden", "NotFound"):  # from the API server; the scheduler gives no reason
             text = f"the scheduler cannot be reached: {error}; {_ASK_FOR_A_GRANT}"
-            raise click.ClickException(printable(text)) from None
+            raise NoAccessError(printable(text)) from None
         if error.reason == "Connection" and error.sent:  # the replica ended while it answered
             return 502, error.message
         if not error.status:
             raise error
-        if error.message.startswith("no endpoints available"):
+        if error.message.encode().startswith(_NO_ENDPOINTS):
             return error.status, f"{error.message}: its pods are not ready; try again in a minute"
         return error.status, error.message
 

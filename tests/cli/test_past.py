@@ -204,10 +204,10 @@ def test_a_month_lasts_from_its_first_day_to_that_of_the_next(run, month, follow
     assert f"{month}-01 00:00:00 to {following}-01 00:00:00" in by_month.stdout
 
 
-def test_a_history_that_ignores_the_gpu_type_gives_no_sums(serve):  # noqa: F811
-    url = serve(lambda _: (200, b'{"rows": []}'))
+def test_a_server_without_the_route_is_not_taken_for_a_scheduler(serve):  # noqa: F811
+    url = serve(lambda _: (404, b"404 page not found"))
 
-    assert "knows no GPU types" in CliRunner().invoke(main, f"usage --gpu-type H100 --daemon={url}").stderr
+    assert "check --daemon" in CliRunner().invoke(main, f"usage --daemon={url}").stderr
 
 
 def test_the_history_is_replayed_on_the_cluster_s_nodes(run, tmp_path, monkeypatch):

@@ -78,8 +78,6 @@ def usage(
     query |= {"by": ",".join(dict.fromkeys(by))} | (month_bounds(month) if month else {})
     query |= {"namespace": ""} if all_namespaces else {}
     answer = ask(daemon, token, "/history/usage", query | {"gpuType": gpu_type})
-    if gpu_type and not answer.get("gpuType"):
-        raise click.ClickException("the job history is of a release that knows no GPU types; upgrade it")
     if gpu_type and not answer["rows"]:
         used = ask(daemon, token, "/history/usage", query | {"by": "gpu-type"})["rows"]
         if types := [row["key"] for row in used if row["key"]]:

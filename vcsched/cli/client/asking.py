@@ -22,6 +22,7 @@ WRONG_USE = 400
 LOCAL = "http://127.0.0.1:11251"
 _MOST_BYTES = 1 << 30
 _NO_ROUTE = ("404: Not Found", "404 page not found")
+_NOT_OURS = "the answer is not that of a vcsched scheduler; check --daemon"
 
 
 class WrongUseError(click.ClickException):
@@ -111,16 +112,14 @@ def ask(daemon: str, token: str, path: str, query: Mapping[str, str], body: str 
         try:
             answer = json.loads(raw)
         except ValueError:
-            raise click.ClickException("the answer is not that of a vcsched scheduler; check --daemon") from None
+            raise click.ClickException(_NOT_OURS) from None
         for each in answer if isinstance(answer, list) else [answer]:
             if isinstance(each, dict) and (flaw := too_new(each.get("formatVersion", 1), ANSWER)):
                 raise click.ClickException(printable(f"the scheduler's answer cannot be read: {flaw}"))
         return answer
     said = printable(raw.decode(errors="replace").strip())
-    if status == 404 and said in _NO_ROUTE:
-        raise click.ClickException(
-            f"the scheduler is older than this command, or is not vcsched: it has no {path}; upgrade it"
-        )
+    if status == 404 and said in _NO_ROUTE:  # callers would take `NotFoundError` for a job that is gone
+        raise click.ClickException(_NOT_OURS)
     errors = {WRONG_USE: WrongUseError, 403: NotAllowedError, 404: NotFoundError, 503: UnavailableError}
     raise errors.get(status, click.ClickException)(said or f"the answer has status {status} and no text")
 

@@ -67,7 +67,6 @@ async function download(button, asked, periodName) {
   const failure = button.nextElementSibling;
   try {
     const { csv } = await get("history/usage", { ...asked, csv: true });
-    if (csv === undefined) throw new Error("The job history is of a release that has no downloads. Upgrade it.");
     const href = URL.createObjectURL(new Blob([csv], { type: "text/csv" }));
     Object.assign(document.createElement("a"), { href, download: `usage-${periodName}.csv` }).click();
     URL.revokeObjectURL(href);

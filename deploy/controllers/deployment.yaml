@@ -69,3 +69,9 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
+          volumeMounts:
+            - name: tmp # Python loads the key of the TLS port from a file
+              mountPath: /tmp
+      volumes:
+        - name: tmp
+          emptyDir: {}

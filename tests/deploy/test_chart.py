@@ -149,6 +149,15 @@ def test_one_value_gives_the_scheduler_alone():
     assert [name for name in names if "/vcsched-scheduler" not in name] == []
 
 
+@pytest.mark.parametrize("name", [SCHEDULER, THE_CONTROLLERS, "Deployment/vcsched-history"])
+def test_every_program_can_write_a_temporary_file(name):
+    """Some builds of Python have no files in memory, and the key of the TLS port needs one on disk."""
+    pod = chart()[name]["spec"]["template"]["spec"]
+    mounted = {each["mountPath"]: each["name"] for each in pod["containers"][0]["volumeMounts"]}
+
+    assert {"name": mounted["/tmp"], "emptyDir": {}} in pod["volumes"]
+
+
 def test_no_tool_deletes_the_crds():
     crds = [obj for name, obj in chart().items() if name.startswith("CustomResourceDefinition/")]
 
@@ -450,7 +459,7 @@ def test_any_release_name_gives_valid_services_that_alerts_and_webhooks_find(rel
     services = {name.removeprefix("Service/") for name in objects if name.startswith("Service/")}
     webhooks = objects[f"ValidatingWebhookConfiguration/{release}"]["webhooks"]
     rules = json.dumps(objects[f"PrometheusRule/{release}-alerts"])
-    (volume,) = objects[f"Deployment/{release}-controllers"]["spec"]["template"]["spec"]["volumes"]
+    _, volume = objects[f"Deployment/{release}-controllers"]["spec"]["template"]["spec"]["volumes"]
 
     assert all(re.fullmatch("[a-z][-a-z0-9]{0,62}", name) for name in services)
     (history,) = re.findall(r"--history-url=https://([^.]+)", str(objects[f"Deployment/{release}-scheduler"]))

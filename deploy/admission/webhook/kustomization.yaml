@@ -25,5 +25,5 @@ patches:
       - { op: add, path: /spec/template/spec/containers/0/args/-, value: --tls-cert-file=/tls/tls.crt }
       - { op: add, path: /spec/template/spec/containers/0/args/-, value: --tls-private-key-file=/tls/tls.key }
       - { op: add, path: /spec/template/spec/containers/0/ports/-, value: { name: webhook, containerPort: 8443 } }
-      - { op: add, path: /spec/template/spec/containers/0/volumeMounts, value: [{ name: tls, mountPath: /tls }] }
-      - { op: add, path: /spec/template/spec/volumes, value: [{ name: tls, secret: { secretName: vcsched-webhook } }] }
+      - { op: add, path: /spec/template/spec/containers/0/volumeMounts/-, value: { name: tls, mountPath: /tls } }
+      - { op: add, path: /spec/template/spec/volumes/-, value: { name: tls, secret: { secretName: vcsched-webhook } } }

@@ -64,15 +64,15 @@ data:
             - { name: webhook, containerPort: 8443 }
 {{- $_ := set $secrets "tls" (include "vcsched.serviceName" (dict "root" . "ending" "webhook")) }}
 {{- end }}
-{{- with $secrets }}
           volumeMounts:
-            {{- range $name, $_ := . }}
+            - { name: tmp, mountPath: /tmp }
+            {{- range $name, $_ := $secrets }}
             - { name: {{ $name }}, mountPath: /{{ $name }} }
             {{- end }}
       volumes:
-        {{- range $name, $secret := . }}
+        - { name: tmp, emptyDir: {} }
+        {{- range $name, $secret := $secrets }}
         - { name: {{ $name }}, secret: { secretName: {{ quote $secret }} } }
         {{- end }}
-{{- end }}
 {{ include "vcsched.surroundings" (merge (dict "port" 8081 "ingress" $ingress) $this) }}
 {{- end }}

@@ -17,6 +17,7 @@ from pathlib import Path
 from signal import SIGKILL, SIGTERM
 
 from vcsched import actions, plugins
+from vcsched.daemon.trials import branch
 
 _LOADED = (
     "pytest",  # multiprocessing runs the main script again in each fork
@@ -84,5 +85,6 @@ def _run(entry_point, command, environment, log):
     os.environ.clear()
     os.environ.update(environment)
     sys.argv = command
+    branch.NICENESS = 0  # beside other tests, a simulation at its low priority would starve until its time limit
     gc.freeze()  # a collection would copy every page
     sys.exit(pkgutil.resolve_name(entry_point)())

@@ -34,7 +34,8 @@ def job_of(stage, flags):
 
 
 @pytest.mark.slow
-def test_a_full_cluster_refuses_only_what_can_never_run_and_tells_when_the_rest_starts(stage):
+def test_a_full_cluster_refuses_only_what_can_never_run_and_tells_when_the_rest_starts(stage, monkeypatch):
+    monkeypatch.setattr(checks, "PODS_S", 60.0)
     stage.run("queue create small --capability nvidia.com/gpu=2")
     assert stage.run("submit --image a --name full --pods 3 --gpus 4 --time 2h").stderr == "expected start: now\n"
     stage.until("jobs", "job/full default Running 3/3")

@@ -384,7 +384,7 @@ def test_a_proxied_question_is_refused_on_plain_http_even_from_this_machine(stag
 @pytest.mark.parametrize(
     ("status", "body", "said"),
     [
-        (404, b"404: Not Found", "older than this command"),
+        (404, b"404: Not Found", "not that of"),
         (200, b"{}", "of another version"),
         (200, b"ok", "not that of"),
     ],

@@ -6,7 +6,7 @@ from tests.harness import SessionWorld
 
 pytest_plugins = [
     "tests.collector",
-    "tests.job_faults",
+    "tests.object_faults",
     "tests.seeds",
     "tests.cases.reporting",
     "tests.queues.moved_limits",

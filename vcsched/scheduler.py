@@ -23,16 +23,16 @@ from vcsched.framework.registry import Registry
 from vcsched.framework.search_budget import SearchBudget
 from vcsched.framework.session import Session
 from vcsched.metrics.metrics import Metrics
-from vcsched.model.job_faults import FAULTS
+from vcsched.model.object_faults import FAULTS
 from vcsched.plugins._automatic.autoscaling import Autoscaling
 from vcsched.plugins._automatic.health_rules import HealthRules
 from vcsched.plugins._automatic.pod_limit import PodLimit
 from vcsched.plugins._automatic.protected_share import ProtectedShare
 from vcsched.plugins._automatic.queue_gates import QueueGates
 from vcsched.plugins._automatic.shard_rules import ShardRules
-from vcsched.reporting.job_faults import report_faults, retry_faults
 from vcsched.reporting.node_health import HealthReporter
 from vcsched.reporting.notices import Reminders
+from vcsched.reporting.object_faults import report_faults, retry_faults
 from vcsched.reporting.queue_statuses import QueueStatuses
 from vcsched.reporting.reasons import Diagnoser
 from vcsched.reporting.reporter import Reporter
@@ -123,7 +123,7 @@ class Scheduler:
             plugins.append((Opening(QueueGates.name, len(configuration.tiers), _always), self._queue_gates))
         for job in self.cache.cluster_state.placeable.values():
             job.deferral = job.reserved = None
-        faults = self.cache.cluster_state.job_faults
+        faults = self.cache.cluster_state.object_faults
         faults.retry_at = dict.fromkeys(faults.retry_at, -inf)  # the cause may have been a plugin
         names = {opening.plugin for opening, _ in plugins}
         for name in self.cache.plugin_state.keys() - names:

@@ -25,7 +25,7 @@ from vcsched.daemon.watchdog import Watchdog
 from vcsched.framework.registry import PluginLoadError, Registry
 from vcsched.kube.link import Deleted, Question, Synced, Unwatched
 from vcsched.kube.objects import Pod, Queue
-from vcsched.model.job_faults import RETRY_S
+from vcsched.model.object_faults import RETRY_S
 from vcsched.model.waiting import codes
 
 
@@ -263,7 +263,7 @@ def waiting_jobs_reason(world: SessionWorld) -> str:
     return explain(world.cache, world.scheduler, {"kind": "podgroup", "key": "default/one"}).why.stage
 
 
-@pytest.mark.usefixtures("job_faults_expected")
+@pytest.mark.usefixtures("object_faults_expected")
 @pytest.mark.parametrize("broken_part", ["the session", "an action"])
 def test_while_sessions_keep_failing_the_probe_the_metric_and_answers_say_so(world, monkeypatch, broken_part):
     world.nodes(1, cpu=2)
@@ -305,7 +305,7 @@ def test_answers_say_that_nothing_starts_while_pods_are_not_watched(world):
 
 
 @pytest.mark.inside
-@pytest.mark.usefixtures("job_faults_expected")
+@pytest.mark.usefixtures("object_faults_expected")
 def test_a_job_with_an_error_is_stopped_and_counted_and_starts_when_the_error_has_passed(world, monkeypatch):
     world.nodes(1, cpu=4)
     world.gang("one", pods=2, cpu=1)

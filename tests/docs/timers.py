@@ -141,7 +141,7 @@ ROWS = {
         "cache.autoscaling.request_pods._FORBIDDEN_S": "Time for which a job does without forbidden request pods",
     },
     "[Errors](../reliability.md#errors-bad-input-and-clocks)": {
-        "model.job_faults.RETRY_S": "Time for which an error in its bookkeeping stops a job",
+        "model.object_faults.RETRY_S": "Time for which an error in its bookkeeping stops a job, queue or node",
         "daemon.loop.FAILURES_IN_A_ROW": "Failed sessions in a row after which the scheduler is not ready",
     },
 }

@@ -175,7 +175,7 @@ def test_a_job_without_a_place_among_the_others_comes_last(
     assert ("plugin broken failed" in caplog.text) is is_fault
 
 
-@pytest.mark.usefixtures("job_faults_expected")
+@pytest.mark.usefixtures("object_faults_expected")
 def test_a_fault_is_told_once_with_its_traceback_and_then_counted(caplog: pytest.LogCaptureFixture) -> None:
     now = [0.0]
     faults = Faults(clock=lambda: now[0])
@@ -186,6 +186,22 @@ def test_a_fault_is_told_once_with_its_traceback_and_then_counted(caplog: pytest
 
     assert [bool(record.exc_info) for record in caplog.records] == [True, False]
     assert "60 times more" in caplog.messages[1]
+
+
+@pytest.mark.usefixtures("object_faults_expected")
+def test_errors_of_one_line_are_one_fault_whichever_job_they_name(caplog: pytest.LogCaptureFixture) -> None:
+    faults = Faults(clock=lambda: 0.0)
+    for number in range(100):
+        try:
+            raise KeyError(f"job-{number}")
+        except KeyError as error:
+            assert f"job-{number}" in faults.caught(error, "nothing follows")  # noqa: PT017
+    try:
+        raise KeyError("elsewhere")
+    except KeyError as error:
+        faults.caught(error, "nothing follows")
+
+    assert len(caplog.records) == 2
 
 
 @pytest.mark.parametrize(("point", "home"), [("preemptable", "rich"), ("reclaimable", "poor")])

@@ -74,7 +74,7 @@ def test_who_has_started_comes_after_those_who_have_not() -> None:
 
 
 @pytest.mark.inside
-@pytest.mark.usefixtures("job_faults_expected")
+@pytest.mark.usefixtures("object_faults_expected")
 def test_a_plugin_that_misses_a_session_leaves_no_keys_behind(monkeypatch: pytest.MonkeyPatch) -> None:
     """Without its part they are not to be compared with others."""
     world = LiveWorld(BUILT_IN)

@@ -43,7 +43,7 @@ class Allocate:
             for job in list(ssn.cluster_state.waiting_admission.values()):
                 ssn.accounting.set_phase(job, "Inqueue")
         retry_candidates = ssn.blocked_jobs.retry_candidates(self.name)
-        select = ssn.cluster.job_faults.select
+        select = ssn.cluster.object_faults.select
         untried = select(retry_candidates.untried, lambda job: job.placeable and is_due(ssn, job))
         first = select(untried, lambda job: job.partially_bound or has_nomination(job)) + retry_candidates.partial_gangs
         work = {job: tasks for job in first if (tasks := self._begin(ssn, job))}

@@ -81,11 +81,11 @@ class Reclaim:
         queues = queue_of_queues(ssn, jobs_of, all_move=not ssn.eviction_policy.reclaim_spares)
         while queues:
             queue = queues.pop()
-            if ssn.overused(queue) or not rules.is_below_share(queue):
-                continue
-            for job in rules.entitled(queue, jobs_of[queue]):
-                with ssn.guard(job):
-                    search.make_room_for(job, jobs_of[queue].further_pods(job))
+            with ssn.isolate(queue):
+                if not ssn.overused(queue) and rules.is_below_share(queue):
+                    for job in rules.entitled(queue, jobs_of[queue]):
+                        with ssn.guard(job):
+                            search.make_room_for(job, jobs_of[queue].further_pods(job))
         search.end()
         self._idle.end(ssn)
 

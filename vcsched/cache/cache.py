@@ -53,6 +53,7 @@ from vcsched.cache.writes.evictor import Evictor
 from vcsched.cache.writes.gate_removals import GateRemovals
 from vcsched.cache.writes.outbox import Outbox
 from vcsched.cache.writes.status_writer import StatusWriter
+from vcsched.kube import objects
 from vcsched.kube.keys import AFTER, GROUP_NAME, REASON_INVALID, REPLACED_JOB
 from vcsched.kube.link import (
     Autoscalers,
@@ -74,6 +75,7 @@ from vcsched.kube.objects import KINDS, Object, Pod, PodGroup, key_of
 from vcsched.kube.printable import printable
 from vcsched.model.job import Job
 from vcsched.model.node import Node
+from vcsched.model.queue import Queue
 from vcsched.model.task import Task
 from vcsched.model.work import TERMS
 
@@ -126,7 +128,7 @@ class SchedulerCache:
         )
         self.config_maps = ConfigMaps(self.outbox, self.cluster_state)
         sources = Sources(self.config_maps, steady)
-        self.cluster_state.shared = SharedDevices(self.cluster_state, sources, self._read_node_again, self.judge)
+        self.cluster_state.shared = SharedDevices(self.cluster_state, sources, self.read_node_again, self.judge)
         self.cluster_state.gpu_types = GpuTypes(self)
         self.cluster_state.held = HeldResources(self, HELD_KINDS)
         self._handlers = dict(HANDLERS)
@@ -201,16 +203,20 @@ class SchedulerCache:
             self._read(obj)
         except Exception as error:
             kind, key = KINDS[type(obj)].kind, key_of(obj)
-            if (job := self._job_of(type(obj), key, obj.metadata.uid)) is not None:
-                self.cluster_state.job_faults.add(job, error)
+            if (subject := self._subject_of(type(obj), key, obj.metadata.uid)) is not None:
+                self.cluster_state.object_faults.add(subject, error)
             if self.judge(kind, key, flaw := f"could not be processed: {error!r}"):
                 log.exception("%s %s could not be processed", kind, key)
                 self._tell(_reference_to(obj), printable(flaw))
 
-    def _job_of(self, kind: type, key: str, uid: str) -> Job | None:
-        """Return the job of a PodGroup or a pod."""
+    def _subject_of(self, kind: type, key: str, uid: str) -> Job | Queue | Node | None:
+        """Return what an error in an object stops: a queue, a node, or the job of a PodGroup or a pod."""
         if kind is PodGroup:
             return self.cluster_state.jobs.get(key)
+        if kind is objects.Queue:
+            return self.cluster_state.queues.get(key)
+        if kind is objects.Node:
+            return self.cluster_state.nodes_by_name.get(key)
         task = self.cluster_state.tasks.get(uid)
         return None if task is None else task.job
 
@@ -234,6 +240,8 @@ class SchedulerCache:
 
     def read_job_again(self, job: Job) -> None:
         """Take in a job's objects once more, and mark the job as changed."""
+        if self.cluster_state.jobs.get(job.key) is not job:
+            return
         self.accounting.touch(job)
         if job.obj is not None and job.derived is None:
             self._upsert(job.obj)
@@ -241,8 +249,18 @@ class SchedulerCache:
             self._upsert(task.pod)
         self.derived.outdate(job)
 
-    def _read_node_again(self, node: Node) -> None:
-        self._upsert(node.obj)
+    def read_queue_again(self, queue: Queue) -> None:
+        """Read a queue's limits once more, and have its other settings read before the next session."""
+        if self.cluster_state.queues.get(queue.name) is queue:
+            flaw = queues.read_limits(self, queue)
+            self.groups.queue_came(queue)
+            if not queue.fault:
+                self.judge(queues.kind_of(queue.name), queue.name, flaw)
+
+    def read_node_again(self, node: Node) -> None:
+        """Take in a node's object once more."""
+        if self.cluster_state.nodes_by_name.get(node.name) is node:
+            self._upsert(node.obj)
 
     def _refuse_unread(self, message: Unreadable) -> None:
         """Record that the I/O side could not read an object. An earlier version that could be read stays in force."""
@@ -254,7 +272,7 @@ class SchedulerCache:
     def _delete(self, message: Deleted) -> None:
         self.refused.pop((KINDS[message.kind].kind, message.key), None)
         self._terms.forget(message.uid)
-        job = self._job_of(message.kind, message.key, message.uid)
+        subject = self._subject_of(message.kind, message.key, message.uid)
         try:
             try:
                 if self.dependencies.waiting:
@@ -263,17 +281,21 @@ class SchedulerCache:
                 self._handlers[message.kind].delete(self, message.key, message.uid)
         except Exception as error:
             log.exception("deletion of %s %s could not be processed", KINDS[message.kind].kind, message.key)
-            if job is not None:
-                self.cluster_state.job_faults.add(job, error)
+            if subject is not None:
+                self.cluster_state.object_faults.add(subject, error)
 
     def _wrote(self, message: Wrote) -> bool:
         """Handle the result of a write. If the reply contains the object, it is taken in like a watch event."""
         if message.ok and message.obj is not None and type(message.obj) in self._handlers:
             self._upsert(message.obj)
+        about = self.outbox.about(message.no)
         try:
             self.outbox.ended(message)
-        except Exception:
-            log.exception("the result of write %d could not be processed", message.no)
+        except Exception as error:
+            if isinstance(subject := about.job if isinstance(about, Task) else about, (Job, Queue)):
+                self.cluster_state.object_faults.add(subject, error)
+            else:
+                log.exception("the result of write %d could not be processed", message.no)
         return not message.ok or message.obj is not None
 
     def flush(self) -> None:
@@ -351,12 +373,14 @@ class SchedulerCache:
         cluster_state.gpu_types.settle()
         if self.autoscaler.is_on:
             self.autoscaler.refresh()
+        if cluster_state.object_faults.stopped:
+            cluster_state.object_faults.stop_queued_jobs()
         cluster_state.review()
-        cluster_state.lengths.observe(cluster_state.touched.values(), self.clock(), cluster_state.job_faults)
+        cluster_state.lengths.observe(cluster_state.touched.values(), self.clock(), cluster_state.object_faults)
         stale = cluster_state.stale_contributions
         for job in stale.values():
             if job.queue is not None:
-                with cluster_state.job_faults.isolate(job):
+                with cluster_state.object_faults.isolate(job):
                     self.accounting.set_contribution(job, contribution(job, cluster_state))
         stale.clear()
 
@@ -399,7 +423,8 @@ class SchedulerCache:
             if kind == "PodGroup" and job is not None and job.obj is not None:
                 self._upsert(job.obj)
             elif queue is not None and kind == queues.kind_of(key) and not queue.fault:
-                self.judge(kind, key, queues.read_limits(self, queue))
+                with self.cluster_state.object_faults.isolate(queue):
+                    self.judge(kind, key, queues.read_limits(self, queue))
 
     def _tell(self, about: Reference, flaw: str) -> None:
         self.outbox.send(Event(about=about, type="Warning", reason=REASON_INVALID, message=flaw))

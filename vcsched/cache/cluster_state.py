@@ -23,8 +23,8 @@ from vcsched.columns.rowlog import RowLog
 from vcsched.columns.space import Space
 from vcsched.columns.sparse import shrink
 from vcsched.columns.table import Cells, FloatArray
-from vcsched.model.job_faults import JobFaults
 from vcsched.model.lengths import Lengths
+from vcsched.model.object_faults import ObjectFaults
 from vcsched.model.waiting.passed_over import PassedOver
 from vcsched.queues.limits import Limits
 from vcsched.queues.table import QueueTable
@@ -111,8 +111,8 @@ class ClusterState:
         self.waiting_admission: dict[str, Job] = {}
         self.placeable: dict[str, Job] = {}
         self.best_effort: dict[str, Job] = {}
-        self.job_faults = JobFaults()
-        self.passed_over: PassedOver = PassedOver(self.job_table, self.job_faults)  # admitted, but cannot start
+        self.object_faults: ObjectFaults = ObjectFaults(self.queues)
+        self.passed_over: PassedOver = PassedOver(self.job_table, self.object_faults)  # admitted, but cannot start
         self.untried: dict[Job, None] = {}  # that came, changed or are gone, so that nothing is known against them
         self.touched: dict[str, Job] = {}
         self._waiting: dict[str, Job] = {}  # as of when somebody last asked, or a session ended

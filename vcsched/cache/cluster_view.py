@@ -20,10 +20,10 @@ if TYPE_CHECKING:
     from vcsched.model.amounts.charge import DividedCharge
     from vcsched.model.form import Form
     from vcsched.model.job import Job
-    from vcsched.model.job_faults import JobFaults
     from vcsched.model.lengths import Lengths
     from vcsched.model.load import NodeLoad
     from vcsched.model.node import Node
+    from vcsched.model.object_faults import ObjectFaults
     from vcsched.model.queue import Queue
     from vcsched.model.rules.numa import Cpus, Given
     from vcsched.model.rules.pinned_cpus import Wanted
@@ -91,7 +91,7 @@ class ClusterView(Cluster, Protocol):
     @property
     def counters(self) -> PodCounts: ...
     @property
-    def job_faults(self) -> JobFaults: ...
+    def object_faults(self) -> ObjectFaults: ...
     @property
     def numa(self) -> PinnedCpus: ...
     @property

@@ -18,6 +18,7 @@ from vcsched.daemon.task_counts import TaskCounts
 from vcsched.kube.link import Question
 from vcsched.kube.objects import KINDS
 from vcsched.model.waiting import messages
+from vcsched.reporting.object_faults import kind_name
 from vcsched.scheduler import Report
 
 if TYPE_CHECKING:
@@ -173,7 +174,7 @@ class Loop:
         seen = self._scheduler.metrics.jobs.seen
         for job in self._cache.cluster_state.touched.values():
             if job.obj is not None:
-                with self._cache.cluster_state.job_faults.isolate(job):
+                with self._cache.cluster_state.object_faults.isolate(job):
                     seen(job.key, job.queue_name, job.created)
 
     def publish(self) -> None:
@@ -195,7 +196,7 @@ class Loop:
         metrics.observe_tasks("Watched", cache.cluster_state.arrived, now)
         cache.cluster_state.arrived.clear()
         for job in cache.gone_jobs:
-            with cache.cluster_state.job_faults.isolate(job):
+            with cache.cluster_state.object_faults.isolate(job):
                 metrics.jobs.gone(job.key)
                 metrics.waiting.over(job.key)
         for queue in cache.gone_queues:
@@ -205,8 +206,8 @@ class Loop:
         counts = dict.fromkeys(self._kinds_refused, 0)
         for kind, _ in cache.refused:
             counts[kind] = counts.get(kind, 0) + 1
-        if stopped := len(cache.cluster_state.job_faults.retry_at):
-            counts["job"] = stopped
+        for kind in map(kind_name, cache.cluster_state.object_faults.retry_at):
+            counts[kind] = counts.get(kind, 0) + 1
         for kind, count in counts.items():
             metrics.set_refused_objects(kind, count)
         self._kinds_refused.update(counts)

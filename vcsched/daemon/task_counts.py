@@ -31,7 +31,7 @@ class TaskCounts:
             self._sums = {queue: self._sums.get(queue) or [0] * STATUSES for queue in state.queues.values()}
             moved.update(self._sums)
         for job in [*self._counted, *state.attached.values()] if changed is None else changed:
-            with state.job_faults.isolate(job):
+            with state.object_faults.isolate(job):
                 old, new = self._counted.pop(job, None), None
                 if job.queue is not None:
                     new = self._counted[job] = job.queue, job.counts[:STATUSES]

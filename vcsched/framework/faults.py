@@ -1,18 +1,19 @@
 """Handles exceptions from plugins. An exception ends the turn of the job being handled, and affects no other job.
 
 The traceback identifies the plugin, so calls to plugins need no handler each: an action wraps each job in
-`Session.guard`. A fault is logged once with its traceback, and then counted once a minute.
+`Session.guard`. The errors of one line of code are logged once with a traceback, and then counted once a minute.
 """
 
 import logging
 import time
 from collections import Counter
 from collections.abc import Callable, Iterable
+from traceback import walk_tb
 from typing import TYPE_CHECKING
 
 from vcsched.columns.journal import OPEN
 from vcsched.framework.statement import undo
-from vcsched.model.job_faults import FAULTS, PluginError, error_text
+from vcsched.model.object_faults import FAULTS, PluginError, error_text
 
 if TYPE_CHECKING:
     from vcsched.framework.plugin import Plugin
@@ -32,8 +33,8 @@ class Faults:
         self._clock = clock
         self.left_out: set[str] = set()  # plugins that did not open last time, and so missed which jobs had changed
         self.of_plugins: Counter[str] = Counter()  # errors by plugin that the metrics have not counted yet
-        self._counts: dict[str, int] = {}
-        self._said_at: dict[str, float] = {}
+        self._counts: dict[object, int] = {}
+        self._said_at: dict[object, float] = {}  # both by plugin, type of error and line of code
 
     def caught(self, error: BaseException, consequence: str, plugin: str = "") -> str:
         """Log an exception and its consequence, and return a sentence for the affected job. If `plugin` is not given,
@@ -43,15 +44,15 @@ class Faults:
             self.of_plugins[plugin] += 1
         what = error_text(error)
         sentence = f"plugin {plugin} failed: {what}" if plugin else f"the scheduler failed: {what}"
-        now = self._clock()
-        if sentence not in self._said_at:
+        now, key = self._clock(), (plugin, type(error), _origin(error))
+        if key not in self._said_at:
             log.error("%s; %s", sentence, consequence, exc_info=error)
-            self._said_at[sentence], self._counts[sentence] = now, 0
+            self._said_at[key], self._counts[key] = now, 0
             return sentence
-        self._counts[sentence] += 1
-        if now - self._said_at[sentence] >= COUNTED_EVERY_S:
-            log.error("%s; %d times more in %.0f s", sentence, self._counts[sentence], now - self._said_at[sentence])
-            self._said_at[sentence], self._counts[sentence] = now, 0
+        self._counts[key] += 1
+        if now - self._said_at[key] >= COUNTED_EVERY_S:
+            log.error("%s; %d times more in %.0f s", sentence, self._counts[key], now - self._said_at[key])
+            self._said_at[key], self._counts[key] = now, 0
         return sentence
 
     def culprit(self, error: BaseException) -> str:
@@ -67,6 +68,12 @@ class Faults:
                 module = module.rpartition(".")[0]
             traceback = traceback.tb_next
         return ""
+
+
+def _origin(error: BaseException) -> tuple[str, int] | None:
+    """Return the file and line that raised an error. Unlike its message, which may name a job, these are few."""
+    frames = list(walk_tb(error.__traceback__))
+    return (frames[-1][0].f_code.co_filename, frames[-1][1]) if frames else None
 
 
 def _root(module: str) -> str:

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, Final, override
 
 from vcsched.columns.live import JoinedQueue, KeyedQueue, Line, LiveQueue, Waiting
 from vcsched.framework.combining import CurrentPlugin, Named, Point, Registered
-from vcsched.model.job_faults import FAULTS, JobFaults
+from vcsched.model.object_faults import FAULTS, ObjectFaults
 
 if TYPE_CHECKING:
     from vcsched.framework.points import Points
@@ -173,7 +173,7 @@ def job_queue(ssn: Session, refused: Sequence[tuple[RetryCondition, Line[Job]]] 
     if key is None:
         waiting = LiveQueue(partial(job_less, ssn))
     else:
-        place = _with_defaults(key, ssn.cluster.job_faults)
+        place = _with_defaults(key, ssn.cluster.object_faults)
         if refused and ssn.job_order.lasts:
             return JoinedQueue(
                 place, [_while_open(condition, line.in_order(place).copy()) for condition, line in refused]
@@ -197,7 +197,7 @@ class _Last:
 _LAST: Final = _Last()
 
 
-def _with_defaults(key: Callable[[Job], tuple[Any, ...]], faults: JobFaults) -> Callable[[Job], tuple[Any, ...]]:
+def _with_defaults(key: Callable[[Job], tuple[Any, ...]], faults: ObjectFaults) -> Callable[[Job], tuple[Any, ...]]:
     """Return a sort key for jobs: the plugins' `key`, then creation time and job key. A job whose key raises an error
     is stopped, and comes last."""
 
@@ -234,7 +234,7 @@ def first_pending(ssn: Session, accepts: Callable[[Job], bool], of: Callable[[Qu
             if queue is None or not is_pending or job.fault or not accepts(job):
                 return False
         except FAULTS as error:
-            cluster.job_faults.add(job, error)
+            cluster.object_faults.add(job, error)
             return False
         if queue not in first or job_less(ssn, job, first[queue]):
             first[queue] = job
@@ -243,7 +243,7 @@ def first_pending(ssn: Session, accepts: Callable[[Job], bool], of: Callable[[Qu
     for job in cluster.untried:
         if job.queue is not None and of(job.queue):
             offer(job)
-    place = _with_defaults(key, cluster.job_faults) if key is not None and ssn.job_order.lasts else None
+    place = _with_defaults(key, cluster.object_faults) if key is not None and ssn.job_order.lasts else None
     revalidate_lines(ssn)
     best: dict[Queue, tuple[Any, ...]] = {}
     for queue, line in ssn.blocked_jobs.lines():

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from vcsched.kube.keys import QUEUE_ALLOCATION_GATE
-from vcsched.model.job_faults import FAULTS
+from vcsched.model.object_faults import FAULTS
 from vcsched.model.status import Fit
 from vcsched.model.waiting import codes, messages
 from vcsched.model.waiting.fit_errors import FitRecord, everywhere
@@ -99,7 +99,7 @@ class Refusals:
         scheduler itself stops the job."""
         job.fit_errors = {}
         if not self._ssn.faults.culprit(error):
-            self._ssn.cluster.job_faults.add(job, error)
+            self._ssn.cluster.object_faults.add(job, error)
             self._ssn.touched[job.key] = job
             return
         sentence = self._ssn.faults.caught(error, f"job {job.key} waits")

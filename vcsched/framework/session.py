@@ -30,7 +30,7 @@ from vcsched.kube.link import Event
 from vcsched.kube.printable import printable
 from vcsched.model.amounts.reserve import admission_minimum
 from vcsched.model.hypernode import ROOT
-from vcsched.model.job_faults import FAULTS, Isolation
+from vcsched.model.object_faults import FAULTS, Isolation
 from vcsched.queues.shares import NoShares, Shares
 
 if TYPE_CHECKING:
@@ -250,10 +250,10 @@ class Session(Points):
         self.cluster_state.job_in_turn = job.key
         return Guard(self, job, action)
 
-    def isolate(self, job: Job) -> Isolation:
-        """Return a context for one job's part of a loop over jobs that places nothing, such as one in `open`. An error
-        in it stops only this job, which gets an event and is tried again after a minute."""
-        return self.cluster_state.job_faults.isolate(job)
+    def isolate(self, subject: Job | Queue | Node | None) -> Isolation:
+        """Return a context for one object's part of a loop over jobs, queues or nodes that places nothing, such as one
+        in `open`. An error in it stops only this object, which gets an event and is tried again after a minute."""
+        return self.cluster_state.object_faults.isolate(subject)
 
     def retry_on(self, job: Job, condition: RetryCondition | None) -> None:
         """Record a condition under which a job that was just refused should be retried; None means any change. It takes

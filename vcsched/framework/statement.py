@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.columns.journal import ALLOCATE, COMMITTED, EVICT, OPEN, PIPELINE, UNDONE, Op, Refused
+from vcsched.model.object_faults import FAULTS
 from vcsched.model.status import ALLOCATED, BOUND, PIPELINED, RELEASING, RUNNING
 from vcsched.model.task import Attempt
 from vcsched.model.work import hours_lost, hours_text
@@ -114,6 +115,9 @@ class Statement:
         ssn.journal.append(op)
         if task.held:
             ssn.cluster_state.held.recharge(ssn.ledgers.active)
+        if task.job is not None and task.job.fault and op.kind != EVICT:  # stopped in this session, or just now
+            undo(ssn, self.ops.pop())
+            return task.job.fault
         return ""
 
     def _enter_ledgers(self, op: Op, decisions: tuple[Any, ...]) -> str:
@@ -230,8 +234,7 @@ class Statement:
 
 def undo(ssn: Session, op: Op) -> None:
     """Undo one operation: first the ledgers in reverse order, then the task."""
-    for ledger, token in reversed(op.ledgers):
-        ledger.undo(op, token)
+    _leave_ledgers(ssn, op)
     task: Task = op.task
     ssn.accounting.place(task, op.was_status, op.was_node, hidden=op.was_hidden)
     task.after_eviction = op.was_after_eviction
@@ -241,6 +244,16 @@ def undo(ssn: Session, op: Op) -> None:
     op.state = UNDONE
     if task.held:
         ssn.cluster_state.held.recharge(ssn.ledgers.active)
+
+
+def _leave_ledgers(ssn: Session, op: Op) -> None:
+    """Undo an operation in its ledgers. An error of one stops the task's job, and the undo goes on."""
+    for ledger, token in reversed(op.ledgers):
+        try:
+            ledger.undo(op, token)
+        except FAULTS:
+            with ssn.cluster_state.object_faults.isolate_pod(op.task):
+                raise
 
 
 def dismiss_expected(ssn: Session) -> None:
@@ -275,8 +288,7 @@ def settle(ssn: Session) -> None:
         for op in reversed(ssn.journal):
             task: Task = op.task
             if is_undone_at_close(op):
-                for ledger, token in reversed(op.ledgers):
-                    ledger.undo(op, token)
+                _leave_ledgers(ssn, op)
                 accounting.place(task, op.was_status, op.was_node, hidden=op.was_hidden)
                 task.after_eviction = op.was_after_eviction
                 task.attempt = None

@@ -149,7 +149,7 @@ class Job:
         self.queue: Queue | None = None  # set while attached
         self.named_queue = ""  # the queue that it asks for; "" while it lacks its PodGroup
         self.denial = ""  # why it may not use that queue
-        self.fault = ""  # the error in its bookkeeping because of which no pod of it starts; see `model.job_faults`
+        self.fault = ""  # the error in its bookkeeping because of which no pod of it starts; see `model.object_faults`
         self.queue_name = ""  # the named queue or, with a denial, the one that its started pods count against
         self.priority = 0
         self.priority_class = ""

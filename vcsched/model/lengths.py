@@ -25,7 +25,7 @@ from vcsched.model.work_kinds import INTERACTIVE, SERVICE
 if TYPE_CHECKING:
     from vcsched.model.form import Form
     from vcsched.model.job import Job
-    from vcsched.model.job_faults import JobFaults
+    from vcsched.model.object_faults import ObjectFaults
     from vcsched.model.task import Request, Task
 
 SEEN = 512  # run times recorded over all jobs
@@ -57,7 +57,7 @@ class Lengths:
         self.credit_changes = 0
         self.finished: list[Job] = []
 
-    def observe(self, jobs: Iterable[Job], now: float, faults: JobFaults) -> None:
+    def observe(self, jobs: Iterable[Job], now: float, faults: ObjectFaults) -> None:
         """Record the run times of those of these changed jobs that have just finished, and restore credit that is
         due."""
         for namespace in [namespace for namespace, until in self._no_credit.items() if until <= now]:

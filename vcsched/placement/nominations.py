@@ -65,7 +65,7 @@ def place_on_nominated_nodes(
             return -1 if ssn.queue_less(a.queue, b.queue) else 1
         return -1 if ssn.job_less(a, b) else 1
 
-    nominated = [job for job, tasks in work.items() if any(nominated_node_name(task) for task in tasks)]
+    nominated = ssn.cluster.object_faults.select(work, lambda job: any(nominated_node_name(task) for task in work[job]))
     order = sorted(nominated, key=cmp_to_key(compare))
     order.sort(key=lambda job: (-job.priority, job.freed_until))  # who evicted first need not wait for later victims
     for gang in reversed(partially_bound):
@@ -75,29 +75,38 @@ def place_on_nominated_nodes(
             order.insert(place, gang)
     waiting: list[tuple[Job, Statement]] = []
     for job in order:
-        if ssn.overused(job.queue):
-            continue
-        statement = ssn.statement()
-        for task in work[job]:
-            _place(ssn, statement, task)
-        layout = ssn.topology.layout(job)
-        is_allowed = layout is None or layout.gang.holds()  # the domains may have changed since the nomination
-        if not statement or not is_allowed or not (ssn.job_ready(job) or ssn.job_pipelined(job)):
-            statement.rollback()
-        elif ssn.job_ready(job):
-            _start(job, statement, work)
-        else:
-            waiting.append((job, statement))
+        with ssn.guard(job):
+            if (statement := _claim_nodes(ssn, job, work)) is not None:
+                waiting.append((job, statement))
     rivals = [gang for gang in partially_bound if gang in work]
     ahead = _precedence_to_beat(ssn, [job for job, _ in waiting], rivals, could_be_whole)
     for job, statement in waiting:  # afterwards, so that none takes the free node of another nomination
-        if job.priority > ahead and _move(ssn, job, statement):
-            for task in work[job]:  # only its minimum has moved
-                if task.status == PENDING:
-                    _place(ssn, statement, task)
-            _start(job, statement, work)
-        else:
-            del work[job]  # the statement is left open until the session ends
+        with ssn.guard(job):
+            if job.priority > ahead and _move(ssn, job, statement):
+                for task in work[job]:  # only its minimum has moved
+                    if task.status == PENDING:
+                        _place(ssn, statement, task)
+                _start(job, statement, work)
+            else:
+                del work[job]  # the statement is left open until the session ends
+
+
+def _claim_nodes(ssn: Session, job: Job, work: dict[Job, deque[Task]]) -> Statement | None:
+    """Place a job on its nominated nodes, and start it if it can. Return its open statement if it waits for victims."""
+    if ssn.overused(job.queue):
+        return None
+    statement = ssn.statement()
+    for task in work[job]:
+        _place(ssn, statement, task)
+    layout = ssn.topology.layout(job)
+    is_allowed = layout is None or layout.gang.holds()  # the domains may have changed since the nomination
+    if not statement or not is_allowed or not (ssn.job_ready(job) or ssn.job_pipelined(job)):
+        statement.rollback()
+    elif ssn.job_ready(job):
+        _start(job, statement, work)
+    else:
+        return statement
+    return None
 
 
 def _precedence_to_beat(

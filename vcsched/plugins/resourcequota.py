@@ -93,7 +93,7 @@ class QuotaAdmission(Plugin):
         """Whether every quota of the namespace has room for the job's minimum."""
         if self._is_new:  # the first in line may be voted on last, as a borrower is
             waiting, self._is_new = self._ssn.cluster.waiting_admission, False
-            faults = self._ssn.cluster.job_faults
+            faults = self._ssn.cluster.object_faults
             refused = faults.select(waiting.values(), lambda each: self._has_waited(each) and self._full(each))
             self._refused = {each.key: each for each in refused}
             self._first.clear()

@@ -27,6 +27,7 @@ if TYPE_CHECKING:
     from vcsched.conf.configuration import Configuration
     from vcsched.model.amounts.limits import Excess
     from vcsched.model.job import Job
+    from vcsched.model.object_faults import ObjectFaults
     from vcsched.model.queue import Queue
     from vcsched.model.task import Task
     from vcsched.model.waiting.notes import Why
@@ -47,6 +48,7 @@ class QueueState(Protocol):
     space: Space
     global_version: int
     user_caps: UserCaps
+    object_faults: ObjectFaults
 
 
 class Capability:
@@ -235,7 +237,10 @@ class Limits:
 
     def _read(self) -> dict[str, list[Capability]]:
         queues, table = self._state.queues.values(), self._table
-        own = {each.name: Capability(table, each.name, self._most(each)) for each in queues if each.obj.spec.capability}
+        own: dict[str, Capability] = {}
+        for queue in [queue for queue in queues if queue.obj.spec.capability]:
+            with self._state.object_faults.isolate(queue):
+                own[queue.name] = Capability(table, queue.name, self._most(queue))
         of_cohorts: dict[str, Capability] = {}
         for name in self._cohorts(own) if self.is_hierarchical else []:
             most = own[name].most

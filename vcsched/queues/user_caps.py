@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from vcsched.columns.table import Cells
     from vcsched.model.amounts.limits import Excess
     from vcsched.model.job import Job
-    from vcsched.model.job_faults import JobFaults
+    from vcsched.model.object_faults import ObjectFaults
     from vcsched.model.queue import Queue
     from vcsched.model.task import Task
     from vcsched.model.waiting.notes import Why
@@ -42,7 +42,7 @@ class JobState(Protocol):
     attached: dict[str, Job]
     job_log: ChangeLog[Job]
     passed_over: PassedOver
-    job_faults: JobFaults
+    object_faults: ObjectFaults
 
     def charged_to_jobs(self) -> Cells: ...
 
@@ -155,11 +155,11 @@ class UserCaps:
     def read(self) -> bool:
         """Read the caps from the queues, and return whether they have changed."""
         queues, names = self._state.queues, self._state.space.names
-        own = {
-            name: _Rule(name, [stated.get(each, inf) for each in names], {})
-            for name, queue in queues.items()
-            if (stated := stated_caps(queue.obj.metadata.annotations))
-        }
+        own: dict[str, _Rule] = {}
+        for name, queue in queues.items():
+            with self._state.object_faults.isolate(queue):
+                if stated := stated_caps(queue.obj.metadata.annotations):
+                    own[name] = _Rule(name, [stated.get(each, inf) for each in names], {})
         rules: dict[str, list[_Rule]] = {}
         for queue in list(queues.values()) if own else []:
             for above in lineage(queue, queues):
@@ -186,12 +186,14 @@ class UserCaps:
         if changed is None:
             changed = [*self._counted, *self._state.attached.values()]
         for job in changed:
-            with self._state.job_faults.isolate(job):
+            with self._state.object_faults.isolate(job):
+                rules = None if job.queue is None else self._rules.get(job.queue.name)
+                new = None if rules is None else self._read_job(job, rules)  # first, so an error frees nothing
                 if (old := self._counted.pop(job, None)) is not None:
                     _count(job, old, -1)
-                if job.queue is not None and job.queue.name in self._rules:
-                    self._counted[job] = self._read_job(job, self._rules[job.queue.name])
-                    _count(job, self._counted[job], 1)
+                if new is not None:
+                    self._counted[job] = new
+                    _count(job, new, 1)
                 for cap in [] if old is None else old.caps:
                     if not cap.jobs:
                         del self._caps[cap.queue, cap.user]

@@ -28,7 +28,8 @@ class HealthReporter:
     def refresh(self, metrics: Metrics) -> None:
         cache, health = self._cache, self._cache.cluster_state.health
         for name in health.unread:
-            self._report_losses(name)
+            with cache.cluster_state.object_faults.isolate(cache.cluster_state.nodes_by_name.get(name)):
+                self._report_losses(name)
         marked = health.marked
         for node, before in health.refresh(cache.clock(), cache.steady()):
             cache.accounting.touch_nodes([node.row])

@@ -74,7 +74,8 @@ class QueueStatuses:
         for status in statuses:
             if status.is_due and status.rests_until == 0.0:
                 status.is_due = False
-                self._write(ssn, status)
+                with ssn.isolate(status.queue):
+                    self._write(ssn, status)
 
     def _changed(self, ssn: Session) -> list[int]:
         """Update the sums of allocated resources, and return the rows of the queues whose sums may have changed."""

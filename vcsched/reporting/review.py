@@ -11,7 +11,7 @@ from itertools import chain, islice
 from math import inf
 from typing import TYPE_CHECKING, Final
 
-from vcsched.model.job_faults import FAULTS
+from vcsched.model.object_faults import FAULTS
 from vcsched.model.waiting import codes
 from vcsched.reporting.notices import HOLDS_S, has_lasted
 from vcsched.reporting.similar_jobs import Group, SimilarJobs, signature_of
@@ -127,7 +127,7 @@ class Review:
         try:
             found = ssn.diagnoser.diagnose(job, is_brief=True)
         except FAULTS as error:
-            ssn.cluster.job_faults.add(job, error)
+            ssn.cluster.object_faults.add(job, error)
             return None
         if not found.causes or found.repeats(said) or found.key == said.other:
             return None

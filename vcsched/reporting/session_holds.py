@@ -56,9 +56,10 @@ def _holds(cache: SchedulerCache, by_job: dict[Job, list[_Place]], replacing: se
                 freed = min(amount, float(releasing[column, node.row])) if is_pipelined else 0.0
                 releasing[column, node.row] -= freed
                 amounts[index, column] = amount - freed
-        awaited, until = _awaited(cache, job, places, is_replacing=job in replacing)
-        rows = tuple([each.node.row for each in places])
-        holds.append(Hold(job, f"which waits for {awaited}", until, rows, amounts, awaited=awaited))
+        with cache.cluster_state.object_faults.isolate(job):
+            awaited, until = _awaited(cache, job, places, is_replacing=job in replacing)
+            rows = tuple([each.node.row for each in places])
+            holds.append(Hold(job, f"which waits for {awaited}", until, rows, amounts, awaited=awaited))
     return holds
 
 

@@ -13,7 +13,7 @@ import numpy.typing as npt
 
 from vcsched.columns.distinct_rows import Numbers
 from vcsched.columns.table import BoolArray, FloatArray, IntArray, cells
-from vcsched.model.job_faults import PluginError
+from vcsched.model.object_faults import PluginError
 from vcsched.search.distinct_nodes import DistinctNodes, NeedsRows
 from vcsched.search.nodes import Nodes, OneNode
 from vcsched.search.rules import Ask, Filter, OneVerdict, Score, Verdict, reason_number

@@ -69,7 +69,9 @@ class AdmittedJobs:
         """Return the jobs that reserve their minimum, and the admitted deferred Jobs whose pods are not overdue. These
         reserve nothing in their queue until the controllers resume them."""
         jobs = [ssn.jobs[key] for key in {**self.holding, **ssn.touched, **self._expected} if key in ssn.jobs]
-        return ssn.cluster.job_faults.select(jobs, lambda job: holds_minimum(ssn, job) or _is_about_to_resume(ssn, job))
+        return ssn.cluster.object_faults.select(
+            jobs, lambda job: holds_minimum(ssn, job) or _is_about_to_resume(ssn, job)
+        )
 
     def _holds(self, clock_offset_s: float) -> list[Hold]:
         """Return a `Hold` for each admitted job whose minimum is reserved, the oldest first."""

@@ -63,7 +63,7 @@ class CappedDemand:
             return
         changed = self._cursor.take(self._state.job_log)
         for job in [*self._of_job, *self._state.pending_jobs().values()] if changed is None else changed:
-            with self._state.job_faults.isolate(job):
+            with self._state.object_faults.isolate(job):
                 self._recount(job)
         given: dict[tuple[Capability, int], float] = {}
         for kind, sums in self._of_kind.items():

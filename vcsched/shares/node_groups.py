@@ -26,9 +26,11 @@ def allowed_groups(state: ClusterState, configuration: Configuration) -> dict[in
             ancestors = state.queues if configuration.is_hierarchical(entry.name) else {}
             without_affinity: Groups = frozenset() if entry.arguments.bool("strict", True) else frozenset([None])
             for queue in state.queues.values():
-                rule = Rule(*affinity_of(queue, ancestors))
-                named: Groups = frozenset([group for group in rule.groups if rule.allows(group)])
-                found[queue.row] = named if rule.groups else without_affinity
+                found[queue.row] = frozenset()
+                with state.object_faults.isolate(queue):
+                    rule = Rule(*affinity_of(queue, ancestors))
+                    named: Groups = frozenset([group for group in rule.groups if rule.allows(group)])
+                    found[queue.row] = named if rule.groups else without_affinity
     return found
 
 
@@ -38,7 +40,9 @@ def capacity_of_groups(state: ClusterState, allowed: dict[int, Groups]) -> Float
     sizes = _sizes(state)
     within = np.zeros((state.space.width, state.queue_table.n))
     for queue in state.queues.values():
-        limits = _valid_limits(queue)
+        limits: Limits = {}
+        with state.object_faults.isolate(queue):
+            limits = _valid_limits(queue)
         for group in allowed[queue.row].intersection(sizes):
             limit = limits.get(group or "", {})
             within[:, queue.row] += np.minimum(sizes[group], [limit.get(name, np.inf) for name in state.space.names])

@@ -120,7 +120,7 @@ class Usable:
             changed = dict(state.pending_jobs())
         for key, job in changed.items():
             if job.pending or key in self._of_job:
-                with state.job_faults.isolate(job):
+                with state.object_faults.isolate(job):
                     self._replace(key, self._classify(job, pools))
         held = state.queue_table.cells.alloc[PODS]
         left = {row: max(0, int(most - held[row])) for row, most in self.pod_limits.items()}

@@ -74,7 +74,7 @@ class Replacements:
                 asking[job] = obj
         self.unsettled = {}
         for job, obj in asking.items():
-            with state.job_faults.isolate(job):
+            with state.object_faults.isolate(job):
                 if self._grant(job, obj.metadata.annotations[REPLACED_JOB]):
                     self._granted[job] = obj
                 elif self._is_new(obj):

@@ -129,7 +129,7 @@ class Dependencies:
     def refresh(self) -> None:
         """Judge the jobs that have changed, and those that wait for them."""
         changed = [*self._stale, *self._cache.cluster_state.touched.values()]
-        origins, faults = dict["Job", Origin](), self._cache.cluster_state.job_faults
+        origins, faults = dict["Job", Origin](), self._cache.cluster_state.object_faults
         for job in [job for job in dict.fromkeys(changed) if job.namespace in self.waiting]:
             with faults.isolate(job):
                 origins[job] = Origin(self._cache, job)

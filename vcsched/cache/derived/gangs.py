@@ -239,7 +239,7 @@ class DerivedGangs:
     def settle(self) -> None:
         """Regroup the pods of the workloads that changed, derive the PodGroups that may have changed, and check the
         waiting pods of jobs that have got another queue."""
-        faults = self._cache.cluster_state.job_faults
+        faults = self._cache.cluster_state.object_faults
         if self._changed:
             jobs: dict[Job, bool] = {}
             for name, regroups in self._changed.items():

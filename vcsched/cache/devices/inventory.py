@@ -199,7 +199,8 @@ class Inventory:
             for pool in [*self._parts, *[each for each in self._at.get(name, ()) if each.skips and each.node_name]]:
                 self._link(pool, name)
         for pool in self._outdated_pools:
-            self._read_pool(pool)
+            with state.object_faults.isolate(state.nodes_by_name.get(pool.node_name)):
+                self._read_pool(pool)
         self._read_classes()
         if self.offers.name_resources(self.backing, state.space.index):
             self._outdated_nodes.update(state.nodes_by_name)
@@ -220,9 +221,10 @@ class Inventory:
         self.offers.forget(name)
         node = self._cluster_state.nodes_by_name.get(name)
         if node is not None:
-            self._touch(node)
-            if offer := self.offers.read_node(node, self._at.get(name, {}), parts):
-                self.offered[name] = offer
+            with self._cluster_state.object_faults.isolate(node):
+                self._touch(node)
+                if offer := self.offers.read_node(node, self._at.get(name, {}), parts):
+                    self.offered[name] = offer
         return node
 
     def _weigh(self, pool: Pool) -> None:

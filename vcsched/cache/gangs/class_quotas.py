@@ -60,7 +60,7 @@ class ClassQuotas:
         if changed is None:
             changed = [*state.jobs.values(), *[job for jobs in self._charges.values() for job in jobs]]
         for job in changed:
-            with state.job_faults.isolate(job):
+            with state.object_faults.isolate(job):
                 if job.attached and job.namespace in self._quotas and (charge := self._charge_of(job)).usage:
                     self._charges.setdefault(job.namespace, {})[job] = charge
                     self._outdated.add(job.namespace)
@@ -108,7 +108,7 @@ class ClassQuotas:
             for entry, hard in rules.read(quota.status.hard).items()
         }
         for job in sorted(charges, key=lambda job: (not readiness.holding(job.counts), job.created, job.key)):
-            with self._cache.cluster_state.job_faults.isolate(job):
+            with self._cache.cluster_state.object_faults.isolate(job):
                 usage = charges[job].usage
                 asked = {key: usage[key[0]].get(key[2], NONE) for key in left if key[0] in usage}
                 if short := [key for key, amount in asked.items() if amount and amount > left[key]]:

@@ -224,7 +224,7 @@ class Groups:
 
     def queue_came(self, queue: Queue) -> None:
         for job in self._cluster_state.jobs_without_queue.pop(queue.name, {}).values():
-            with self._cluster_state.job_faults.isolate(job):
+            with self._cluster_state.object_faults.isolate(job):
                 self.place_in_queue(job, queue.name)
 
     def queue_gone(self, queue: Queue) -> None:
@@ -243,7 +243,7 @@ class Groups:
     def priorities_changed(self) -> None:
         """Update the priorities of all jobs after a PriorityClass has changed."""
         for job in self._cluster_state.jobs.values():
-            with self._cluster_state.job_faults.isolate(job):
+            with self._cluster_state.object_faults.isolate(job):
                 priority = self._cluster_state.job_priority(job.priority_class)
                 if priority != job.priority and (job.obj is not None or job.bare):
                     self._cluster_state.priorities.set(job, priority)

@@ -126,7 +126,7 @@ class Successors:
         assumed to have had it, so that a gang that has run is not evicted for losing some pods."""
         self._cache.derived.settle()
         for job in self._cache.cluster_state.jobs.values():
-            with self._cache.cluster_state.job_faults.isolate(job):
+            with self._cache.cluster_state.object_faults.isolate(job):
                 self._cache.groups.history.restore(job, owner_of(self._cache, job))
         partially_bound = [job for job in self._cache.cluster_state.jobs.values() if job.is_partial_gang()]
         allowed = MOST_GONE_IN_ALL
@@ -135,7 +135,7 @@ class Successors:
             may_have_run = job.obj is None or job.derived is not None or job.phase in ("Running", "Unknown")
             job.whole_with = job.min_available if may_have_run else 0
             if may_have_run and self.are_awaited:
-                with self._cache.cluster_state.job_faults.isolate(job):
+                with self._cache.cluster_state.object_faults.isolate(job):
                     allowed -= self._expect_earlier_losses(job, min(MOST_GONE, allowed))
         return partially_bound
 
@@ -161,7 +161,7 @@ class Successors:
     def come(self) -> None:
         """Drop expired entries, and insert the placeholders for the session that begins."""
         now, replacing = self._cache.steady(), self._cache.cluster_state.replacing
-        faults = self._cache.cluster_state.job_faults
+        faults = self._cache.cluster_state.object_faults
         for job in faults.select(replacing, lambda job: replacing[job] <= now or not self._still_lacks_pods(job)):
             del replacing[job]
             job.is_recovering = False
@@ -202,7 +202,8 @@ class Successors:
         """Remove the placeholders after the session's last decision. Nothing may be placed for them afterwards."""
         for tasks in self.expected.values():
             for task in tasks:
-                pods.remove(self._cache, task)
+                with self._cache.cluster_state.object_faults.isolate_pod(task):
+                    pods.remove(self._cache, task)
         self.expected = {}
 
 

@@ -174,7 +174,7 @@ class GpuTypes:
         """Give new types and scopes their columns, and charge the pods again whose types have changed."""
         state = self._state
         for job in list(state.touched.values()) if self.columns.typed else []:
-            with state.job_faults.isolate(job):
+            with state.object_faults.isolate(job):
                 if self._scopes.depend_on_queues:
                     self._recharge(list(job.tasks.values()))
                 job.min_types = self._minimum(job)
@@ -189,7 +189,7 @@ class GpuTypes:
             if any([is_new, self._scopes.follow(changed), self._scopes.follow_queues()]):
                 self._recharge(list(state.tasks.values()))
                 for job in state.waiting_admission.values():
-                    with state.job_faults.isolate(job):
+                    with state.object_faults.isolate(job):
                         job.min_types = self._minimum(job)
             else:
                 self._recharge([task for node in changed for task in node.tasks.values()])
@@ -228,13 +228,14 @@ class GpuTypes:
         self._names, self.columns = names, TypeColumns(self._space, names)
         self._requests.clear()
         for node in list(self._nodes):
-            show_capacity(self._cache, node)
+            with self._state.object_faults.isolate(node):
+                show_capacity(self._cache, node)
         self._scopes = Scopes(self._state, self.columns, self._rules)
         self._state.global_version += 1
 
     def _recharge(self, tasks: list[Task]) -> None:
         for task in tasks:
-            with self._state.job_faults.isolate(task.job):
+            with self._state.object_faults.isolate_pod(task):
                 request = self.request_of(task, task.request.without_types(), task.node)
                 if request is not task.request:
                     self._cache.accounting.set_request(task, request)

@@ -64,8 +64,9 @@ def settle(cache: SchedulerCache) -> None:
     if changed or devices.charges_version != inventory.charges_version:
         are_new = state.space.offer(inventory.offers.resources())
         for node in changed:
-            nodes.show_capacity(cache, node)
-            state.held.outdated.update({task: None for task in node.tasks.values() if task.devices is not None})
+            with state.object_faults.isolate(node):
+                nodes.show_capacity(cache, node)
+                state.held.outdated.update({task: None for task in node.tasks.values() if task.devices is not None})
         if are_new:
             cache.resources_came()
     if devices.charges_version != inventory.charges_version:
@@ -73,13 +74,17 @@ def settle(cache: SchedulerCache) -> None:
         state.held.outdated.update(dict.fromkeys(devices.users.values()))
     if devices.classes_version != inventory.classes_version:
         devices.classes_version = inventory.classes_version
-        devices.outdated.update({uid: task for uid, task in state.tasks.items() if devices.basis(task) is not None})
+        for uid, task in state.tasks.items():
+            with state.object_faults.isolate_pod(task):
+                if devices.basis(task) is not None:
+                    devices.outdated[uid] = task
         devices.outdated.update(devices.users)
     tasks = list(devices.outdated.values())
     devices.outdated.clear()
     for each in tasks:
-        if devices.basis(each) != (None if each.devices is None else each.devices.basis):
-            pods.rejoin(cache, each)
-        elif each.devices is not None:
-            state.held.outdated[each] = None
+        with state.object_faults.isolate_pod(each):
+            if devices.basis(each) != (None if each.devices is None else each.devices.basis):
+                pods.rejoin(cache, each)
+            elif each.devices is not None:
+                state.held.outdated[each] = None
     devices.retry(tasks)

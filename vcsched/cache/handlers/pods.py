@@ -391,16 +391,21 @@ def read_again(cache: SchedulerCache, tasks: Iterable[Task]) -> None:
     """Read pods again whose objects did not change, but what is known beside them: the resources that nodes offer, the
     plugins, or whether pods without a PodGroup are ours."""
     for task in list(tasks):
-        fresh = build(cache, task.pod, ours=task.pod.spec.scheduler_name in cache.options.scheduler_names)
-        is_same = fresh.form is task.form.as_asked()
-        read = fresh.flaw, fresh.job_key, fresh.role, fresh.work_kind
-        if read != (task.flaw, task.job_key, task.role, task.work_kind):
-            _read_anew(cache, task, fresh, task.status, unconfirmed=task.assumed)
-            cache.judge("Pod", task.key, task.flaw)
-        elif not is_same and (task.held or cache.cluster_state.held.of(fresh)):
-            _read_anew(cache, task, fresh, task.status, unconfirmed=task.assumed)
-        elif not is_same:
-            task.form, task.match_version = fresh.form, -1
+        with cache.cluster_state.object_faults.isolate_pod(task):
+            _read_again(cache, task)
+
+
+def _read_again(cache: SchedulerCache, task: Task) -> None:
+    fresh = build(cache, task.pod, ours=task.pod.spec.scheduler_name in cache.options.scheduler_names)
+    is_same = fresh.form is task.form.as_asked()
+    read = fresh.flaw, fresh.job_key, fresh.role, fresh.work_kind
+    if read != (task.flaw, task.job_key, task.role, task.work_kind):
+        _read_anew(cache, task, fresh, task.status, unconfirmed=task.assumed)
+        cache.judge("Pod", task.key, task.flaw)
+    elif not is_same and (task.held or cache.cluster_state.held.of(fresh)):
+        _read_anew(cache, task, fresh, task.status, unconfirmed=task.assumed)
+    elif not is_same:
+        task.form, task.match_version = fresh.form, -1
 
 
 def rejoin(cache: SchedulerCache, task: Task) -> None:

@@ -112,8 +112,9 @@ def delete_attachment(cache: SchedulerCache, key: str, uid: str) -> None:
 def _tell(cache: SchedulerCache, users: Iterable[Task]) -> None:
     """What these pods need may be different: ask for it again, and try those that wait."""
     for task in users:
-        task.match_version = -1
-        if task.status == PENDING and task.job is not None:
-            cache.accounting.touch(task.job)
-        elif task.status == BINDING:
-            cache.binder.volume_binds.moved(task)
+        with cache.cluster_state.object_faults.isolate_pod(task):
+            task.match_version = -1
+            if task.status == PENDING and task.job is not None:
+                cache.accounting.touch(task.job)
+            elif task.status == BINDING:
+                cache.binder.volume_binds.moved(task)

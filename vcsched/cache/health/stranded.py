@@ -128,7 +128,7 @@ class StrandedPods:
             if outage.due <= steady:
                 outage.due = steady + AGAIN_S
                 for task in self._pods_on(node):
-                    with self._state.job_faults.isolate(task.job):
+                    with self._state.object_faults.isolate_pod(task):
                         if (at := self._deletion_time(task, outage)) <= steady:
                             self._delete(task, node)
                         else:
@@ -141,7 +141,11 @@ class StrandedPods:
         rows = state.node_log.since(self._position, state.nodes.n) if state.epoch == self._epoch else None
         self._epoch, self._position = state.epoch, state.node_log.position
         nodes = state.node_at if rows is None else [state.node_at[row] for row in rows]
-        changed = [node for node in nodes if node is not None and self._read(node, steady)]
+        changed = []
+        for node in nodes:
+            with state.object_faults.isolate(node):
+                if node is not None and self._read(node, steady):
+                    changed.append(node)
         for gone in [node for node in self._outages if state.nodes_by_name.get(node.name) is not node]:
             del self._outages[gone]
         # An administrator knows of a cordoned node, which may be off for weeks, and a booting one was never up.
@@ -170,7 +174,7 @@ class StrandedPods:
 
     def _tell_jobs(self, nodes: list[Node]) -> None:
         for job in self._jobs_on(nodes):
-            with self._state.job_faults.isolate(job):
+            with self._state.object_faults.isolate(job):
                 self._cache.accounting.touch(job)
                 if pods := self.of(job):
                     self._warn(_subject(pods[0]), keys.REASON_NODE_NOT_READY, self.why(pods[0]).sentence)

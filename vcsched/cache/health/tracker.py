@@ -148,17 +148,21 @@ class NodeHealth:
         )
 
     def _read(self, name: str) -> None:
-        """Read the conditions and the maintenance of a node's object."""
+        """Read the conditions and the maintenance of a node's object. An error in its bookkeeping is a condition."""
         node, bad = self._state.nodes_by_name.get(name), self.policy.conditions
         self._conditions.pop(name, None)
         self._windows.pop(name, None)
         if node is not None:
-            window = window_of(node.obj.metadata.annotations)
-            if window is not None and window.end > self._now:
-                self._windows[name] = window
-            for each in node.obj.status.conditions if bad else ():
-                if bad.get(each.type) == each.status:
-                    self._conditions[name] = f"the condition {each.type} is {each.status}"
+            faults = self._state.object_faults
+            with faults.isolate(node):
+                window = window_of(node.obj.metadata.annotations)
+                if window is not None and window.end > self._now:
+                    self._windows[name] = window
+                for each in node.obj.status.conditions if bad else ():
+                    if bad.get(each.type) == each.status:
+                        self._conditions[name] = f"the condition {each.type} is {each.status}"
+            if node in faults.stopped:
+                self._conditions[name] = f"the scheduler has failed on it with {faults.stopped[node]}"
         if name in self.marked or name in self._windows or name in self._conditions:
             self._due = -inf
 

@@ -28,6 +28,7 @@ class HeldResources:
 
     def __init__(self, cache: SchedulerCache, kinds: Iterable[type[HeldResource]]) -> None:
         self._accounting, self._forms, self._gpu_types = cache.accounting, cache.forms, cache.cluster_state.gpu_types
+        self._faults = cache.cluster_state.object_faults
         self.kinds = [kind(cache) for kind in kinds]
         self.in_use: list[HeldResource] = []
         self.outdated: dict[Task, None] = {}
@@ -87,18 +88,22 @@ class HeldResources:
         last operation."""
         tasks, self.outdated = self.outdated, {}
         for task in tasks:
-            request = self.request_of(task)
-            typed = self._gpu_types.request_of(task, request, task.node)
-            if typed is not task.request:
-                counting = ledgers if CHARGED[task.status] else ()
-                for ledger in counting:
-                    ledger.count(task, -1.0)
-                self._accounting.set_request(task, typed)
-                for ledger in counting:
-                    ledger.count(task, 1.0)
-            # Filters read the form. A placed task keeps the one that it had while pending, like the others of its job.
-            if task.form.request is not request and (task.node is None or task.form.asked is None):
-                self._reform(task, request)
+            with self._faults.isolate_pod(task):
+                self._recharge(task, ledgers)
+
+    def _recharge(self, task: Task, ledgers: Sequence[Ledger]) -> None:
+        request = self.request_of(task)
+        typed = self._gpu_types.request_of(task, request, task.node)
+        if typed is not task.request:
+            counting = ledgers if CHARGED[task.status] else ()
+            for ledger in counting:
+                ledger.count(task, -1.0)
+            self._accounting.set_request(task, typed)
+            for ledger in counting:
+                ledger.count(task, 1.0)
+        # Filters read the form. A placed task keeps the one that it had while pending, like the others of its job.
+        if task.form.request is not request and (task.node is None or task.form.asked is None):
+            self._reform(task, request)
 
     def _reform(self, task: Task, request: Request) -> None:
         self.varies = self.varies or request.most is not None

@@ -60,11 +60,12 @@ class NamespaceQueues:
             self._changed.update(self.objects)
         changed, self._changed = self._changed, set()
         for key in sorted(changed.intersection(self.objects)):
-            obj, verdict = self.objects[key], self._verdicts[key]
-            flaw = queues.upsert(self._cache, self._as_queue(key, obj, verdict))
-            self._cache.judge("NamespaceQueue", key, verdict.message or flaw)
-            state.queues[key].fault = verdict.message
-            self._report(key, obj, verdict)
+            with state.object_faults.isolate(state.queues.get(key)):
+                obj, verdict = self.objects[key], self._verdicts[key]
+                flaw = queues.upsert(self._cache, self._as_queue(key, obj, verdict))
+                self._cache.judge("NamespaceQueue", key, verdict.message or flaw)
+                state.queues[key].fault = verdict.message
+                self._report(key, obj, verdict)
         self._judged_for = state.global_version, self.has_tree
 
     def _as_queue(self, key: str, obj: NamespaceQueue, verdict: Verdict) -> Queue:

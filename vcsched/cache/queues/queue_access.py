@@ -64,15 +64,16 @@ class QueueAccess:
                 jobs = state.jobs
             self._restrictions, self._obstacles, self._queues = restrictions, obstacles, set(state.queues)
         for job in list(jobs.values()):
-            with state.job_faults.isolate(job):
+            with state.object_faults.isolate(job):
                 self._judge(job)
 
     def _accept_started(self) -> None:
         """Record the queue of all started pods when the first list appears. Until then every queue was open to them."""
         for job in self._cache.cluster_state.attached.values():
             if job.queue_name in self._queues:
-                for task in self._started(job):
-                    task.queue_name = job.queue_name
+                with self._cache.cluster_state.object_faults.isolate(job):
+                    for task in self._started(job):
+                        task.queue_name = job.queue_name
 
     def _started(self, job: Job) -> list[Task]:
         """Return the pods of a job that are on nodes or, if there are none, those that have ended there."""

@@ -120,9 +120,11 @@ class SharedDevices:
         self._sizes.has_changed = True
         for task in state.tasks.values():
             if task.cards is not None:
-                self._hold(task, task.cards if task.node_name and self.need(task.form) is not None else None)
+                with state.object_faults.isolate_pod(task):
+                    self._hold(task, task.cards if task.node_name and self.need(task.form) is not None else None)
         for node in list(state.nodes_by_name.values()):
-            self._read_again(node)
+            with state.object_faults.isolate(node):
+                self._read_again(node)
         self._follow_sizes()
 
     def _follow_sizes(self) -> None:

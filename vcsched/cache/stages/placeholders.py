@@ -103,7 +103,7 @@ class Placeholders:
     def expire(self) -> None:
         """Outdate the gangs whose time is up, whose new pods may be prepared now, or that have lost a node; and
         sequences whose surroundings have changed."""
-        faults = self._cache.cluster_state.job_faults
+        faults = self._cache.cluster_state.object_faults
         for job in faults.select(self._sequences, lambda job: self._sequences[job] != self._surroundings(job)):
             self._outdate(job)
         now = self._cache.clock()

@@ -54,10 +54,13 @@ class Rollouts:
         """Bring minima and placeholders up to date for a session."""
         cache, before, self._followed = self._cache, self._followed, {}
         for workload in sorted(self._unsettled):
-            if not self._follow(sorted(self._revisions[workload].values(), key=lambda r: _number(r, keys.REVISION))):
-                self._unsettled.remove(workload)
+            revisions = list(self._revisions[workload].values())
+            first = next((job for each in revisions for job in self._jobs(each)), None)
+            with cache.cluster_state.object_faults.isolate(first):
+                if not self._follow(sorted(revisions, key=lambda r: _number(r, keys.REVISION))):
+                    self._unsettled.remove(workload)
         for job in [job for job in before if job not in self._followed]:
-            with cache.cluster_state.job_faults.isolate(job):
+            with cache.cluster_state.object_faults.isolate(job):
                 self._stop_starting(job)
                 job.other_revisions = ()
                 if cache.cluster_state.jobs.get(job.key) is job:

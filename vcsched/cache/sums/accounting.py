@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 from vcsched.cache.sums.contributions import CONTRIBUTIONS
 from vcsched.cache.sums.deltas import Deltas, add
 from vcsched.cache.sums.status_sums import COUNTS_IN, ON_NODE, SIGNS, status_on_node
+from vcsched.model.object_faults import FAULTS
 from vcsched.model.status import PENDING, RELEASING, STATUSES, SUCCEEDED
 
 if TYPE_CHECKING:
@@ -69,7 +70,11 @@ class Accounting:
         if node is not None and not same_room:
             self._enter(task, node)
         for kind in task.held:
-            kind.moved(task, old_node, was_hidden)
+            try:
+                kind.moved(task, old_node, was_hidden)
+            except FAULTS:  # caught here, or a placement could not be undone
+                with self.cluster_state.object_faults.isolate_pod(task):
+                    raise
 
     def _retype(self, task: Task) -> None:
         """Charge a moving task for the GPU type of its new node. DRA devices are chosen later."""

@@ -73,7 +73,7 @@ class TimeLimits:
             jobs.update({job: None for job, due in self._due.items() if due <= now})
             self.next_due = min([due for due in self._due.values() if due > now], default=inf)
         for job in jobs:
-            with state.job_faults.isolate(job):
+            with state.object_faults.isolate(job):
                 self.judge(job, now)
 
     def _read_queues(self) -> dict[Job, None]:
@@ -82,14 +82,16 @@ class TimeLimits:
         self.times = {}
         if any(key in queue.obj.metadata.annotations for queue in queues.values() for key in KEYS):
             for name, queue in queues.items():
-                times = queue_times([each.obj.metadata.annotations for each in with_named_parents(queue, queues)])
-                if times != _OFF:
-                    self.times[name] = times
+                with self._state.object_faults.isolate(queue):
+                    times = queue_times([each.obj.metadata.annotations for each in with_named_parents(queue, queues)])
+                    if times != _OFF:
+                        self.times[name] = times
         if not self.times:
             self._parked = {}
         elif not before:
             for task in list(self._state.tasks.values()):
-                self.arrived(task.pod)
+                with self._state.object_faults.isolate_pod(task):
+                    self.arrived(task.pod)
         changed = [name for name in queues if self.times.get(name) != before.get(name)]
         return {job: None for name in changed for job in queues[name].jobs.values()}
 

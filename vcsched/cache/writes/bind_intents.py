@@ -106,7 +106,8 @@ class BindIntents:
             names += self._withdrawn
         for name in names:
             if name not in self._writing:
-                self._write(name, now)
+                with self._cluster_state.object_faults.isolate(self._cluster_state.nodes_by_name.get(name)):
+                    self._write(name, now)
 
     # ------------------------------------------------------------------ the intents of others
 
@@ -116,8 +117,9 @@ class BindIntents:
         self._position, self._epoch = state.node_log.position, state.epoch
         for node in state.node_at if rows is None else [state.node_at[row] for row in rows]:
             if node is not None:
-                pods = _decoded(self._text(node)).pods
-                self.contended[node.name] = {uid: its.until for uid, its in pods.items() if its.shard != self._shard}
+                with state.object_faults.isolate(node):
+                    pods = _decoded(self._text(node)).pods.items()
+                    self.contended[node.name] = {uid: its.until for uid, its in pods if its.shard != self._shard}
         for name, intents in list(self.contended.items()):
             for uid, until in list(intents.items()):
                 task = state.tasks.get(uid)

@@ -116,7 +116,8 @@ class ClaimWrites(PreBindStep):
             return ()
         for claim in [claim for claim in self._unsent if not claim.is_writing]:
             if tasks := list(self._unsent.pop(claim).values()):
-                self._reserve(claim, tasks)
+                with self._cluster_state.object_faults.isolate_pod(tasks[0]):
+                    self._reserve(claim, tasks)
         now, known = self._steady(), self._cluster_state.tasks
         for claim in devices.changed:
             self._moved.update([known[uid].job_key for uid in claim.holders if uid in known])

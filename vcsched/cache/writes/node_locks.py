@@ -84,31 +84,37 @@ class NodeLocks:
         """Send the first bind that waits for each node, or try to lock the node for it."""
         if self.clock is None:
             return
-        for uid in list(self._sent):
-            task = self._cluster_state.tasks.get(uid)
-            if task is None or _is_admitted(task):
-                self._release(self._sent.pop(uid))
-            elif self._steady() - self._sent[uid].sent_at >= ADMISSION_S:
-                self._refusing.stalled(self._sent[uid].node.name, self._steady())
+        faults = self._cluster_state.object_faults
+        for uid, bind in list(self._sent.items()):
+            with faults.isolate_pod(bind.task):
+                task = self._cluster_state.tasks.get(uid)
+                if task is None or _is_admitted(task):
+                    self._release(self._sent.pop(uid))
+                elif self._steady() - bind.sent_at >= ADMISSION_S:
+                    self._refusing.stalled(bind.node.name, self._steady())
         for name, queue in list(self._waiting.items()):
-            while queue and not queue[0].value and not self._is_wanted(queue[0]):
-                self._outbox.abandon(queue[0].message.no)
-                self._release(queue.popleft())
-            if not queue:
-                del self._waiting[name]
-            elif queue[0].awaits_admissions and self._has_unadmitted_pod(queue[0].node):
-                self._time_out(queue)
-            elif not queue[0].keys:
-                self._send(queue.popleft())
-            elif self._is_due(queue[0]):
-                first = queue[0]
-                self._last_us = max(self._last_us + 1, int(self.clock() * 1e6))  # so that each value is unique
-                second = datetime.fromtimestamp(self._last_us // 1_000_000, UTC)
-                first.value = f"{second:%Y-%m-%dT%H:%M:%S}.{self._last_us % 1_000_000:06d}Z"
-                if first.keys[0] == HAMI_LOCK:  # the other locks are read as a bare time
-                    first.value += f",{first.task.namespace},{first.task.name}"
-                first.tried_at, first.tried_on = self._steady(), first.node.obj
-                self._outbox.send(LockNode(self._outbox.number(self._locked, first), name, first.keys[0], first.value))
+            with faults.isolate(self._cluster_state.nodes_by_name.get(name)):
+                self._advance(name, queue, self.clock)
+
+    def _advance(self, name: str, queue: deque[LockedBind], clock: Callable[[], float]) -> None:
+        while queue and not queue[0].value and not self._is_wanted(queue[0]):
+            self._outbox.abandon(queue[0].message.no)
+            self._release(queue.popleft())
+        if not queue:
+            del self._waiting[name]
+        elif queue[0].awaits_admissions and self._has_unadmitted_pod(queue[0].node):
+            self._time_out(queue)
+        elif not queue[0].keys:
+            self._send(queue.popleft())
+        elif self._is_due(queue[0]):
+            first = queue[0]
+            self._last_us = max(self._last_us + 1, int(clock() * 1e6))  # so that each value is unique
+            second = datetime.fromtimestamp(self._last_us // 1_000_000, UTC)
+            first.value = f"{second:%Y-%m-%dT%H:%M:%S}.{self._last_us % 1_000_000:06d}Z"
+            if first.keys[0] == HAMI_LOCK:  # the other locks are read as a bare time
+                first.value += f",{first.task.namespace},{first.task.name}"
+            first.tried_at, first.tried_on = self._steady(), first.node.obj
+            self._outbox.send(LockNode(self._outbox.number(self._locked, first), name, first.keys[0], first.value))
 
     def told(self, job_key: str) -> str:
         """Return which binds of a job wait for their turn, or ""."""

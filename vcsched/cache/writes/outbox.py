@@ -41,6 +41,11 @@ class Outbox:
         if len(self._messages) >= _MANY:
             self.flush()
 
+    def about(self, number: int) -> object:
+        """Return what a write is about: the value given to `number`, or its first part. None if nobody waits for it."""
+        about = self._waiting[number][1] if number in self._waiting else None
+        return about[0] if isinstance(about, tuple) else about
+
     def ended(self, message: Wrote) -> None:
         """Call the function that waits for the result of a write."""
         waits = self._waiting.pop(message.no, None)

@@ -43,13 +43,14 @@ class StalledJobs:
     def advance(self, now: float) -> None:
         """End the pauses whose cause is gone."""
         for job, stall in list(self._jobs.items()):
-            if not job.pause.lasts(now) or self._cluster_state.jobs.get(job.key) is not job:
-                del self._jobs[job]
-            elif len(job.tasks) > stall.pods or not any(self._is_unanswered(task) for task in stall.tasks):
-                del self._jobs[job]
-                job.pause = NO_PAUSE
-                self._accounting.touch(job)
-                self._cluster_state.changes += 1
+            with self._cluster_state.object_faults.isolate(job):
+                if not job.pause.lasts(now) or self._cluster_state.jobs.get(job.key) is not job:
+                    del self._jobs[job]
+                elif len(job.tasks) > stall.pods or not any(self._is_unanswered(task) for task in stall.tasks):
+                    del self._jobs[job]
+                    job.pause = NO_PAUSE
+                    self._accounting.touch(job)
+                    self._cluster_state.changes += 1
 
     def _is_unanswered(self, task: Task) -> bool:
         """Return whether a pod still waits for a claim that a provisioner has to bind."""

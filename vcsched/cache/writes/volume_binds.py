@@ -203,7 +203,18 @@ class VolumeBinds:
         moved, self._moved = self._moved, set()
         for key in moved:
             if key in self._held:
-                self._advance(list(self._held[key].values()), overdue)
+                self._advance_or_fail(list(self._held[key].values()), overdue)
+
+    def _advance_or_fail(self, gang: list[HeldBind], overdue: float) -> None:
+        """After an error, take back the binds that are still held, so that the stopped job keeps no nodes."""
+        faults, first = self._cluster_state.object_faults, gang[0].task
+        with faults.isolate_pod(first):
+            self._advance(gang, overdue)
+            return
+        for held in gang:
+            with faults.isolate_pod(held.task):
+                if held.task.status == BINDING:
+                    self._fail(held, None)
 
     def _advance(self, gang: list[HeldBind], overdue: float) -> None:
         ready, waiting, is_slow = [], [], False

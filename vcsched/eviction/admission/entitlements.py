@@ -9,7 +9,7 @@ from weakref import WeakValueDictionary
 
 from mypy_extensions import mypyc_attr
 
-from vcsched.model.job_faults import FAULTS
+from vcsched.model.object_faults import FAULTS
 from vcsched.model.queue import Queue
 from vcsched.model.task import Task
 from vcsched.model.waiting.blocked import RetryHint

@@ -60,7 +60,7 @@ class PartialGangs:
     def release_due(self, ssn: Session) -> None:
         """Release the gangs whose time is up. Call it after the actions, while their placements are in effect."""
         new = [job for job in ssn.touched.values() if job.min_available > 1 and job not in self._gangs]
-        for job in ssn.cluster.job_faults.select(new, lambda job: _is_partial(ssn, job)):
+        for job in ssn.cluster.object_faults.select(new, lambda job: _is_partial(ssn, job)):
             self._gangs[job], self._look_at = _Partial(job.uid, ssn.steady), ssn.steady
         for job, gang in list(self._gangs.items()):
             with ssn.isolate(job):
@@ -93,7 +93,7 @@ class PartialGangs:
 
     def _release_broken(self, ssn: Session) -> None:
         broken = sorted([job for job in self._gangs if job.whole_with], key=lambda job: (-job.priority, job.created))
-        due = ssn.cluster.job_faults.select(broken, lambda job: not job.fault and self._is_due(ssn, job))
+        due = ssn.cluster.object_faults.select(broken, lambda job: not job.fault and self._is_due(ssn, job))
         survivors = {job: _survivors(job) for job in due}
         search, basis = ReleaseSearch(ssn, survivors), (ssn.cluster_state.changes, list(survivors))
         if not survivors:
@@ -128,15 +128,16 @@ class PartialGangs:
 
     def _release(self, ssn: Session, found: Release) -> None:
         for job in found.gangs:
-            gang, survivors = self._gangs[job], _survivors(job)
-            gang.since, job.release_note = ssn.steady, None  # if an eviction is refused, the time starts again
-            use = "it elsewhere" if job is found.starter else named(found.starter, job.namespace)
-            _evict(ssn, job, f"{RELEASE}: it has lost a pod that was not replaced in time; this can start {use}")
-            if job is found.starter:
-                ssn.cache.successors.move(job, survivors)
-            else:
-                gang.hands_over = job.keeps_place = True
-                _requeue(ssn, job, ssn.steady + min(LOOK_S, self.limit_s))
+            with ssn.isolate(job):
+                gang, survivors = self._gangs[job], _survivors(job)
+                gang.since, job.release_note = ssn.steady, None  # if an eviction is refused, the time starts again
+                use = "it elsewhere" if job is found.starter else named(found.starter, job.namespace)
+                _evict(ssn, job, f"{RELEASE}: it has lost a pod that was not replaced in time; this can start {use}")
+                if job is found.starter:
+                    ssn.cache.successors.move(job, survivors)
+                else:
+                    gang.hands_over = job.keeps_place = True
+                    _requeue(ssn, job, ssn.steady + min(LOOK_S, self.limit_s))
         if found.starter not in found.gangs:
             _nominate(ssn, found.starter)
 

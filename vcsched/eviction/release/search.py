@@ -11,7 +11,7 @@ from vcsched.cache.handlers import pods
 from vcsched.framework.orders import by_queue, waiting_tasks
 from vcsched.framework.search_budget import steps_taken
 from vcsched.framework.signatures import job_signature
-from vcsched.model.job_faults import FAULTS
+from vcsched.model.object_faults import FAULTS
 from vcsched.model.status import PENDING, PIPELINED
 from vcsched.placement.placer import GangPlacer
 from vcsched.placement.pod_run import AFTER_EVICTIONS

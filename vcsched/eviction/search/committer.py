@@ -4,7 +4,7 @@ from typing import TYPE_CHECKING, Final
 
 from vcsched.columns.journal import EVICT, PIPELINE
 from vcsched.eviction.search.reprieve import reprieve_victims
-from vcsched.model.job_faults import FAULTS
+from vcsched.model.object_faults import FAULTS
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
@@ -62,8 +62,7 @@ class EvictionCommitter:
     def _commit_batch(self) -> None:
         batch, self._batch = self._batch, []
         if len(batch) < 2:
-            for job, statement in batch:
-                self.commit(statement, job, nominates=True)
+            self._commit_each(batch)
             return
         ssn, joint = self._ssn, self._ssn.statement()
         origins = {op.task: statement for _, statement in batch for op in statement.ops}
@@ -80,8 +79,12 @@ class EvictionCommitter:
             return
         for op in joint.ops:
             origins[op.task].ops.append(op)
+        self._commit_each(batch)
+
+    def _commit_each(self, batch: list[tuple[Job, Statement]]) -> None:
         for job, statement in batch:
-            self.commit(statement, job, nominates=True)
+            with self._ssn.isolate(job):
+                self.commit(statement, job, nominates=True)
 
     def commit(self, statement: Statement, job: Job, *, nominates: bool = False) -> None:
         """Commit a job's statement. If it evicts, every pipelined task is nominated, also to a node that was free:

@@ -457,7 +457,7 @@ class VictimJobChanges:
     def at_start(self, ssn: Session) -> Collection[Job] | None:
         """Return the jobs that changed since the action last ran; None if any may have."""
         changed = self._cursor.take(ssn.cluster_state.job_log)
-        self._at_minimum = set(ssn.cluster.job_faults.select(changed or (), lambda job: gangs.spare(job) <= 0))
+        self._at_minimum = set(ssn.cluster.object_faults.select(changed or (), lambda job: gangs.spare(job) <= 0))
         return changed
 
     def meanwhile(self, ssn: Session) -> list[Job]:

@@ -13,7 +13,7 @@ from vcsched.eviction.search.further_pods import PODS_PER_TURN, may_grow
 from vcsched.eviction.victims.shares import limits_go_by_amounts
 from vcsched.framework import orders
 from vcsched.framework.signatures import job_signature, signature_version
-from vcsched.model.job_faults import FAULTS
+from vcsched.model.object_faults import FAULTS
 from vcsched.model.status import PIPELINED, STATUSES
 from vcsched.placement.eligibility import may_be_placed
 
@@ -53,7 +53,9 @@ def _may_evict(ssn: Session, job: Job) -> bool:
 def pending_jobs(ssn: Session) -> list[Job]:
     """Return all admitted jobs with pods that wait for a node."""
     state = ssn.cluster_state
-    return state.job_faults.select(dict.fromkeys(chain(state.placeable.values(), state.best_effort.values())), _waits)
+    return state.object_faults.select(
+        dict.fromkeys(chain(state.placeable.values(), state.best_effort.values())), _waits
+    )
 
 
 def _waits(job: Job) -> bool:
@@ -98,10 +100,11 @@ class Preemptors:
             queues = self._pending
         for queue in queues:
             self._eligible.pop(queue, None)
-            if queue in self._pending and may_evict(queue):
-                classes = self._classes(ssn, self._pending[queue])
-                if eligible := [classes[job] for job in judge(queue, classes)]:
-                    self._eligible[queue] = eligible
+            with ssn.isolate(queue):
+                if queue in self._pending and may_evict(queue):
+                    classes = self._classes(ssn, self._pending[queue])
+                    if eligible := [classes[job] for job in judge(queue, classes)]:
+                        self._eligible[queue] = eligible
         return [members for eligible in self._eligible.values() for members in eligible]
 
     def _note(self, ssn: Session, jobs: Iterable[Job]) -> None:
@@ -149,7 +152,8 @@ class PreemptorQueue:
             self._deferred.append(jobs)
             return
         for job in jobs:
-            self._push(job)
+            with self._ssn.isolate(job):
+                self._push(job)
 
     def _push(self, job: Job) -> None:
         if is_starving(self._ssn, job):

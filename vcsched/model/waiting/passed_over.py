@@ -12,7 +12,7 @@ from vcsched.model.amounts.reserve import admission_minimum
 if TYPE_CHECKING:
     from vcsched.columns.table import Sums
     from vcsched.model.job import Job
-    from vcsched.model.job_faults import JobFaults
+    from vcsched.model.object_faults import ObjectFaults
 
 
 class PassedOver:
@@ -23,7 +23,7 @@ class PassedOver:
     deleted jobs.
     """
 
-    def __init__(self, job_table: Sums, faults: JobFaults) -> None:
+    def __init__(self, job_table: Sums, faults: ObjectFaults) -> None:
         self._job_table, self._faults = job_table, faults
         self.jobs: dict[str, Job] = {}
         self.is_counted = False

@@ -99,7 +99,11 @@ class ProtectedShare(Plugin):
         self._shelters = reclaims and state.interactive_pods > 0
         if self._version != state.global_version:
             self._version = state.global_version
-            self._queues = {queue for queue in state.queues.values() if protection_limit_s(queue, state.queues) < inf}
+            self._queues = set()
+            for queue in state.queues.values():
+                with state.object_faults.isolate(queue):
+                    if protection_limit_s(queue, state.queues) < inf:
+                        self._queues.add(queue)
         return bool(self._queues or self._units or self._shelters)
 
     @override

@@ -59,7 +59,8 @@ class DeviceShare(Plugin):
     def close(self, ssn: Session) -> None:
         for name in self._shared.changed:
             node = ssn.nodes.get(name)
-            ssn.metrics.cards.show(name, None if node is None else self._vgpus(node))
+            with ssn.isolate(node):
+                ssn.metrics.cards.show(name, None if node is None else self._vgpus(node))
         self._shared.changed.clear()
 
     def _vgpus(self, node: Node) -> NodeCards | None:

@@ -58,7 +58,7 @@ class ShareTree(SumLedger):
 
     def begin(self, ssn: Session) -> None:
         """Take in the changes since the last session; called when a session opens."""
-        self._faults = ssn.cluster.job_faults
+        self._faults = ssn.cluster.object_faults
         self._held: Cells = ssn.job_table.cells.charged
         self._asked: Cells = ssn.job_table.cells.total
         self._of_queues: Cells = ssn.queue_table.cells.charged

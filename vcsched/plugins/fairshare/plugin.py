@@ -104,8 +104,11 @@ class FairShare(Plugin):
         if self._gauges_at + _GAUGES_S <= ssn.steady:
             self._gauges_at = ssn.steady
             self.ledger.prune(ssn.now)
-            queues = [queue for name, queue in ssn.queues.items() if self._settings.covers(name)]
-            ssn.metrics.namespaces.show([each for queue in queues for each in self._gauges(queue)])
+            gauges = []
+            for queue in [queue for name, queue in ssn.queues.items() if self._settings.covers(name)]:
+                with ssn.isolate(queue):
+                    gauges += self._gauges(queue)
+            ssn.metrics.namespaces.show(gauges)
 
     def awaits_history(self, task: Task) -> Fit:
         """Hold every pod if the history arrives later than the first lists, so that a restart changes no order."""

@@ -17,7 +17,7 @@ from vcsched.plugins.fragmentation.devices import ONE, Devices
 if TYPE_CHECKING:
     from vcsched.model.form import Form
     from vcsched.model.job import Job
-    from vcsched.model.job_faults import JobFaults
+    from vcsched.model.object_faults import ObjectFaults
 
 JOBS = 300  # the latest ones that count
 PODS = 32  # of a job that count: one large gang is not all that will ever be asked for
@@ -53,7 +53,7 @@ class Mix:
         self._jobs: dict[str, Counter[Form]] = {}  # by key, in the order in which they were seen: pods by form
         self._new = 0
 
-    def learn(self, jobs: Iterable[Job], faults: JobFaults) -> bool:
+    def learn(self, jobs: Iterable[Job], faults: ObjectFaults) -> bool:
         """Take in jobs, the latest ones first. True if many are new since `asked` was called."""
         found = []
         for job in islice(jobs, self._most):

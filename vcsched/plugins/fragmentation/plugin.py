@@ -83,7 +83,7 @@ class Fragmentation(Plugin):
         """The same objects as before, and with them all scores that are kept, unless the mix has changed."""
         values = self._values.get(mix.devices.name)
         jobs = ssn.touched if values is not None or not isinstance(mix.devices, SharedCards) else ssn.jobs
-        if mix.learn(reversed(jobs.values()), ssn.cluster.job_faults) or values is None:
+        if mix.learn(reversed(jobs.values()), ssn.cluster.object_faults) or values is None:
             asked = mix.asked()
             if values is None or asked.differs(values.asked):
                 endless = values.endless if values else Endless(mix.devices, ssn, self._points * ENDLESS_FACTOR)

@@ -37,13 +37,14 @@ class GroupUsage(SumLedger):
             changed = [job for name in self._queues for job in ssn.queues[name].jobs.values()]
         for job in changed:
             with ssn.isolate(job):
+                sums: Sums = defaultdict(float)  # summed up first, so that an error frees nothing
+                for task in job.tasks.values() if job.queue is not None and job.queue.name in self._queues else ():
+                    if task.status in HOLDING:
+                        self._add(sums, task, 1.0)
                 for key, amount in self._of_job.pop(job, Sums()).items():
                     self._at_open[key] -= amount
-                if job.queue is not None and job.queue.name in self._queues:
-                    sums = self._of_job[job] = defaultdict(float)
-                    for task in job.tasks.values():
-                        if task.status in HOLDING:
-                            self._add(sums, task, 1.0)
+                if sums:
+                    self._of_job[job] = sums
                     for key, amount in sums.items():
                         self._at_open[key] += amount
 

@@ -142,21 +142,26 @@ class NodeGroup(Plugin):
         known = {(rule.wanted, rule.avoided, rule.limited, rule.is_invalid): rule for rule in self._rules.values()}
         last_good, self._limits, self._rules, self._faults = self._limits, {}, {}, set()
         for name, queue in ssn.queues.items():
-            is_invalid = False
-            try:
-                limits = limits_of(queue)
-            except ValueError as error:
-                limits, is_invalid = last_good.get(name, {}), ssn.compat.node_group_fault_blocks
-                then = "the last good limits hold" if limits else "it has no limits"
-                self._faults.add(
-                    f"Queue {name}: annotation {NODE_GROUP_LIMITS}: {error}; write it like "
-                    f'{{"group": {{"cpu": "8"}}}}; until then {"it gets no node" if is_invalid else then}'
-                )
-            if limits:
-                self._limits[name] = limits
-            parts = (*affinity_of(queue, ancestors), name if limits else "", is_invalid)
-            self._rules[name] = known.setdefault(parts, Rule(*parts))
+            with ssn.isolate(queue):
+                limits, is_invalid = self._limits_of(ssn, queue, last_good.get(name, {}))
+                if limits:
+                    self._limits[name] = limits
+                parts = (*affinity_of(queue, ancestors), name if limits else "", is_invalid)
+                self._rules[name] = known.setdefault(parts, Rule(*parts))
         return True
+
+    def _limits_of(self, ssn: Session, queue: Queue, last_good: Limits) -> tuple[Limits, bool]:
+        """Return a queue's limits by node group, and whether it gets no node because they cannot be read."""
+        try:
+            return limits_of(queue), False
+        except ValueError as error:
+            is_invalid = ssn.compat.node_group_fault_blocks
+            then = "the last good limits hold" if last_good else "it has no limits"
+            self._faults.add(
+                f"Queue {queue.name}: annotation {NODE_GROUP_LIMITS}: {error}; write it like "
+                f'{{"group": {{"cpu": "8"}}}}; until then {"it gets no node" if is_invalid else then}'
+            )
+            return last_good, is_invalid
 
     def _read_nodes(self, ssn: Session) -> bool:
         """Return whether a node has come, gone or changed its group since the last call."""

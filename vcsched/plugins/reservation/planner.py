@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.autoscaling.node_pools import obstacle_of
 from vcsched.model import readiness
-from vcsched.model.job_faults import FAULTS
+from vcsched.model.object_faults import FAULTS
 from vcsched.model.status import RELEASING
 from vcsched.placement.eligibility import may_be_placed
 from vcsched.placement.fit import nominated_node

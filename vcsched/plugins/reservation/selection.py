@@ -154,7 +154,7 @@ class Selection:
             job.reserved = None
         jobs = [job for job in jobs if not job.pending_phase]
         jobs += [job for job in self._ssn.cluster.waiting_admission.values() if job.derived is not None]
-        return self._ssn.cluster.job_faults.select(jobs, lambda job: self._is_overdue(job) and _is_stuck(job))
+        return self._ssn.cluster.object_faults.select(jobs, lambda job: self._is_overdue(job) and _is_stuck(job))
 
     def restore(self, jobs: list[Job]) -> None:
         """Reserve for as many of these jobs as the budget allows, gangs first."""

@@ -97,7 +97,11 @@ class Upkeep:
         waiting = [kept for kept in old if not kept.was_free]
         known = [kept for kept in waiting if not kept.job.reserved_by_guess]  # a pod may have ended early
         moving = dict.fromkeys(self._due_for_move() + waiting[:1] + known)
-        tried = [kept for kept in moving if self._stands(kept) and self._try_to_move(kept)]
+        tried = []
+        for kept in moving:
+            with self._ssn.isolate(kept.job):
+                if self._stands(kept) and self._try_to_move(kept):
+                    tried.append(kept)
         for kept in suspect + old:
             with self._ssn.isolate(kept.job):
                 if self._stands(kept) and kept not in tried and (kept in retimed or not self._holds(kept)):
@@ -130,15 +134,14 @@ class Upkeep:
         self._planner.after_actions()
         self.end_used()
         for kept in [kept for kept in self._table.all.values() if kept.plan.at <= ssn.now]:
-            if not self._stands(kept) or not _still_waits(ssn, kept):
-                continue
-            if kept.job.is_pipelined():  # the nodes stay reserved while it waits for terminating pods
-                continue
-            self._plan_again(kept, renew=True)
-            renewed = self._table.all.get(kept.job.key)
-            if kept.was_free and renewed is not None and renewed.was_free:
-                self._end(renewed)
-                failed.append(kept.job)
+            with ssn.isolate(kept.job):
+                # The nodes stay reserved while it waits for terminating pods.
+                if self._stands(kept) and _still_waits(ssn, kept) and not kept.job.is_pipelined():
+                    self._plan_again(kept, renew=True)
+                    renewed = self._table.all.get(kept.job.key)
+                    if kept.was_free and renewed is not None and renewed.was_free:
+                        self._end(renewed)
+                        failed.append(kept.job)
         return failed
 
     def _end_needless(self, among: Iterable[ActiveReservation]) -> None:
@@ -352,8 +355,10 @@ def _version_of(ssn: Session, queue: Queue) -> object:
 
 def _still_waits(ssn: Session, kept: ActiveReservation) -> bool:
     """Return whether the gang of a reservation still has pods in the same queue, is admitted, is within its narrow
-    limits, and has not started."""
+    limits, has no fault, and has not started."""
     job = kept.job
+    if job.fault:
+        return False
     if not kept.rows and job.scale_up is not None and (job.scale_up.is_open or job.scale_up.cause):
         return False  # it has had its turn to ask for nodes
     if not job.is_pipelined() and ssn.limits.holds_back(job):

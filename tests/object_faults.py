@@ -19,14 +19,14 @@ class _OwnErrors(logging.Handler):
 
 
 @pytest.fixture
-def job_faults_expected():
+def object_faults_expected():
     """Allow the test to cause such errors."""
 
 
 @pytest.fixture(autouse=True)
-def _no_job_faults(request):
+def _no_object_faults(request):
     _LOG.addHandler(errors := _OwnErrors())
     yield
     _LOG.removeHandler(errors)
-    if errors.found and "job_faults_expected" not in request.fixturenames:
+    if errors.found and "object_faults_expected" not in request.fixturenames:
         pytest.fail(errors.found[0], pytrace=False)

@@ -1,0 +1,202 @@
+"""An error in any step that runs for each job, pod, queue or node stops only that object, and gives it an event."""
+
+from contextlib import closing, contextmanager
+from functools import partial
+from unittest import mock
+
+import pytest
+
+from tests.matrix.rows import ROWS
+from tests.week.clock import HOUR, MINUTE
+from tests.week.company.cluster import CompanyCluster
+from tests.week.company.scenario import gpus
+from tests.week.faults.injection import InjectedError, Outcome, harm_of, name_of, steps_of
+from vcsched.cache.health.stranded import StrandedPods
+from vcsched.controllers.stop import StopController
+from vcsched.kube import keys
+from vcsched.kube.link import Event
+from vcsched.model.object_faults import RETRY_S
+from vcsched.queues.limits import Limits
+from vcsched.queues.user_caps import UserCaps
+
+pytestmark = [pytest.mark.slow, pytest.mark.inside]
+
+PLUGINS = """
+actions: "enqueue, allocate, reclaim, preempt, backfill"
+tiers:
+- plugins:
+  - name: priority
+  - {name: gang, enablePreemptable: false, enableReclaimable: false}
+  - {name: sla, arguments: {sla-waiting-time: 2m}}
+  - name: conformance
+  - name: pdb
+  - name: cdp
+  - name: reservation
+- plugins:
+  - name: overcommit
+  - name: resourcequota
+  - {name: fairshare, arguments: {fairshare.tenants: users}}
+  - {name: drf, enablePreemptable: false}
+  - name: predicates
+  - SHARES
+  - name: nodeorder
+  - name: binpack
+  - name: fragmentation
+  - name: task-topology
+  - name: network-topology-aware
+"""
+CONFS = {"capacity": "{name: capacity, enableHierarchy: true}", "proportion": "{name: proportion}"}
+HELD = ("dra-template", "dra-extended", "dra-shared", "vgpu", "pinned", "local-volume", "node-group")
+
+
+def play(conf):
+    """Let the team `bad` use many features beside the team `good`. It has a node of its name."""
+    events = []
+    with closing(CompanyCluster(PLUGINS.replace("SHARES", CONFS[conf]), period_s=HOUR)) as cluster:
+        cluster.on_event = lambda event: events.append((event.about.namespace or event.about.name, event.message))
+        cluster.watch_pods(lambda pod, _: events.append((pod.job.team, str(pod.condition("PodScheduled")))))
+        for number in range(6):
+            cluster.nodes.add(f"h{number}", "h100")
+        cluster.nodes.add("bad", "a100")
+        cluster.add_queue("good", gpus(h100=16))
+        cluster.add_queue("bad", gpus(h100=32), capability={"": 32})
+        cluster.add_quota("bad", 200)
+        cluster.api.patch(cluster.queues()["bad"], {"spec": {"allowedNamespaces": ["bad"]}})
+        limits = {keys.DEFAULT_TIME_LIMIT: "10m", keys.MAX_GPUS_PER_USER: "64", keys.PROTECTION_LIMIT: "1h"}
+        cluster.annotate_queue("bad", limits)
+        gang = cluster.submit("gang", "bad", gpus=8, size=2, model="h100", one_rack=True, force_delete=True)
+        cluster.submit("next", "bad", gpus=1, is_deferred=True, after="gang")
+        cluster.submit_vcjob("vcjob", "bad", gpus=2, size=2, is_protected=True)
+        large = cluster.submit("large", "bad", gpus=8, size=4, model="h100")
+        cluster.add_server("server", "bad", 2, budget={"minAvailable": 1}, gpus=1)
+        good = [cluster.submit("first", "good", gpus=4, size=2)]
+        cluster.run(5)
+        for pod in gang.placed[:1]:
+            cluster.nodes.fail(pod.node)
+        cluster.run(11 * MINUTE)
+        cluster.restart_scheduler()
+        cluster.cancel(large)
+        good.append(cluster.submit("second", "good", gpus=1, size=2))
+        cluster.run(5)
+        return Outcome(all(job.starts > 0 for job in good), events)
+
+
+def play_row(name):
+    """Let a gang of the team `bad` preempt that team's jobs for what a row of the matrix needs, over a restart."""
+    row = ROWS[name]
+    cluster = row.cluster(nodes=(), evicts="preempt")
+    row.add_queue(cluster, "bad")
+    row.add_nodes(cluster, "B0", "B1")
+    row.add_nodes(cluster, "bad", labels={keys.NODE_GROUP: "A"})
+    with mock.patch("tests.harness.verify"), mock.patch("tests.matrix.cluster.check"):
+        for number in range(5):
+            row.add_small_job(cluster, f"bad{number}", queue="bad", priority_class="low")
+        cluster.step(times=2)
+        row.add_big_gang(cluster, "bad-gang", queue="bad", priority_class="high")
+        cluster.step(times=6)
+        cluster.restart()
+        row.add_nodes(cluster, "B2", "B3", "B4", "B5", "B6")
+        row.add_small_job(cluster, "good", node_selector={keys.NODE_GROUP: "B"})
+        cluster.step(times=3)
+    texts = [(each.about.name, each.message) for each in cluster.of_type(Event)]
+    return Outcome(bool(cluster.nodes_of("good")), texts)
+
+
+SCENARIOS = [*(partial(play_row, name) for name in HELD), *(partial(play, conf) for conf in CONFS)]
+
+
+@pytest.mark.usefixtures("object_faults_expected")
+def test_an_error_in_any_step_stops_only_its_object(caplog):
+    """A step that several scenarios have is tried in the last."""
+    steps = {step: scenario for scenario in SCENARIOS for step in steps_of(scenario)}
+    harms = {(name_of(step[1]), name_of(step[0])): harm_of(each, *step, caplog) for step, each in steps.items()}
+
+    assert {names: harm for names, harm in harms.items() if harm} == {}
+    callers = {caller.partition(":")[2] for caller, _ in harms}
+    assert callers >= {"TimeLimits.refresh", "Dependencies.refresh", "Gang.open", "UserCaps.follow", "write_statuses"}
+    assert callers >= {"HeldResources.recharge", "VolumeBinds._advance", "Inventory._read_node", "Limits._read"}
+
+
+@contextmanager
+def failing(owner, name, is_bad):
+    """Let a function fail whenever one of its arguments is bad."""
+    function = getattr(owner, name)
+
+    def fails(*arguments, **options):
+        if any(map(is_bad, arguments)):
+            raise InjectedError
+        return function(*arguments, **options)
+
+    with mock.patch.object(owner, name, fails):
+        yield
+
+
+def events_of(cluster):
+    """Return a list that gets each object with the event SchedulerError."""
+    found = []
+    cluster.on_event = lambda event: event.reason == keys.REASON_SCHEDULER_ERROR and found.append(event.about)
+    return found
+
+
+@pytest.mark.usefixtures("object_faults_expected")
+def test_a_queue_whose_limits_cannot_be_read_starts_no_job_until_they_can(company_of):
+    cluster = company_of(4, a=16, b=16)
+    cluster.api.patch(cluster.queues()["a"], {"spec": {"capability": {keys.NVIDIA_GPU: "16"}}})
+    running, events = cluster.submit("running", "a", gpus=8), events_of(cluster)
+    assert cluster.starts(running, MINUTE)
+
+    with failing(Limits, "_most", lambda each: getattr(each, "name", "") == "a"):
+        cluster.annotate_queue("a", {"example.com/changed": "true"})
+        waiting = [cluster.submit(f"waiting-{number}", "a", gpus=8) for number in range(2)]
+        assert cluster.starts(cluster.submit("other", "b", gpus=8), MINUTE)
+        cluster.run(10 * MINUTE)
+        assert ([job.starts for job in waiting], len(running.placed)) == ([0, 0], 1)
+        assert {(each.kind, each.name) for each in events if each.namespace != "a"} == {("Queue", "a")}
+
+    cluster.run(2 * RETRY_S + 3 * cluster.period_s)
+    assert sorted(job.starts for job in waiting) == [0, 1]
+
+
+@pytest.mark.usefixtures("object_faults_expected")
+def test_a_node_that_cannot_be_read_is_set_aside_until_it_can(company_of):
+    cluster = company_of(2, a=16)
+    events = events_of(cluster)
+
+    with failing(StrandedPods, "_read", lambda each: getattr(each, "name", "") == "bad"):
+        cluster.nodes.add("bad", "h100")
+        cluster.run(5)
+        jobs = [cluster.submit(f"job-{number}", "a", gpus=8) for number in range(3)]
+        cluster.run(10 * MINUTE)
+        assert sorted(job.starts for job in jobs) == [0, 1, 1]
+        assert {(each.kind, each.name) for each in events} == {("Node", "bad")}
+
+    cluster.run(RETRY_S + 2 * cluster.period_s)
+    assert [job.starts for job in jobs] == [1, 1, 1]
+
+
+@pytest.mark.usefixtures("object_faults_expected")
+def test_a_stopped_job_still_counts_against_its_users_cap(company_of):
+    cluster = company_of(4, a=32)
+    cluster.annotate_queue("a", {keys.MAX_GPUS_PER_USER: "16"})
+    first = cluster.submit("first", "a", gpus=8, size=2)
+    assert cluster.starts(first, MINUTE)
+
+    with failing(UserCaps, "_read_job", lambda each: "first" in getattr(each, "key", "")):
+        (group,) = cluster.api.list("scheduling.volcano.sh/v1beta1", "PodGroup").values()
+        cluster.api.patch(group, {"spec": {"priorityClassName": "serving"}})
+
+        assert not cluster.starts(cluster.submit("second", "a", gpus=8, size=2), 10 * MINUTE)
+
+
+def test_a_job_that_has_reached_its_time_limit_stays_stopped_after_a_restart(company_of, monkeypatch):
+    """Without the controller `stop`, its pods are deleted, and their replacements have no record of the limit."""
+    monkeypatch.setattr(StopController, "_pod_seen", lambda *_: None)
+    cluster = company_of(2, a=8, b=8)
+    cluster.annotate_queue("a", {keys.DEFAULT_TIME_LIMIT: "30m"})
+    train = cluster.submit("train", "a", gpus=4, size=2)
+    cluster.run(HOUR)
+
+    cluster.restart_scheduler()
+
+    assert cluster.starts(cluster.submit("other", "b", gpus=1), MINUTE)
+    assert (train.starts, train.placed) == (1, [])

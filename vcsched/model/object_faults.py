@@ -1,0 +1,121 @@
+"""Keeps an error in the bookkeeping of one job, queue or node from stopping the scheduler.
+
+Every loop that does something for each such object wraps its body in `ObjectFaults.isolate`. An exception then stops
+the object, because the failed step may have been the one that would hold a pod back:
+
+- a job gets `Job.fault`, with which none of its pods starts;
+- a queue stops its waiting jobs, and those of the queues below it;
+- a node is set aside, as if it had a bad condition.
+
+Running pods are left alone. The scheduler reports the fault, and tries the object again after `RETRY_S`.
+"""
+
+from collections.abc import Callable, Iterable, Mapping
+from typing import TYPE_CHECKING, Final
+
+from vcsched.model.node import Node
+from vcsched.model.queue import ROOT, Queue, with_named_parents
+
+if TYPE_CHECKING:
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+
+FAULTS: Final = (Exception, SystemExit)
+"""The exceptions that a plugin or one object's bookkeeping may raise without ending the daemon."""
+
+RETRY_S: Final = 60.0
+"""How long an object is stopped after an error in its bookkeeping."""
+
+
+class PluginError(ValueError):
+    """An answer of a plugin that cannot be used. Its traceback would not show the plugin."""
+
+    def __init__(self, plugin: str, message: str) -> None:
+        super().__init__(message)
+        self.plugin = plugin
+
+
+class QueueError(Exception):
+    """The fault of a job whose queue is stopped."""
+
+
+class ObjectFaults:
+    """The objects that have a fault. `new` has the errors that are not reported yet, and `retry_at` the steady time of
+    each reported object's next attempt.
+
+    `stopped` has the queues and nodes, each with the type of its error; the message may name any team's objects. Those
+    `on_trial` are tried again in this session, and stay stopped until it has ended without their error.
+    """
+
+    def __init__(self, queues: Mapping[str, Queue]) -> None:
+        self._queues = queues
+        self.new: dict[Job | Queue | Node, BaseException] = {}
+        self.retry_at: dict[Job | Queue | Node, float] = {}
+        self.stopped: dict[Queue | Node, str] = {}
+        self.on_trial: dict[Queue | Node, None] = {}
+
+    def isolate(self, subject: Job | Queue | Node | None) -> Isolation:
+        """Return a context that suppresses an exception, and stops this object because of it. Without an object, the
+        exception passes."""
+        return Isolation(self, subject)
+
+    def isolate_pod(self, task: Task) -> Isolation:
+        """Return `isolate` for a pod's job or, for a pod of another scheduler, its node."""
+        return Isolation(self, task.node if task.job is None else task.job)
+
+    def select(self, jobs: Iterable[Job], test: Callable[[Job], object]) -> list[Job]:
+        """Return the jobs that pass a test. One for which the test raises an error is stopped, and left out."""
+        found = []
+        for job in jobs:
+            try:
+                if test(job):
+                    found.append(job)
+            except FAULTS as error:
+                self.add(job, error)
+        return found
+
+    def add(self, subject: Job | Queue | Node, error: BaseException) -> None:
+        """Stop an object because of an error. Further errors are dropped until it is tried again."""
+        if not isinstance(subject, (Queue, Node)):
+            if not subject.fault:
+                subject.fault, self.new[subject] = error_text(error), error
+        elif subject not in self.stopped or subject in self.on_trial:
+            self.on_trial.pop(subject, None)
+            self.stopped[subject], self.new[subject] = type(error).__name__, error
+            if isinstance(subject, Queue):
+                self.stop_queued_jobs()
+
+    def stop_queued_jobs(self) -> None:
+        """Stop the waiting jobs in and below the stopped queues. The root stops no other queue, or its fault would stop
+        the whole cluster."""
+        for queue in self._queues.values():
+            for above in with_named_parents(queue, self._queues):
+                if above in self.stopped and (above is queue or above.name != ROOT):
+                    error = QueueError(f"{self.stopped[above]} in queue {above.name}")
+                    for job in queue.jobs.values():
+                        if job.pending or job.pending_phase:
+                            self.add(job, error)
+
+
+class Isolation:
+    """The context manager of `ObjectFaults.isolate`."""
+
+    __slots__ = ("_faults", "_subject")
+
+    def __init__(self, faults: ObjectFaults, subject: Job | Queue | Node | None) -> None:
+        self._faults = faults
+        self._subject = subject
+
+    def __enter__(self) -> None:
+        pass
+
+    def __exit__(self, _kind: object, error: BaseException | None, _traceback: object) -> bool:
+        if error is None or self._subject is None or not isinstance(error, FAULTS):
+            return False
+        self._faults.add(self._subject, error)
+        return True
+
+
+def error_text(error: BaseException) -> str:
+    """Return the type and the message of an exception."""
+    return f"{type(error).__name__}: {error}" if str(error) else type(error).__name__

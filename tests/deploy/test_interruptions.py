@@ -64,5 +64,5 @@ def test_the_webhook_alone_is_served_and_reachable_and_checks_nothing_else() -> 
         WEBHOOK,
         *(f"{kind}/vcsched-webhook" for kind in ("Issuer", "Certificate", "Service")),
     }
-    assert "--webhook-address=:8443" in container(objects[THE_CONTROLLERS])["args"]
+    assert {"--webhook-address=:8443", "--webhook-checks=false"} <= set(container(objects[THE_CONTROLLERS])["args"])
     assert {"ports": [{"port": 8443}]} in objects["NetworkPolicy/vcsched-controllers"]["spec"]["ingress"]

@@ -1,8 +1,11 @@
 """The chart's policy and webhook for interrupted pods, installed by Helm on a real API server, and with Kubernetes'
 Job controller."""
 
+import json
+import ssl
 from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, closing, contextmanager
+from http.client import HTTPSConnection
 from pathlib import Path
 
 import pytest
@@ -167,6 +170,21 @@ def test_a_kubelet_can_report_while_no_controller_answers(tmp_path: Path) -> Non
         site.controllers.kill()
 
         assert probed(site) == SUCCEEDS
+
+
+def test_the_webhook_of_a_default_install_tells_its_callers_nothing_about_queues(tmp_path: Path) -> None:
+    queue = {"apiVersion": "scheduling.volcano.sh/v1beta1", "kind": "Queue", "metadata": {"name": "child"}}
+    review = {"uid": "1", "operation": "CREATE", "userInfo": {}, "object": queue | {"spec": {"parent": "guessed"}}}
+    review["resource"] = {"group": "scheduling.volcano.sh", "version": "v1beta1", "resource": "queues"}
+    with default_install(tmp_path, has_webhook=True) as site:
+        site.start_controllers()
+        wait(lambda: probed(site), FAILS)
+        trust = ssl.create_default_context(cafile=tmp_path / "tls.crt")
+        trust.check_hostname = False
+        with closing(HTTPSConnection("127.0.0.1", site.webhook_port, context=trust)) as connection:
+            connection.request("POST", "/queues/validate", json.dumps({"request": review}))
+
+            assert b"guessed" not in connection.getresponse().read()
 
 
 @pytest.mark.parametrize("value", ["pod_routing_enable", "webhook_enable"])

@@ -52,7 +52,7 @@ class Site:
         self.plane, self.has_webhook, self.stack, self.controllers = plane, has_webhook, stack, None
         reserved = reserve_ports(1)
         stack.callback(reserved[0].close)
-        (self._port,) = ports_of(reserved)
+        (self.webhook_port,) = ports_of(reserved)
         self._trust = ssl.create_default_context(cafile=plane.ca)
         for name in ("devices", "all", "plain", SYSTEM):
             self.create("/api/v1/namespaces", {"metadata": {"name": name}})
@@ -117,11 +117,14 @@ class Site:
             secret = self.plane.request("GET", f"/api/v1/namespaces/{SYSTEM}/secrets/vcsched-webhook")
             for name, text in secret["data"].items():
                 (folder / name).write_bytes(base64.b64decode(text))
-            flags = [f"--webhook-address=127.0.0.1:{self._port}", f"--tls-cert-file={folder / 'tls.crt'}"]
+            flags = [f"--webhook-address=127.0.0.1:{self.webhook_port}", f"--tls-cert-file={folder / 'tls.crt'}"]
             flags.append(f"--tls-private-key-file={folder / 'tls.key'}")
+            installed = self.plane.request("GET", f"/apis/apps/v1/namespaces/{SYSTEM}/deployments/vcsched-controllers")
+            arguments = installed["spec"]["template"]["spec"]["containers"][0]["args"]
+            flags += [each for each in arguments if each.startswith("--webhook-checks")]
             meta = {"name": "vcsched-webhook", "labels": {"kubernetes.io/service-name": "vcsched-webhook"}}
             endpoints = {"metadata": meta, "addressType": "IPv4", "endpoints": [{"addresses": [POD_IP]}]}
-            endpoints["ports"] = [{"name": "webhook", "port": self._port}]
+            endpoints["ports"] = [{"name": "webhook", "port": self.webhook_port}]
             self.send("POST", f"/apis/discovery.k8s.io/v1/namespaces/{SYSTEM}/endpointslices", endpoints)
         account = self.plane.service_account_kubeconfig(SYSTEM, ACCOUNT)
         process = Controllers(account, folder / "controllers.log", "--leader-elect=false", *flags, is_forked=True)

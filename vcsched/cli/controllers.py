@@ -107,6 +107,7 @@ def _switch(name: str, default: bool, text: str) -> Callable[[Callable[..., None
 @click.option(
     "--webhook-address", default="", callback=parse_address, help="Serve the admission webhook, such as :8443."
 )
+@_switch("--webhook-checks", True, "If false, the webhook only routes pods and fails interrupted ones.")
 @click.option("--tls-cert-file", type=_FILE, help="Certificate of the webhook.")
 @click.option("--tls-private-key-file", type=_FILE, help="Key of the webhook.")
 @click.option("--admission-conf", type=_FILE, help="Resource groups that the webhook applies to pods.")
@@ -135,7 +136,7 @@ def _settings(flags: dict[str, Any]) -> Settings:
         if not (flags["tls_cert_file"] and flags["tls_private_key_file"]):
             raise click.UsageError("--webhook-address needs --tls-cert-file and --tls-private-key-file")
         files = flags["tls_cert_file"], flags["tls_private_key_file"], flags["admission_conf"] or ""
-        webhook = WebhookSettings(flags["webhook_address"], *files)
+        webhook = WebhookSettings(flags["webhook_address"], *files, has_checks=flags["webhook_checks"])
     elif not flags["controllers"]:
         raise click.UsageError("--controllers enables no controller, and there is no --webhook-address")
     kubeconfig = flags["kubeconfig"] or os.environ.get("KUBECONFIG", "")

@@ -94,7 +94,8 @@ class App:
         self._cluster = Cluster(self._client)
         self._election = Election(self._client, settings.lease) if settings.lease else None
         needed = [resource for name in sorted(settings.controllers) for resource in _CONTROLLERS[name][1]]
-        self._cluster.stores = stores_for(needed + [kinds.QUEUE] * bool(settings.webhook))
+        has_checks = settings.webhook is not None and settings.webhook.has_checks
+        self._cluster.stores = stores_for(needed + [kinds.QUEUE] * has_checks)
         self._watched: set[Resource] = set()
         self._missing: set[Resource] = set()
         self._ready = False
@@ -137,13 +138,16 @@ class App:
 
     async def _start_webhook(self, files: WebhookSettings) -> None:
         from vcsched.controllers.admission.server import Server  # these two load kopf, which takes 20 MB
-        from vcsched.controllers.admission.webhook import Webhook
+        from vcsched.controllers.admission.webhook import Webhook, register_pod_rules
 
-        while not await self._patiently(kinds.QUEUE, self._fill, kinds.QUEUE):
+        while files.has_checks and not await self._patiently(kinds.QUEUE, self._fill, kinds.QUEUE):
             await asyncio.sleep(_RETRY_S)
         server = Server(self._client.login)
         try:
-            Webhook(self._cluster, self._settings, files).register(server.registry, server.settings)
+            server.listen(files)
+            register_pod_rules(server.registry, self._settings.scheduler_names)
+            if files.has_checks:
+                Webhook(self._cluster, self._settings, files).register(server.registry)
         except ValueError as error:
             raise Fatal(str(error)) from None
         self._spawn(server.run(), self._others)

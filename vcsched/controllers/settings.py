@@ -23,12 +23,14 @@ class QueueRules:
 
 @dataclass(frozen=True, slots=True)
 class WebhookSettings:
-    """Where the admission webhook listens, and its files."""
+    """Where the admission webhook listens, and its files. Unless it `has_checks`, it only routes pods and fails
+    interrupted ones, and so reads no object of the cluster."""
 
     address: Address
     cert_file: str
     key_file: str
     conf_file: str = ""
+    has_checks: bool = True
 
 
 @dataclass(frozen=True, slots=True)

@@ -45,6 +45,9 @@ data:
             - --webhook-address=:8443
             - --tls-cert-file=/tls/tls.crt
             - --tls-private-key-file=/tls/tls.key
+            {{- if not $custom.webhook_enable }}
+            - --webhook-checks=false
+            {{- end }}
             {{- end }}
             {{- with $custom.logging_format }}
             - --logging-format={{ . }}

@@ -1,6 +1,7 @@
 """The kopf operator that serves the webhook. It watches nothing, and logs in only to discover the API's resources."""
 
 import asyncio
+import ssl
 from collections.abc import AsyncIterator
 from typing import Any, override
 
@@ -9,6 +10,7 @@ import kopf
 from yarl import URL
 
 from vcsched.controllers.objects import at
+from vcsched.controllers.settings import WebhookSettings
 from vcsched.kube.http.login import Login
 
 _IDENTITY: Any = "vcsched"  # kopf's default needs a user name, which the image's user does not have
@@ -27,6 +29,17 @@ class Server:
         self.settings.scanning.disabled = True  # needs no access to CRDs and namespaces
         self.settings.networking.error_backoffs = [0.5, 1, 2, *[5] * 720]
         kopf.on.login(registry=self.registry)(self._log_in)
+
+    def listen(self, files: WebhookSettings) -> None:
+        """Set the address and the certificate. Raises `ValueError` if the certificate cannot be used."""
+        try:
+            ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER).load_cert_chain(files.cert_file, files.key_file, password="")
+        except OSError as error:
+            raise ValueError(f"cannot use the certificate {files.cert_file} with {files.key_file}: {error}") from None
+        host, port = files.address
+        self.settings.admission.server = StatelessWebhookServer(
+            addr=host or None, port=port, certfile=files.cert_file, pkeyfile=files.key_file
+        )
 
     async def run(self) -> None:
         """Run kopf until cancelled. It installs its signal handlers before it sets `started`."""

@@ -1,7 +1,6 @@
 """The admission webhook, served by kopf under Volcano's paths such as `/jobs/validate`."""
 
 import logging
-import ssl
 from collections.abc import Awaitable, Callable
 from pathlib import Path
 from typing import Any
@@ -11,7 +10,6 @@ import kopf
 from vcsched import reading
 from vcsched.controllers import cronjob, hypernode, jobflow, kinds
 from vcsched.controllers.admission import pods, queues
-from vcsched.controllers.admission.server import StatelessWebhookServer
 from vcsched.controllers.cluster import Cluster
 from vcsched.controllers.job import validation
 from vcsched.controllers.job.spec import read_job, with_defaults
@@ -29,7 +27,7 @@ Validation = Callable[[Obj | None, Obj], Awaitable[list[str]]]
 
 
 class Webhook:
-    """The handlers of the webhook. Raises `ValueError` if its files cannot be used."""
+    """The checks and defaults of the webhook. Raises `ValueError` if its file of resource groups cannot be used."""
 
     def __init__(self, cluster: Cluster, settings: Settings, files: WebhookSettings) -> None:
         self._cluster = cluster
@@ -41,19 +39,10 @@ class Webhook:
         self._conf_text = ""
         self._groups: tuple[pods.ResourceGroup, ...] = ()
         self._load_groups()
-        try:
-            ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER).load_cert_chain(files.cert_file, files.key_file, password="")
-        except OSError as error:
-            raise ValueError(f"cannot use the certificate {files.cert_file} with {files.key_file}: {error}") from None
 
-    def register(self, registry: kopf.OperatorRegistry, settings: kopf.OperatorSettings) -> None:
+    def register(self, registry: kopf.OperatorRegistry) -> None:
         # kopf logs each refusal as an error of the handler; the user has been told already.
         logging.getLogger("kopf.objects").addFilter(lambda record: "failed permanently" not in record.getMessage())
-        host, port = self._files.address
-        files = self._files
-        settings.admission.server = StatelessWebhookServer(
-            addr=host or None, port=port, certfile=files.cert_file, pkeyfile=files.key_file
-        )
         mutations: dict[Resource, Mutation] = {
             kinds.POD: self._mutate_pod,
             kinds.JOB: self._mutate_job,
@@ -71,9 +60,6 @@ class Webhook:
         for resource, mutation in mutations.items():
             selector = resource.group, resource.version, resource.plural
             kopf.on.mutate(*selector, id=f"{resource.plural}/mutate", registry=registry)(_mutating(mutation))
-        selector = kinds.POD.group, kinds.POD.version, kinds.POD.plural
-        kopf.on.mutate(*selector, id="pods/route", registry=registry)(_mutating(self._route_pod))
-        kopf.on.mutate(*selector, id="pods/interrupted", subresource="status", registry=registry)(_fail_interrupted)
         for resource, check in validations.items():
             selector = resource.group, resource.version, resource.plural
             kopf.on.validate(*selector, id=f"{resource.plural}/validate", registry=registry)(self._validating(check))
@@ -107,11 +93,6 @@ class Webhook:
         except ValueError as error:
             log.warning("%s; the earlier resource groups stay in force", error)
         return {"spec": pods.spec_changes(pod, self._groups, self._settings.scheduler_names)}
-
-    async def _route_pod(self, pod: Obj) -> Obj:
-        """Name this scheduler. The chart's match conditions decide which pods are sent here."""
-        names = self._settings.scheduler_names
-        return {} if at(pod, "spec", "schedulerName") in names else {"spec": {"schedulerName": names[0]}}
 
     async def _mutate_job(self, job: Obj) -> Obj:
         given = job.get("spec") or {}
@@ -172,6 +153,19 @@ class Webhook:
     async def _queue(self, name: str) -> Obj | None:
         """Return a queue. One that was created a moment ago, as in the same `kubectl apply`, is read live."""
         return self._queues.get(name) or (await self._cluster.get(kinds.QUEUE, name) if is_name(name) else None)
+
+
+def register_pod_rules(registry: kopf.OperatorRegistry, scheduler_names: tuple[str, ...]) -> None:
+    """Add the two handlers that stand in for mutating policies before Kubernetes 1.36. They read only the request."""
+
+    async def route(pod: Obj) -> Obj:
+        """Name this scheduler. The chart's match conditions decide which pods are sent here."""
+        is_ours = at(pod, "spec", "schedulerName") in scheduler_names
+        return {} if is_ours else {"spec": {"schedulerName": scheduler_names[0]}}
+
+    selector = kinds.POD.group, kinds.POD.version, kinds.POD.plural
+    kopf.on.mutate(*selector, id="pods/route", registry=registry)(_mutating(route))
+    kopf.on.mutate(*selector, id="pods/interrupted", subresource="status", registry=registry)(_fail_interrupted)
 
 
 def _mutating(mutation: Mutation) -> Any:

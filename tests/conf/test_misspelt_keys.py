@@ -46,6 +46,8 @@ KNOWN = ("gang", "drf", "nodegroup")
         ("  - nodegroup:", 5, "nodegroup"),
         ("- nmae: nodegroup", 5, "nmae"),
         ("- plugin: {name: nodegroup}", 5, "plugin"),
+        ("  - arguments: {a: 1}", 5, "arguments"),
+        ("---\n- plugins:\n  - name: nodegroup", 5, "nodegroup"),
     ],
 )
 @pytest.mark.parametrize("profile", ["default", "reference"])
@@ -67,9 +69,16 @@ def test_an_error_that_loses_a_plugin_is_refused_with_its_line(rest, line, named
         ("    arguments: {a: 1}\n    arguments: {a: 2}\nactions: allocate", ["gang"]),
         ("  - {<<: {name: nodegroup}, name: drf}", ["gang", "drf"]),
         ("  name: first", ["gang"]),
+        ("---", ["gang"]),
+        ("---\nname: notes", ["gang"]),
         ("- name: gang", ["gang"]),
         ("  -", ["gang", ""]),
     ],
 )
 def test_a_repeated_or_stray_key_that_loses_no_plugin_is_accepted(rest, names):
     assert [entry.name for entry in parse(START + rest, known_plugins=KNOWN).entries()] == names
+
+
+def test_a_forgotten_dash_that_is_no_yaml_is_named_as_a_likely_cause():
+    with pytest.raises(ConfigurationError, match="missing dash"):
+        parse(f"{START}  name: drf\n    enablePreemptable: false")

@@ -36,6 +36,7 @@ _MOMENT = re.compile(
     r"(\d{4})-(\d{1,2})-(\d{1,2})(?:[Tt]|[ ]+(?=[^zZ+]*$))"
     r"(\d{1,2}):(\d{1,2}):(\d{1,2})(\.\d*)?([zZ]|[-+]\d\d:\d\d)?"
 )
+_MISPLACED = "; look for a missing dash or a wrong indentation in this line or above it"
 _DEEPEST = 200
 _LONGEST_KEY = 1024  # characters of a key without `?`, by YAML's specification
 _MOST = 100_000  # values, aliases counted as often as they are used; a long text counts for several
@@ -132,7 +133,9 @@ def compose(text: str) -> yaml.Node | None:
     except yaml.MarkedYAMLError as error:
         mark = error.problem_mark or error.context_mark
         line, column = (mark.line + 1, mark.column + 1) if mark else (1, 1)
-        raise YamlError(f"not YAML: {error.problem or error.context}", line, column) from None
+        problem = error.problem or error.context or ""
+        hint = _MISPLACED if problem.startswith(("mapping values are not allowed", "expected <block end>")) else ""
+        raise YamlError(f"not YAML: {problem}{hint}", line, column) from None
     except yaml.reader.ReaderError as error:
         before = text[: error.position]
         line, column = before.count("\n") + 1, error.position - (before.rfind("\n") + 1) + 1

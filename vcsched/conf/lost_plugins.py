@@ -1,10 +1,12 @@
-"""Finds the plugins that a forgotten dash or a wrong indentation takes out of a configuration.
+"""Finds the plugins that a forgotten dash, a wrong indentation or a stray `---` takes out of a configuration.
 
 Such a text is valid YAML, and Volcano reads it without those plugins. Pods would then be bound without their filters
 and limits, so it is refused. A repeated or misplaced key that loses no plugin stays accepted.
 """
 
 from collections.abc import Collection, Iterator
+from contextlib import suppress
+from typing import Any
 
 import yaml
 
@@ -43,9 +45,30 @@ def in_map(
             if key.value == "name" and last is not None:  # it may be a label of a tier or of the file
                 lost = [name for name in lost if name in (known or ())]
         if lost:
-            names = ", ".join(lost[:_MOST_NAMED]) + ", ..." * (len(lost) > _MOST_NAMED)
-            message = f"{cause}, so plugin{'s' * (len(lost) > 1)} {names} would be lost; {_REMEDIES[key.value]}"
-            yield Finding(*go_yaml.place(at), "error", message, refuses=True)
+            yield _refusal(go_yaml.place(at), cause, lost, _REMEDIES[key.value])
+
+
+def in_later_documents(text: str, listed: Collection[str], known: Collection[str] | None) -> Iterator[Finding]:
+    """Yield a refusal if a line `---` cuts off plugins that are not `listed`. Only the first document is read."""
+    starts: list[Any] = []
+    names: list[str] = []
+    before = ""
+    with suppress(yaml.YAMLError, UnicodeError):
+        for event in yaml.parse(text, yaml.CSafeLoader):
+            if isinstance(event, yaml.DocumentStartEvent):
+                starts.append(event)
+            value = event.value if isinstance(event, yaml.ScalarEvent) else ""
+            if len(starts) > 1 and before == "name" and value:
+                names.append(value)
+            before = value
+    if lost := [name for name in dict.fromkeys(names) if name not in listed and (known is None or name in known)]:
+        yield _refusal(go_yaml.place(starts[1]), '"---" ends the configuration', lost, "remove that line")
+
+
+def _refusal(at: tuple[int, int], cause: str, lost: list[str], remedy: str) -> Finding:
+    names = ", ".join(lost[:_MOST_NAMED]) + ", ..." * (len(lost) > _MOST_NAMED)
+    message = f"{cause}, so plugin{'s' * (len(lost) > 1)} {names} would be lost; {remedy}"
+    return Finding(*at, "error", message, refuses=True)
 
 
 def _names(key: str, value: yaml.Node) -> Iterator[str]:

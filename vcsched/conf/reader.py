@@ -110,6 +110,7 @@ class _Reader:
         listed = {entry.name for entry in configuration.entries()}
         for node, own_key in (root, "tiers"), *self._maps:
             self.findings += lost_plugins.in_map(node, own_key, listed, known_plugins)
+        self.findings += lost_plugins.in_later_documents(text, listed, known_plugins)
         return configuration
 
     # -- parts of the file
@@ -146,6 +147,9 @@ class _Reader:
         keys = self._map(node, "a plugin", _PLUGIN, "a switch")
         self._maps.append((node, "name"))
         name = self._text(keys.get("name"), "the name of a plugin")
+        if keys and "name" not in keys:
+            lost = ", ".join(keys)
+            self.refuse(node, f"a plugin has no name, so its {lost} would be lost; give it one, or remove its dash")
         enabled = dict(switches.DEFAULTS)
         for switch in switches.DEFAULTS.keys() & keys.keys():
             value = go_yaml.value_of(keys[switch])

@@ -3,6 +3,7 @@
 import gzip
 import json
 import sys
+from codecs import BOM_UTF8
 from pathlib import Path
 
 import click
@@ -197,3 +198,10 @@ def test_answers_with_and_without_a_version_are_read_and_newer_ones_refused(monk
 
     with pytest.raises(click.ClickException, match="it has format 2"):
         asking.ask(":1", "", "/explain", {})
+
+
+def test_a_recording_that_an_editor_has_saved_gives_the_same_jobs(tmp_path):
+    saved = BOM_UTF8 + gzip.decompress(FORMAT_3.read_bytes()).replace(b"\n", b"\r\n") + b"\r\n\r\n"
+    (path := tmp_path / FORMAT_3.name).write_bytes(gzip.compress(saved))
+
+    assert read(path, None) == read(FORMAT_3, None)

@@ -8,6 +8,7 @@ had not ended runs for its stated length, or else for an hour, and at least to t
 import gzip
 import io
 import zlib
+from codecs import BOM_UTF8
 from collections.abc import Container, Iterable, Iterator
 from contextlib import suppress
 from pathlib import Path
@@ -160,7 +161,8 @@ def _lines(file: gzip.GzipFile, path: Path, notes: list[str]) -> Iterator[Line]:
             if len(line) > LONGEST_EVENT or (left := left - len(line)) < 0:
                 limits = f"{MOST_UNPACKED_BYTES >> 20:,} MiB, or has a line of over {LONGEST_EVENT >> 20} MiB"
                 raise SourceError(f"{path}, unpacked, is larger than {limits}")
-            yield decoder.decode(line)
+            if line.strip():
+                yield decoder.decode(line.removeprefix(BOM_UTF8))
     except EOFError:
         notes.append(f"{path.name}: it is truncated or still being written, and is replayed as far as it goes")
 

@@ -193,7 +193,9 @@ def test_old_and_new_commands_of_a_user_work_before_and_after_an_upgrade(follow,
         new = user.run("queues")
         return old.returncode, new.returncode, "Warning" in new.stderr
 
-    with granted(tmp_path / "kubeconfig", SMALL, checkout=PREVIOUS, image=PREVIOUS_IMAGE) as user:
+    # The controllers of 0.5.0 serve metrics over TLS only on a Python with `memfd_create`, which conda-forge's lacks.
+    flags = SMALL, "--set=custom.controller_metrics_enable=false"
+    with granted(tmp_path / "kubeconfig", *flags, checkout=PREVIOUS, image=PREVIOUS_IMAGE) as user:
         trains("first")
         assert ask() == (0, 0, False)
         follow("Upgrade with Helm")

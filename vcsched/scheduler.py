@@ -146,6 +146,7 @@ class Scheduler:
         for name in names:
             self.metrics.plugin_failed(name, 0)  # a rate misses the first error of a series that begins with it
         self.faults = Faults((opening.plugin, plugin) for opening, plugin in plugins)
+        faults.culprit = self.faults.culprit
         self.actions: list[Any] = [self.registry.build_action(name) for name in configuration.actions]
         self.cache.set_bare_pods(configuration.compatibility.bare_pods == "schedule")
         self.cache.cluster_state.counters.count_all_preferred(configuration.compatibility.preferred_terms == "all")

@@ -15,6 +15,7 @@ from tests.harness import SessionWorld
 from vcsched.columns.journal import Ledger, Op
 from vcsched.columns.space import CPU
 from vcsched.conf.loader import BUILT_IN
+from vcsched.daemon.questions.queues import queues
 from vcsched.framework.faults import Faults
 from vcsched.framework.plugin import PERMIT, Plugin
 from vcsched.framework.registry import Registry
@@ -223,3 +224,25 @@ def test_a_vote_about_victims_that_fails_for_one_job_lets_others_evict(point: st
 
     assert len(world.victims()) == 1
     assert "plugin broken" in world.why("bad")
+
+
+@pytest.mark.usefixtures("object_faults_expected")
+def test_a_queue_that_a_plugin_isolates_is_named_with_that_plugin_in_answers() -> None:
+    def register(_plugin: Plugin, ssn: Session) -> None:
+        for queue in ssn.queues.values():
+            with ssn.isolate(queue):
+                _fails(queue)
+
+    Broken.register = register
+    with_plugin(world := SessionWorld(), Broken)
+    world.nodes(2, cpu=1)
+    world.queue("bad")
+    world.gang("stopped", cpu=1, queue="bad")
+    world.gang("other", cpu=1)
+
+    world.session(2)
+
+    (warning,) = queues(world.cache, world.scheduler, {}).warnings
+    assert (world.bound("stopped"), world.bound("other")) == (0, 1)
+    for text in warning, world.why("stopped"):
+        assert all(fact in text for fact in ("queue bad", "ZeroDivisionError", "plugin broken")), text

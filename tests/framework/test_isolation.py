@@ -47,6 +47,7 @@ def with_plugin(world: SessionWorld, kind: type[Plugin]) -> tuple[Opening, Plugi
     entry = Opening(kind.name, -1, lambda switch: True), kind(Arguments())
     world.scheduler.plugins.insert(0, entry)
     world.scheduler.faults = Faults((opening.plugin, plugin) for opening, plugin in world.scheduler.plugins)
+    world.cache.cluster_state.object_faults.culprit = world.scheduler.faults.culprit
     return entry
 
 

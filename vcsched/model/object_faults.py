@@ -49,6 +49,7 @@ class ObjectFaults:
 
     def __init__(self, queues: Mapping[str, Queue]) -> None:
         self._queues = queues
+        self.culprit: Callable[[BaseException], str] = _no_plugin  # names the plugin that has caused an error
         self.new: dict[Job | Queue | Node, BaseException] = {}
         self.retry_at: dict[Job | Queue | Node, float] = {}
         self.stopped: dict[Queue | Node, str] = {}
@@ -78,12 +79,19 @@ class ObjectFaults:
         """Stop an object because of an error. Further errors are dropped until it is tried again."""
         if not isinstance(subject, (Queue, Node)):
             if not subject.fault:
-                subject.fault, self.new[subject] = error_text(error), error
+                subject.fault, self.new[subject] = self.text_of(error), error
         elif subject not in self.stopped or subject in self.on_trial:
             self.on_trial.pop(subject, None)
-            self.stopped[subject], self.new[subject] = type(error).__name__, error
+            self.stopped[subject], self.new[subject] = type(error).__name__ + self._in_plugin(error), error
             if isinstance(subject, Queue):
                 self.stop_queued_jobs()
+
+    def text_of(self, error: BaseException) -> str:
+        """Return an error's type and message, and the plugin that has caused it."""
+        return str(error) if isinstance(error, QueueError) else error_text(error) + self._in_plugin(error)
+
+    def _in_plugin(self, error: BaseException) -> str:
+        return f", in plugin {plugin}" if (plugin := self.culprit(error)) else ""
 
     def stop_queued_jobs(self) -> None:
         """Stop the waiting jobs in and below the stopped queues. The root stops no other queue, or its fault would stop
@@ -91,7 +99,7 @@ class ObjectFaults:
         for queue in self._queues.values():
             for above in with_named_parents(queue, self._queues):
                 if above in self.stopped and (above is queue or above.name != ROOT):
-                    error = QueueError(f"{self.stopped[above]} in queue {above.name}")
+                    error = QueueError(f"queue {above.name} is stopped by {self.stopped[above]}")
                     for job in queue.jobs.values():
                         if job.pending or job.pending_phase:
                             self.add(job, error)
@@ -114,6 +122,10 @@ class Isolation:
             return False
         self._faults.add(self._subject, error)
         return True
+
+
+def _no_plugin(_error: BaseException) -> str:
+    return ""
 
 
 def error_text(error: BaseException) -> str:

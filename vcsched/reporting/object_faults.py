@@ -10,7 +10,7 @@ from vcsched.kube.link import Event, Reference
 from vcsched.kube.printable import printable
 from vcsched.model.job import Job
 from vcsched.model.node import Node
-from vcsched.model.object_faults import RETRY_S, error_text
+from vcsched.model.object_faults import RETRY_S
 from vcsched.model.queue import Queue
 from vcsched.model.waiting import messages
 
@@ -29,7 +29,7 @@ def report_faults(cache: SchedulerCache, log: Faults) -> None:
         name = subject.key if isinstance(subject, Job) else subject.name
         log.caught(error, f"{kind_name(subject)} {name} is stopped, and tried again in {RETRY_S:.0f} s")
         with faults.isolate(subject):
-            cache.outbox.send(_event(subject, error))
+            cache.outbox.send(_event(subject, faults.text_of(error)))
         with faults.isolate(subject):
             _touch(cache, subject)
     passed, faults.on_trial = faults.on_trial, {}
@@ -68,14 +68,14 @@ def _touch(cache: SchedulerCache, subject: Job | Queue | Node) -> None:
         cache.cluster_state.health.node_changed(subject)
 
 
-def _event(subject: Job | Queue | Node, error: BaseException) -> Event:
+def _event(subject: Job | Queue | Node, error: str) -> Event:
     if isinstance(subject, Job):
         about, text = reference_of(subject), messages.JOB_FAULT(error=subject.fault).sentence
     elif isinstance(subject, Queue):
         namespace, _, name = subject.name.rpartition("/")
         about = Reference(kind_of(subject.name), namespace, name, subject.uid, objects.KINDS[objects.Queue].api_version)
-        text = f"the scheduler failed on this queue ({error_text(error)}), and starts none of its jobs for now"
+        text = f"the scheduler failed on this queue ({error}), and starts none of its jobs for now"
     else:
         about = Reference("Node", "", subject.name, subject.obj.metadata.uid)
-        text = f"the scheduler failed on this node ({error_text(error)}), and avoids it for now"
+        text = f"the scheduler failed on this node ({error}), and avoids it for now"
     return Event(about, "Warning", REASON_SCHEDULER_ERROR, printable(text))

@@ -30,6 +30,7 @@ if TYPE_CHECKING:
 
 SHOWN = 10
 """So many of the jobs that wait are listed."""
+_STOPPED = "queue {}: the scheduler has failed on it with {}, and starts none of its jobs; its events have the details"
 _NOT_INHERITED = "queue {}: its capability does not limit the queues below it; use plugin capacity with enableHierarchy"
 
 
@@ -52,7 +53,7 @@ def queue(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) 
         protection_limit_seconds=protection_limit(cache, found),
         settings=settings_of(found, cache.cluster_state.queues),
         warnings=pause_warnings(cache)
-        + ignored_settings(cache.cluster_state, with_named_parents(found, cache.cluster_state.queues)),
+        + queue_warnings(cache.cluster_state, with_named_parents(found, cache.cluster_state.queues)),
     )
 
 
@@ -67,10 +68,12 @@ def pause_warnings(cache: SchedulerCache) -> list[str]:
     return [cache.evictor.pause] if cache.evictor.pause else []
 
 
-def ignored_settings(state: ClusterState, queues: Collection[Queue]) -> list[str]:
-    """Return a sentence for each unreadable setting of these queues, and each capability that misses its children."""
+def queue_warnings(state: ClusterState, queues: Collection[Queue]) -> list[str]:
+    """Return a sentence for each of these queues that an error has stopped, each unreadable setting, and each
+    capability that misses its children."""
     readers = ignored_durations, unreadable_times, unreadable_caps
     found = [f"queue {q.name}: {text}" for q in queues for read in readers for text in read(q.obj.metadata.annotations)]
+    found += [_STOPPED.format(q.name, error) for q in queues if (error := state.object_faults.stopped.get(q))]
     parents = {each.obj.spec.parent for each in state.queues.values() if not state.limits.is_hierarchical} - {ROOT}
     return found + [_NOT_INHERITED.format(q.name) for q in queues if q.name in parents and state.limits.over(q.name)]
 

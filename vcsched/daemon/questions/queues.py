@@ -10,7 +10,7 @@ from vcsched.columns.space import PODS
 from vcsched.daemon.questions.board import resources_shown, types_of, unavailable
 from vcsched.daemon.questions.history import history
 from vcsched.daemon.questions.outside import outside
-from vcsched.daemon.questions.queue import bounds, deserved_of, ignored_settings, pause_warnings, protection_limit
+from vcsched.daemon.questions.queue import bounds, deserved_of, pause_warnings, protection_limit, queue_warnings
 from vcsched.daemon.questions.queue_settings import settings_of
 from vcsched.daemon.questions.schema import Queues, Share, TypeShares
 from vcsched.daemon.questions.states import jobs_by_queue
@@ -45,7 +45,7 @@ def queues(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any])
         unavailable=whole.unavailable,
         types=types,
         warnings=pause_warnings(cache)
-        + sorted(ignored_settings(cache.cluster_state, cache.cluster_state.queues.values())),
+        + sorted(queue_warnings(cache.cluster_state, cache.cluster_state.queues.values())),
         autoscaled=cache.autoscaler.is_on,
         outside=outside(cache, name, args.get("hidden", ())),
     )

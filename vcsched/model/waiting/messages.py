@@ -27,7 +27,7 @@ QUEUE_NOT_OPEN: Final = Message(codes.CLOSED, "queue {queue} is {state}; open it
 QUEUE_NOT_READY: Final = Message(codes.CLOSED, "queue {queue} is not ready: {fault}")
 NAMESPACE_ENDS: Final = Message(codes.NO_NAMESPACE, "namespace {namespace} is being deleted, and the pods with it")
 JOB_FAULT: Final = Message(
-    codes.ERROR, "the scheduler failed on this job ({error}), starts none of its pods, and tries again each minute"
+    codes.ERROR, "the scheduler failed on this job ({error}), starts no new pod of it, and tries again each minute"
 )
 SESSIONS_FAIL: Final = Message(codes.ERROR, "the scheduler is not working: its sessions keep failing with {error}")
 NOT_WATCHED: Final = Message(codes.ERROR, "the scheduler starts no job while it cannot watch {kinds}")

@@ -247,6 +247,8 @@ class SchedulerCache:
             self._upsert(job.obj)
         for task in [task for task in job.tasks.values() if not task.is_placeholder]:
             self._upsert(task.pod)
+            if self.cluster_state.tasks.get(task.uid) is task:
+                pods.rejoin(self, task)  # an unchanged pod would keep a charge that an error has left behind
         self.derived.outdate(job)
 
     def read_queue_again(self, queue: Queue) -> None:

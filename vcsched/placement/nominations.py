@@ -81,14 +81,16 @@ def place_on_nominated_nodes(
     rivals = [gang for gang in partially_bound if gang in work]
     ahead = _precedence_to_beat(ssn, [job for job, _ in waiting], rivals, could_be_whole)
     for job, statement in waiting:  # afterwards, so that none takes the free node of another nomination
+        has_started = False
         with ssn.guard(job):
             if job.priority > ahead and _move(ssn, job, statement):
                 for task in work[job]:  # only its minimum has moved
                     if task.status == PENDING:
                         _place(ssn, statement, task)
                 _start(job, statement, work)
-            else:
-                del work[job]  # the statement is left open until the session ends
+                has_started = True
+        if not has_started:
+            del work[job]  # the statement is left open until the session ends
 
 
 def _claim_nodes(ssn: Session, job: Job, work: dict[Job, deque[Task]]) -> Statement | None:

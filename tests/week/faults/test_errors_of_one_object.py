@@ -11,7 +11,9 @@ from tests.week.clock import HOUR, MINUTE
 from tests.week.company.cluster import CompanyCluster
 from tests.week.company.scenario import gpus
 from tests.week.faults.injection import InjectedError, Outcome, harm_of, name_of, steps_of
+from vcsched.cache.devices.inventory import Inventory
 from vcsched.cache.health.stranded import StrandedPods
+from vcsched.cache.held.resources import HeldResources
 from vcsched.controllers.stop import StopController
 from vcsched.kube import keys
 from vcsched.kube.link import Event
@@ -186,6 +188,30 @@ def test_a_stopped_job_still_counts_against_its_users_cap(company_of):
         cluster.api.patch(group, {"spec": {"priorityClassName": "serving"}})
 
         assert not cluster.starts(cluster.submit("second", "a", gpus=8, size=2), 10 * MINUTE)
+
+
+@pytest.mark.usefixtures("object_faults_expected")
+@pytest.mark.parametrize(
+    ("owner", "name", "is_bad"),
+    [
+        (HeldResources, "request_of", lambda each: getattr(each, "name", "").startswith("bad")),
+        (Inventory, "_read_pool", lambda each: getattr(each, "name", "") == "A0"),
+    ],
+    ids=["charge", "pool"],
+)
+def test_devices_are_counted_right_once_an_error_has_passed(owner, name, is_bad):
+    """Each step of the matrix compares the cache with its recomputation."""
+    row = ROWS["dra-template"]
+    cluster = row.cluster(nodes=())
+    with failing(owner, name, is_bad), mock.patch("tests.harness.verify"), mock.patch("tests.matrix.cluster.check"):
+        row.add_nodes(cluster, "A0")
+        row.add_small_job(cluster, "bad")
+        cluster.step(RETRY_S, times=3)
+        assert not cluster.nodes_of("bad")
+
+    cluster.step(RETRY_S, times=3)
+
+    assert cluster.nodes_of("bad") == ["A0"]
 
 
 def test_a_job_that_has_reached_its_time_limit_stays_stopped_after_a_restart(company_of, monkeypatch):

@@ -3,12 +3,14 @@
 Events mark pools and nodes as outdated, and `settle` reads them once. `offers` turns the devices into resources.
 """
 
+import logging
 from typing import TYPE_CHECKING
 
 import numpy as np
 
 from vcsched.cache.devices.offers import Offers, Parts
 from vcsched.kube.keys import IMPLICIT_DEVICE_PREFIX
+from vcsched.model.object_faults import FAULTS
 from vcsched.model.rules.declared_features import OPTIONAL_NODE_OPERATIONS
 from vcsched.model.rules.devices.pools import Pool
 from vcsched.model.rules.devices.requests import Class
@@ -23,6 +25,8 @@ if TYPE_CHECKING:
     from vcsched.model.node import Node
     from vcsched.model.rules.devices.allocator import Site
     from vcsched.model.rules.devices.pools import Device, Scope
+
+log = logging.getLogger(__name__)
 
 
 class _Members:
@@ -198,13 +202,16 @@ class Inventory:
         for name in self._outdated_nodes:
             for pool in [*self._parts, *[each for each in self._at.get(name, ()) if each.skips and each.node_name]]:
                 self._link(pool, name)
-        for pool in self._outdated_pools:
-            with state.object_faults.isolate(state.nodes_by_name.get(pool.node_name)):
+        for pool in list(self._outdated_pools):
+            try:
                 self._read_pool(pool)
+                del self._outdated_pools[pool]
+            except FAULTS as error:
+                self._failed(pool, error)
         self._read_classes()
         if self.offers.name_resources(self.backing, state.space.index):
             self._outdated_nodes.update(state.nodes_by_name)
-        names, self._outdated_nodes, self._outdated_pools = self._outdated_nodes, set(), {}
+        names, self._outdated_nodes = self._outdated_nodes, set()
         self.version += 1
         self.freed += 1
         parts: Parts = {}
@@ -214,6 +221,18 @@ class Inventory:
             self._signature = signature
             self.charges_version += 1
         return nodes
+
+    def _failed(self, pool: Pool, error: BaseException) -> None:
+        """Allocate nothing from a pool that could not be read. That of a node stops the node, and stays outdated so
+        that it is read again. Any other is read at its next change."""
+        pool.flaw = f"could not be read ({type(error).__name__})"
+        state = self._cluster_state
+        nodes = [node for spec in pool.slices.values() if (node := state.nodes_by_name.get(spec.node_name or ""))]
+        if nodes:
+            state.object_faults.add(nodes[0], error)
+        else:
+            del self._outdated_pools[pool]
+            log.error("the devices of pool %s could not be read", pool, exc_info=error)
 
     def _read_node(self, name: str, parts: Parts) -> Node | None:
         self._sites.pop(name, None)

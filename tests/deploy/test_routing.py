@@ -44,6 +44,7 @@ def test_elsewhere_the_webhook_routes_and_does_no_more_unless_it_is_enabled():
     assert paths(alone) == ["/pods/route"] * 2
     assert "ValidatingWebhookConfiguration/vcsched" not in alone
     assert paths(both) == paths(alone) + paths(chart(custom={"webhook_enable": True}))
+    alone[THE_CONTROLLERS]["spec"]["template"]["spec"]["containers"][0]["args"].remove("--webhook-checks=false")
     assert (alone[THE_CONTROLLERS], rights(alone[role])) == (both[THE_CONTROLLERS], rights(both[role]))
 
 

@@ -65,13 +65,26 @@ def test_a_link_that_is_cut_ends_the_process_as_nothing_would_be_bound_any_more(
         io.stop()
 
 
-def test_the_process_ends_when_the_daemon_is_killed() -> None:
+DRAINS = """
+io.elect(threading.Event()), io.follow([Pod])
+io.link.send([Bind(no, "default", f"pod-{no}", f"uid-{no}", "node") for no in range(1, 1000)])
+threading.Thread(target=io.stop, args=(600,)).start()
+time.sleep(1)
+"""
+
+
+@pytest.mark.parametrize("last_calls", ["", DRAINS], ids=["running", "stopping"])
+def test_the_process_ends_when_the_daemon_is_killed(last_calls: str) -> None:
+    """A second signal kills a daemon that waits for its last writes."""
     code = (
-        "import sys, time\n"
+        "import sys, threading, time\n"
+        "from vcsched.kube.link import Bind\n"
+        "from vcsched.kube.objects import Pod\n"
         "from vcsched.kube.process.parent import IOProcess\n"
         "from vcsched.kube.settings import IOSettings\n"
-        "io = IOProcess(IOSettings('', sys.argv[1], ('volcano',)))\n"
+        "io = IOProcess(IOSettings('', sys.argv[1], ('volcano',), qps=1, burst=20))\n"
         "io.start()\n"
+        f"{last_calls}\n"
         "print(io.pid, flush=True)\n"
         "time.sleep(60)\n"
     )

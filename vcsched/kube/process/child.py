@@ -51,6 +51,7 @@ class Server:
                 except EOFError, OSError:
                     self._end("the daemon is gone")
                 if method == "stop":
+                    threading.Thread(target=self._end_with_daemon, name="daemon's end", daemon=True).start()
                     self._answer(number, method, arguments)
                     return
                 if method == "pong":
@@ -64,6 +65,13 @@ class Server:
                     arguments = (*arguments, self._interrupted)
                 calls.submit(self._answer, number, method, arguments)
 
+    def _end_with_daemon(self) -> NoReturn:
+        """Ignore further calls, and end once the daemon is gone. Nobody else would kill a shutdown that hangs."""
+        with contextlib.suppress(EOFError, OSError):
+            while True:
+                self._control.recv()
+        self._end("the daemon is gone")
+
     async def _alive(self) -> None:
         """Return once the main process has answered a ping."""
         self._pong.clear()
@@ -76,10 +84,12 @@ class Server:
 
     def _end(self, why: str) -> NoReturn:
         """End at once: what is still to be written was decided by somebody who does not hear of it any more."""
-        if self._io is not None:
-            self._io.raise_fence(why)
-            log.critical("the I/O process ends: %s", why)
-        os._exit(1)
+        try:
+            if self._io is not None:
+                self._io.raise_fence(why)
+                log.critical("the I/O process ends: %s", why)
+        finally:
+            os._exit(1)
 
     def _answer(self, number: int, method: str, arguments: tuple[Any, ...]) -> None:
         try:

@@ -125,8 +125,9 @@ class BetweenQueues(VictimRules):
                     return
             for task in job.pending.values():
                 if task.request not in may_reclaim:
-                    may_reclaim[task.request] = not by_request or self.ssn.preemptive(queue, [task])
-                if may_reclaim[task.request]:
+                    with self.ssn.isolate(job):
+                        may_reclaim[task.request] = not by_request or self.ssn.preemptive(queue, [task])
+                if may_reclaim.get(task.request):
                     yield job
                     break
 

@@ -1,11 +1,13 @@
 """An error in any step that runs for each job, pod, queue or node stops only that object, and gives it an event."""
 
+import traceback
 from contextlib import closing, contextmanager
 from functools import partial
 from unittest import mock
 
 import pytest
 
+from tests.harness import SessionWorld
 from tests.matrix.rows import ROWS
 from tests.week.clock import HOUR, MINUTE
 from tests.week.company.cluster import CompanyCluster
@@ -14,12 +16,15 @@ from tests.week.faults.injection import InjectedError, Outcome, harm_of, name_of
 from vcsched.cache.devices.inventory import Inventory
 from vcsched.cache.health.stranded import StrandedPods
 from vcsched.cache.held.resources import HeldResources
+from vcsched.cache.time_limits import limits as time_limits
 from vcsched.controllers.stop import StopController
 from vcsched.kube import keys
 from vcsched.kube.link import Event
 from vcsched.model.object_faults import RETRY_S
+from vcsched.plugins.capacity.plugin import Capacity
 from vcsched.queues.limits import Limits
 from vcsched.queues.user_caps import UserCaps
+from vcsched.shares import node_groups
 
 pytestmark = [pytest.mark.slow, pytest.mark.inside]
 
@@ -157,6 +162,82 @@ def test_a_queue_whose_limits_cannot_be_read_starts_no_job_until_they_can(compan
 
     cluster.run(2 * RETRY_S + 3 * cluster.period_s)
     assert sorted(job.starts for job in waiting) == [0, 1]
+
+
+@pytest.mark.usefixtures("object_faults_expected")
+def test_the_queues_below_a_stopped_parent_keep_their_pods_over_a_restart_and_recover(company_of):
+    cluster = company_of(4, lab=24, other=8)
+    cluster.add_queue("a", gpus(h100=16), "lab")
+    cluster.add_queue("b", gpus(h100=8), "lab")
+    cluster.api.patch(cluster.queues()["lab"], {"spec": {"capability": {keys.NVIDIA_GPU: "17"}}})
+    server, running = cluster.add_server("chat", "b", 1, gpus=1), cluster.submit("running", "a", gpus=8)
+    assert cluster.starts(running, MINUTE)
+    replica = server.pods[0]
+
+    with failing(Limits, "_most", lambda each: getattr(each, "name", "") == "lab"):
+        cluster.annotate_queue("lab", {"example.com/changed": "true"})
+        waiting = [cluster.submit(f"waiting-{team}", team, gpus=8) for team in "ab"]
+        cluster.run(10 * MINUTE)
+        cluster.restart_scheduler()
+        assert cluster.starts(cluster.submit("elsewhere", "other", gpus=8), MINUTE)
+        cluster.run(10 * MINUTE)
+        assert [job.starts for job in waiting] == [0, 0]
+
+    cluster.run(2 * RETRY_S + 3 * cluster.period_s)
+    assert sorted(job.starts for job in waiting) == [0, 1]
+    assert (running.starts, len(running.placed), server.pods) == (1, 1, [replica])
+    assert replica.node
+
+
+@pytest.mark.usefixtures("object_faults_expected")
+def test_a_time_limit_stays_in_force_while_its_queue_cannot_be_read(company_of):
+    cluster = company_of(2, a=16)
+    cluster.period_s = MINUTE
+    cluster.annotate_queue("a", {keys.DEFAULT_TIME_LIMIT: "1h"})
+    job = cluster.submit("train", "a", gpus=8)
+    assert cluster.starts(job, MINUTE)
+
+    with failing(time_limits, "with_named_parents", lambda each: getattr(each, "name", "") == "a"):
+        cluster.annotate_queue("a", {"example.com/changed": "true"})
+        assert not cluster.run(55 * MINUTE, lambda: not job.placed)
+        assert cluster.run(10 * MINUTE, lambda: not job.placed)
+
+
+@pytest.mark.usefixtures("object_faults_expected")
+def test_a_queue_whose_node_groups_cannot_be_read_keeps_its_share():
+    world = SessionWorld(PLUGINS.replace("SHARES", "{name: proportion}\n  - {name: nodegroup}"))
+    for name in "ab":
+        world.node(name, cpu=4, labels={keys.NODE_GROUP: "all"})
+        affinity = {"nodeGroupAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": ["all"]}}
+        world.queue(name)["spec"]["affinity"] = affinity
+    world.gang("running", pods=4, min_member=1, cpu=1, queue="a")
+    world.session()
+    world.confirm()
+
+    with failing(node_groups, "affinity_of", lambda each: getattr(each, "name", "") == "a"):
+        world.queue("new")
+        world.gang("greedy", pods=8, min_member=1, cpu=1, queue="b")
+        for _ in range(3):
+            world.session()
+            world.confirm()
+
+    assert (world.bound("running"), world.bound("greedy"), world.evicted()) == (4, 4, [])
+
+
+@pytest.mark.usefixtures("object_faults_expected")
+def test_a_job_reclaims_although_a_plugin_fails_on_another_job_of_its_queue(company_of):
+    def has_bad_task(given):
+        is_bad = isinstance(given, list) and any(task.name.startswith("bad") for task in given)
+        return is_bad and any(frame.name == "entitled" for frame in traceback.extract_stack())
+
+    with failing(Capacity, "may_reclaim", has_bad_task):
+        cluster = company_of(2, a=16, b=0)
+        assert cluster.starts(cluster.submit("borrower", "b", gpus=8, size=2), MINUTE)
+        events = events_of(cluster)
+        cluster.submit("bad", "a", gpus=4)
+
+        assert cluster.starts(cluster.submit("good", "a", gpus=8), 30 * MINUTE)
+        assert {each.kind for each in events} == {"PodGroup"}
 
 
 @pytest.mark.usefixtures("object_faults_expected")

@@ -82,10 +82,11 @@ class TimeLimits:
         self.times = {}
         if any(key in queue.obj.metadata.annotations for queue in queues.values() for key in KEYS):
             for name, queue in queues.items():
+                times = before.get(name, _OFF)  # an error must not lift the limits of running jobs
                 with self._state.object_faults.isolate(queue):
                     times = queue_times([each.obj.metadata.annotations for each in with_named_parents(queue, queues)])
-                    if times != _OFF:
-                        self.times[name] = times
+                if times != _OFF:
+                    self.times[name] = times
         if not self.times:
             self._parked = {}
         elif not before:

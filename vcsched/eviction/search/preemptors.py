@@ -178,8 +178,9 @@ class PreemptorQueue:
             yield job
             if job.counts[PIPELINED] > before:
                 self._review()
-                if self._grows(job) and may_grow(self._ssn, job):
-                    self._growing.push(job)
+                with self._ssn.isolate(job):
+                    if self._grows(job) and may_grow(self._ssn, job):
+                        self._growing.push(job)
 
     def _pop(self) -> Job:
         if not self._waiting:

@@ -11,11 +11,11 @@ from typing import Any
 
 from benchmarks.answers import answer
 from benchmarks.figures import Watch
-from vcsched.cache.cache import SchedulerCache
 from vcsched.conf.loader import BUILT_IN
 from vcsched.conf.reader import parse
 from vcsched.daemon.gcpolicy import GcPolicy
 from vcsched.daemon.huge_pages import use_huge_pages
+from vcsched.features import new_cache
 from vcsched.kube.link import Bind, Evict, Outbound, Upsert
 from vcsched.kube.objects import KINDS, decode
 from vcsched.scheduler import Report, Scheduler
@@ -37,7 +37,7 @@ class Stage:
     def __init__(
         self, world: World, conf: str = BUILT_IN, *, seed: int = 1, steady: Callable[[], float] = time.monotonic
     ) -> None:
-        self.cache = SchedulerCache(steady=steady)
+        self.cache = new_cache(steady=steady)
         self.link = self.cache.link
         self.scheduler = Scheduler(self.cache, parse(conf), seed=seed)
         self._gc = GcPolicy()

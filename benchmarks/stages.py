@@ -34,7 +34,7 @@ _BY_MODULE = {
     "search/shape_state.py": "filter and score",
     "search/scalar.py": "filter and score",
     "search/search.py": "choose",
-    "placement/pod_run.py": "choose",
+    "actions/placement/pod_run.py": "choose",
     "framework/statement.py": "statement",
     "columns/journal.py": "statement",
     "cache/sums/accounting.py": "accounting",

@@ -17,7 +17,7 @@ from pathlib import Path
 from signal import SIGKILL, SIGTERM
 
 from vcsched import actions, plugins
-from vcsched.daemon.trials import branch
+from vcsched.answers.trials import branch
 
 _LOADED = (
     "pytest",  # multiprocessing runs the main script again in each fork

@@ -16,12 +16,12 @@ from dataclasses import replace
 from functools import lru_cache
 from typing import Any
 
-from vcsched.cache.cache import SchedulerCache
+from tests.support.verify import verify
 from vcsched.cache.options import CacheOptions
-from vcsched.cache.verify import verify
 from vcsched.conf.configuration import Configuration, Tier
 from vcsched.conf.loader import BUILT_IN
 from vcsched.conf.reader import parse
+from vcsched.features import new_cache
 from vcsched.framework.session import Session
 from vcsched.kube.link import Bind, Deleted, Event, Evict, Outbound, PodGroupStatus, PodStatus, Upsert, Wrote
 from vcsched.kube.objects import KINDS, decode
@@ -72,7 +72,7 @@ class SessionWorld(World):
         self.queue("default")
 
     def _know_nothing(self) -> None:
-        self.cache = SchedulerCache(
+        self.cache = new_cache(
             options=CacheOptions(), clock=lambda: self.now + self.clock_off_s, steady=lambda: self.now
         )
         self._scheduler: Scheduler | None = None

@@ -14,7 +14,6 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from vcsched.cache.writes.evictions import DELETED
 from vcsched.conf.arguments import Arguments
 from vcsched.conf.eviction_policy import EvictionPolicy
-from vcsched.conf.node_health import health_policy
 from vcsched.framework.blocked_jobs import BlockedJobs
 from vcsched.framework.combining import Opening
 from vcsched.framework.faults import Faults
@@ -26,16 +25,20 @@ from vcsched.metrics.metrics import Metrics
 from vcsched.model.object_faults import FAULTS
 from vcsched.plugins._automatic.autoscaling import Autoscaling
 from vcsched.plugins._automatic.health_rules import HealthRules
-from vcsched.plugins._automatic.pod_limit import PodLimit
 from vcsched.plugins._automatic.protected_share import ProtectedShare
 from vcsched.plugins._automatic.queue_gates import QueueGates
+from vcsched.plugins._automatic.queue_limits import QueueLimits
 from vcsched.plugins._automatic.shard_rules import ShardRules
+from vcsched.policies.autoscaler.autoscaler import Autoscaler
+from vcsched.policies.node_health.tracker import NodeHealth
 from vcsched.reporting.node_health import HealthReporter
 from vcsched.reporting.notices import Reminders
 from vcsched.reporting.object_faults import report_faults, retry_faults
 from vcsched.reporting.queue_statuses import QueueStatuses
 from vcsched.reporting.reasons import Diagnoser
 from vcsched.reporting.reporter import Reporter
+from vcsched.resources.gpu_types.charges import GpuTypes
+from vcsched.resources.shared_gpus.ledger import SharedDevices
 from vcsched.search.sampling import Sampling, SamplingFlags
 from vcsched.search.search import NodeSearch
 from vcsched.shares.admitted import AdmittedJobs
@@ -95,7 +98,7 @@ class Scheduler:
         self.wake: float | None = None
         self._queue_gates = QueueGates(Arguments())
         self._protected_share = ProtectedShare(Arguments())
-        self._pod_limit = PodLimit(Arguments())
+        self._pod_limit = QueueLimits(Arguments())
         self._autoscaling = Autoscaling(Arguments())
         self._health_reporter = HealthReporter(cache)
         self._health_rules = Opening(HealthRules.name, -1, _always), HealthRules(Arguments())
@@ -118,7 +121,7 @@ class Scheduler:
                     continue
                 plugins.append((Opening(entry.name, number, entry.is_enabled), plugin))
         if self.cache.options.sharding_mode != "none":
-            plugins.insert(0, (Opening(ShardRules.name, -1, _always), ShardRules(Arguments())))
+            plugins.insert(0, (Opening(ShardRules.name, -1, _always), ShardRules(Arguments(), self.cache)))
         if self.cache.options.gate_removals:
             plugins.append((Opening(QueueGates.name, len(configuration.tiers), _always), self._queue_gates))
         for job in self.cache.cluster_state.placeable.values():
@@ -141,7 +144,7 @@ class Scheduler:
         self._eviction_policy = EvictionPolicy.of(configuration.compatibility)
         self._usable = Usable(self.cache.cluster_state, configuration)
         self._admitted_jobs, self.diagnoser = AdmittedJobs(), Diagnoser(self.cache, configuration, self._usable)
-        self._reporter = Reporter(self.diagnoser, self.reminders, self.queue_statuses)
+        self._reporter = Reporter(self.cache, self.diagnoser, self.reminders, self.queue_statuses)
         self.plugins = plugins
         for name in names:
             self.metrics.plugin_failed(name, 0)  # a rate misses the first error of a series that begins with it
@@ -150,26 +153,20 @@ class Scheduler:
         self.actions: list[Any] = [self.registry.build_action(name) for name in configuration.actions]
         self.cache.set_bare_pods(configuration.compatibility.bare_pods == "schedule")
         self.cache.cluster_state.counters.count_all_preferred(configuration.compatibility.preferred_terms == "all")
-        self.cache.cluster_state.numa.set_volcano_mode(configuration.compatibility.numa_loose)
         self.cache.successors.are_awaited = not configuration.compatibility.loss_starts_anew
         self.cache.successors.follows_gangs = self.cache.successors.are_awaited and "gang" in names
         self.cache.lingering.are_awaited = configuration.compatibility.awaits_terminating_pods
         self.cache.groups.history.is_kept = not configuration.compatibility.forgets_succeeded
-        self.cache.binder.volume_binds.are_checked = not configuration.compatibility.held_binds_stand
-        self.cache.queue_access.configure(not configuration.compatibility.ignores_allowed_namespaces)
+        self.cache.binder.held_binds.are_checked = not configuration.compatibility.held_binds_stand
+        self.cache.configure(configuration)
         self.cache.placeholders.configure(max([plugin.stage_hold_s for _, plugin in plugins], default=0.0))
-        self.cache.cluster_state.health.configure(health_policy(configuration))
-        self.cache.autoscaler.is_allowed = configuration.compatibility.profile != "reference"
         self.cache.forms.failed = self._key_failed
         self.cache.set_shape_keys(
             plugin.shape_key for _, plugin in plugins if type(plugin).shape_key is not Plugin.shape_key
         )
         self.metrics.cards.clear()
-        self.cache.cluster_state.devices.inventory.count_requests(configuration.compatibility.charges_requests)
-        self.cache.cluster_state.shared.counts_requests = configuration.compatibility.charges_requests
-        self.cache.cluster_state.shared.ignores_plugins = configuration.compatibility.ignores_device_plugins
-        self.cache.cluster_state.shared.configure(next((p.sharing for _, p in plugins if p.sharing is not None), None))
-        self.cache.cluster_state.gpu_types.configure(type_rules(configuration, self.cache.cluster_state.limits))
+        self.cache.part(SharedDevices).configure(next((p.sharing for _, p in plugins if p.sharing is not None), None))
+        self.cache.part(GpuTypes).configure(type_rules(configuration, self.cache.cluster_state.limits))
         self.cache.cluster_state.held.settle()
         self.cache.shapes.set_queue_keys(
             tuple(plugin.queue_key for _, plugin in plugins if type(plugin).queue_key is not Plugin.queue_key)
@@ -204,7 +201,7 @@ class Scheduler:
     def open_session(self) -> Session:
         """Return a new session with its plugins opened."""
         retry_faults(self.cache)
-        health = self.cache.cluster_state.health
+        health = self.cache.part(NodeHealth)
         self._health_reporter.refresh(self.metrics)
         plugins: list[tuple[Opening, Plugin]] = [self._health_rules] if health.is_active else []
         plugins += self.plugins
@@ -212,8 +209,8 @@ class Scheduler:
         if self._protected_share.is_needed(self.cache.cluster_state, reclaims=self.configuration.reclaims):
             plugins.append((Opening(ProtectedShare.name, last_tier, _always), self._protected_share))
         if self.cache.cluster_state.limits.go_beyond_shares():
-            plugins.append((Opening(PodLimit.name, last_tier, _always), self._pod_limit))
-        if self.cache.autoscaler.detect() or self._autoscaling.was_on:
+            plugins.append((Opening(QueueLimits.name, last_tier, _always), self._pod_limit))
+        if self.cache.part(Autoscaler).detect() or self._autoscaling.was_on:
             plugins.append((Opening(Autoscaling.name, last_tier, _always), self._autoscaling))
         ssn = Session(
             self.cache,

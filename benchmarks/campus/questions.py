@@ -11,9 +11,9 @@ from typing import Any
 
 from benchmarks.campus.measure import COMING, Life
 from benchmarks.figures import Figure, Spent, Watch, duration
+from vcsched.answers.questions.answers import answers
+from vcsched.answers.trials.branch import Branch
 from vcsched.daemon.huge_pages import use_huge_pages
-from vcsched.daemon.questions.answers import answers
-from vcsched.daemon.trials.branch import Branch
 
 TIMES = 5
 JOB = """\

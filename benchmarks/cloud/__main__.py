@@ -25,7 +25,7 @@ from benchmarks.cloud.play import AGEING, EVICTING, SEED, STEADY, Play, configur
 from benchmarks.cloud.scene import Cloud
 from benchmarks.sampler import Sampler
 from benchmarks.worlds.play import SHIPPED
-from vcsched.cache.verify import verify
+from tests.support.verify import verify
 from vcsched.conf.findings import ConfigurationError
 from vcsched.conf.reader import parse
 

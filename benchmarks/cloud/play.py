@@ -15,11 +15,11 @@ from benchmarks.cloud.scene import Cloud
 from benchmarks.stage import KIND_OF
 from benchmarks.worlds.play import SHIPPED, Played
 from benchmarks.worlds.scenes import START_S, STEP_S
-from vcsched.cache.cache import SchedulerCache
 from vcsched.cache.options import CacheOptions
 from vcsched.conf.reader import parse
 from vcsched.daemon.gcpolicy import GcPolicy
 from vcsched.daemon.loop import Loop
+from vcsched.features import new_cache
 from vcsched.kube.link import Bind, Deleted, Evict, Outbound, Upsert
 from vcsched.kube.objects import decode
 from vcsched.kube.workloads import kinds
@@ -46,7 +46,7 @@ class Play:
     def __init__(self, nodes: int, conf: str, seed: int = SEED) -> None:
         self.cloud, self.now = CloudProcess(nodes, seed), START_S
         options = CacheOptions(gangs_from=("groups", "owners"))
-        self.cache = SchedulerCache(options=options, clock=lambda: self.now, steady=lambda: self.now)
+        self.cache = new_cache(options=options, clock=lambda: self.now, steady=lambda: self.now)
         self.scheduler = Scheduler(self.cache, parse(conf), seed=1)
         self._loop = Loop(self.cache, self.scheduler, None, None, 1.0, None)  # only to update the metrics
         self._gc = GcPolicy()

@@ -17,10 +17,10 @@ from benchmarks.cloud.play import AGEING_STEP_S, Play, configuration
 from benchmarks.cloud.scene import Cloud
 from benchmarks.figures import Figure, amount, ratio
 from benchmarks.worlds.scenes import STEP_S
-from vcsched.daemon.trials import outcome
-from vcsched.daemon.trials.branch import Branch, TookTooLongError
-from vcsched.daemon.trials.simulated_cluster import SimulatedCluster
-from vcsched.daemon.trials.when import COURSE_S, Future
+from vcsched.answers.trials import outcome
+from vcsched.answers.trials.branch import Branch, TookTooLongError
+from vcsched.answers.trials.simulated_cluster import SimulatedCluster
+from vcsched.answers.trials.when import COURSE_S, Future
 from vcsched.model.job import Job
 
 NODES = int(os.environ.get("BENCH_NODES", "1000"))

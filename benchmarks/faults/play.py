@@ -14,11 +14,11 @@ from benchmarks.faults import inputs
 from benchmarks.faults.cluster import Cluster, Job
 from benchmarks.faults.inputs import DAY_S, HOUR_S, NODE_GPUS
 from benchmarks.faults.objects import START_S
-from vcsched.cache.cache import SchedulerCache
 from vcsched.cli import shipped
 from vcsched.conf.reader import parse
 from vcsched.daemon.options import settings
 from vcsched.daemon.options.flags import parse_options
+from vcsched.features import new_cache
 from vcsched.kube.link import Bind, Evict
 from vcsched.scheduler import Scheduler
 
@@ -54,7 +54,7 @@ class Play:
     def __init__(self, cluster: Cluster, conf: str, seed: int = 1) -> None:
         options = replace(settings.cache_options_of(parse_options(shipped.scheduler_flags())[0]), is_silent=True)
         self.cluster, self.outcome = cluster, Outcome()
-        self.cache = SchedulerCache(options=options, clock=self._clock, steady=self._clock)
+        self.cache = new_cache(options=options, clock=self._clock, steady=self._clock)
         self.scheduler = Scheduler(self.cache, parse(conf), seed=seed)
         self._changed_at = 0
 

@@ -14,13 +14,13 @@ from statistics import median
 from typing import Any
 
 from benchmarks.replay.waiting import SHIPPED
+from vcsched.answers.trials import when
+from vcsched.answers.trials.ahead import is_in_line
+from vcsched.answers.trials.branch import Branch
+from vcsched.answers.trials.estimates import ENOUGH
 from vcsched.cli.replay.course import Course
 from vcsched.cli.replay.sources import read
 from vcsched.conf.reader import parse
-from vcsched.daemon.trials import when
-from vcsched.daemon.trials.ahead import is_in_line
-from vcsched.daemon.trials.branch import Branch
-from vcsched.daemon.trials.estimates import ENOUGH
 from vcsched.kube.objects import key_of
 
 

@@ -16,13 +16,13 @@ from msgspec.structs import replace
 from benchmarks.figures import Figure, amount
 from benchmarks.replay.waiting import SHIPPED
 from benchmarks.teams_cost import FOLDER
+from vcsched.answers.trials.conf_check import as_meant
 from vcsched.cli.replay.course import Course
 from vcsched.cli.replay.history import HOUR_S, History
 from vcsched.cli.replay.sources import read
 from vcsched.cli.replay.workload import Workload
 from vcsched.cli.text.user_files import read_configuration
 from vcsched.conf.configuration import Configuration
-from vcsched.daemon.trials.conf_check import as_meant
 from vcsched.framework.registry import Registry
 from vcsched.kube.objects import Node, Queue
 from vcsched.model.amounts import resources

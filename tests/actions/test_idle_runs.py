@@ -6,8 +6,8 @@ import pytest
 
 from tests.matrix.cluster import Cluster
 from tests.matrix.configuration import configuration
-from vcsched.eviction.retry.idle_runs import MAX_AGE_S
-from vcsched.eviction.search.victim_search import VictimSearch
+from vcsched.actions.eviction.retry.idle_runs import MAX_AGE_S
+from vcsched.actions.eviction.search.victim_search import VictimSearch
 
 
 @pytest.fixture(params=["preempt", "gangpreempt", "reclaim", "gangreclaim"])

@@ -8,9 +8,9 @@ import pytest
 from tests.actions.playing import REFUSAL, LiveWorld
 from tests.actions.situations import SHIPPED, TOPOLOGY_AWARE
 from vcsched.actions.shuffle import Shuffle
-from vcsched.cache.dumper.beyond import beyond
-from vcsched.cache.dumper.values import Resources
 from vcsched.framework.combining import Registered
+from vcsched.reporting.dump.beyond import beyond
+from vcsched.reporting.dump.values import Resources
 
 BOTH = pytest.mark.parametrize("conf", [SHIPPED, TOPOLOGY_AWARE], ids=["normal", "topology-aware"])
 PAUSES_S = [1, 2, 4, 8, 16, 32, 60, 60]

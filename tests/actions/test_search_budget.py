@@ -9,8 +9,8 @@ from tests.matrix.cluster import Cluster
 from tests.matrix.configuration import configuration
 from tests.matrix.needs import VgpuMemory
 from vcsched.actions.enqueue import Enqueue
-from vcsched.daemon.questions.podgroup import podgroup
-from vcsched.eviction.admission.best_case import MOST_REMOVED
+from vcsched.actions.eviction.admission.best_case import MOST_REMOVED
+from vcsched.answers.questions.podgroup import podgroup
 from vcsched.framework.search_budget import SearchBudget
 from vcsched.kube import keys
 

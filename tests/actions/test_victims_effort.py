@@ -4,12 +4,12 @@ import pytest
 
 from tests.actions.playing import LiveWorld
 from tests.actions.situations import SHIPPED, TOPOLOGY_AWARE
+from vcsched.actions.eviction.victims.lower_jobs import JobVictims
 from vcsched.actions.shuffle import Shuffle
-from vcsched.cache.dumper.beyond import beyond
-from vcsched.cache.dumper.values import Resources
-from vcsched.eviction.victims.lower_jobs import JobVictims
 from vcsched.framework.combining import Registered
 from vcsched.kube.link import Evict
+from vcsched.reporting.dump.beyond import beyond
+from vcsched.reporting.dump.values import Resources
 
 
 def full(nodes: int, conf: str = SHIPPED) -> LiveWorld:

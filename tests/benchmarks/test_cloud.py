@@ -6,7 +6,7 @@ import pytest
 
 from benchmarks.cloud.play import Play, configuration
 from benchmarks.cloud.scene import Cloud
-from vcsched.cache.verify import verify
+from tests.support.verify import verify
 
 
 @pytest.mark.slow

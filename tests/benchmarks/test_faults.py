@@ -5,7 +5,7 @@ import pytest
 from benchmarks.faults.cluster import NOT_READY_S, Cluster
 from benchmarks.faults.inputs import DAY_S, DAYS, HOUR_S, NODE_GPUS, Arrival, Outage, arrivals
 from benchmarks.faults.play import Outcome, Play, configuration
-from vcsched.cache.verify import verify
+from tests.support.verify import verify
 
 GANG = Arrival(at_s=60, pods=2, gpus=8, work_s=3 * HOUR_S)
 OUTAGES = [Outage(node=2, down_s=0, up_s=100), Outage(node=0, down_s=HOUR_S, up_s=11 * HOUR_S)]  # node 2 is the spare

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.harness import SessionWorld
-from vcsched.cache.verify import verify
+from tests.support.verify import verify
 from vcsched.conf.loader import BUILT_IN
 from vcsched.conf.reader import parse
 from vcsched.kube.keys import GROUP_MIN_MEMBER

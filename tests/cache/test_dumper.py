@@ -8,8 +8,8 @@ from typing import Any
 import pytest
 
 from tests.harness import SessionWorld
-from vcsched.cache.dumper.dump import dump_json, dump_log
 from vcsched.kube.keys import TASK_SPEC
+from vcsched.reporting.dump.dump import dump_json, dump_log
 
 NODE_FIELDS = """Name Node State Releasing Pipelined Idle Used Allocatable Capacity ResourceUsage Tasks NumaInfo
     UnassignedNumaPods NumaSchedulerInfo RevocableZone Others OversubscriptionNode OfflineJobEvicting
@@ -150,7 +150,7 @@ def test_a_directory_that_cannot_be_written_leaves_nothing_behind(world: Session
 
 
 def test_the_log_gets_a_text_a_node_and_a_job(world: SessionWorld, caplog: pytest.LogCaptureFixture) -> None:
-    with caplog.at_level(logging.INFO, logger="vcsched.cache.dumper.dump"):
+    with caplog.at_level(logging.INFO, logger="vcsched.reporting.dump.dump"):
         dump_log(world.cache)
 
     said = [record.getMessage() for record in caplog.records]

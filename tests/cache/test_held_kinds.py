@@ -7,12 +7,12 @@ import pytest
 from tests.matrix.cluster import Cluster
 from tests.matrix.configuration import configuration
 from tests.matrix.situations import SHARE_PLUGINS
+from vcsched.answers.recorder import Recorder
+from vcsched.answers.trials.when import when
 from vcsched.cache.held.kind import HeldResource
-from vcsched.cache.held.registry import HELD_KINDS
 from vcsched.cli.replay.course import Course
 from vcsched.cli.replay.sources import recording
-from vcsched.daemon.recorder import Recorder
-from vcsched.daemon.trials.when import when
+from vcsched.features import RESOURCES
 from vcsched.model.amounts.charge import exactly
 
 pytestmark = pytest.mark.slow
@@ -41,9 +41,9 @@ class HeldSeats(HeldResource):
 
 @pytest.fixture(autouse=True)
 def registered():
-    HELD_KINDS.append(HeldSeats)
+    RESOURCES.append(HeldSeats)
     yield
-    HELD_KINDS.remove(HeldSeats)
+    RESOURCES.remove(HeldSeats)
 
 
 def with_two_seats(**options):

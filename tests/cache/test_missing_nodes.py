@@ -4,9 +4,9 @@ import pytest
 
 from tests.plugins.fairshare.test_fairshare import HOUR, fair, used
 from tests.scheduling.mixed import GPU, TREE, Mixed
-from vcsched.daemon.questions.explain import explain
-from vcsched.daemon.questions.queues import queues
-from vcsched.daemon.trials.when import when
+from vcsched.answers.questions.explain import explain
+from vcsched.answers.questions.queues import queues
+from vcsched.answers.trials.when import when
 
 
 def pin(gang, node, **status):

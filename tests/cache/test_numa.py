@@ -9,13 +9,13 @@ import msgspec
 import pytest
 
 from tests.plugins.numa_aware.worlds import NumaWorld
-from vcsched.cache.dumper.nodes import node_document
-from vcsched.cache.dumper.values import Resources
-from vcsched.cache.held.numa import change
 from vcsched.kube.link import Inbound, Unreadable, Upsert
 from vcsched.kube.objects import Numatopology, decode
 from vcsched.kube.watch.unreadable import explain
 from vcsched.model.rules.numa import Cpus, Layout, Place
+from vcsched.reporting.dump.nodes import node_document
+from vcsched.reporting.dump.values import Resources
+from vcsched.resources.numa.nodes import change
 
 
 def reported(pod: dict[str, Any], cpus: str) -> dict[str, Any]:

@@ -3,13 +3,13 @@
 from typing import Any
 
 from tests.harness import SessionWorld
-from vcsched.cache.cache import SchedulerCache
 from vcsched.cache.options import CacheOptions
+from vcsched.features import new_cache
 
 
 def world_of(**options: Any) -> SessionWorld:
     world = SessionWorld()
-    world.cache = SchedulerCache(options=CacheOptions(**options), clock=lambda: world.now, steady=lambda: world.now)
+    world.cache = new_cache(options=CacheOptions(**options), clock=lambda: world.now, steady=lambda: world.now)
     return world
 
 

@@ -11,11 +11,11 @@ from tests.plugins.configuring import conf, entry
 from tests.workloads.conftest import WorkloadWorld
 from tests.workloads.operators import QUEUE, samples
 from tests.workloads.test_owners import everything, planned
-from vcsched.cache.dumper.dump import dump_json
+from vcsched.answers.recorder import Recorder
 from vcsched.cli.replay.course import Course
 from vcsched.cli.replay.sources import read
 from vcsched.conf.reader import parse
-from vcsched.daemon.recorder import Recorder
+from vcsched.reporting.dump.dump import dump_json
 
 ACTIONS = "enqueue, allocate, preempt, reclaim, backfill"
 FLAT = conf(["priority", "gang"], ["predicates", "proportion", "reservation"], actions=ACTIONS)

@@ -13,10 +13,10 @@ from tests.harness import start_pod
 from tests.plugins.configuring import conf, entry
 from tests.workloads.conftest import WorkloadWorld
 from tests.workloads.operators import QUEUE, everything, indexed, made, samples
-from vcsched.cache.dumper.dump import dump_json
+from vcsched.answers.questions.explain import explain
 from vcsched.cli.replay.sources import read
-from vcsched.daemon.questions.explain import explain
 from vcsched.kube.keys import GROUP_MIN_MEMBER, GROUP_NAME, PLUGINS_GROUP
+from vcsched.reporting.dump.dump import dump_json
 
 GANG = entry("gang", enableReclaimable=False)
 FLAT = conf(["priority", GANG], ["predicates", "proportion", "reservation"], actions=ACTIONS)

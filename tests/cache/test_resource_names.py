@@ -10,9 +10,9 @@ from tests.generators.faults import no_faults
 from tests.harness import SessionWorld
 from tests.health.worlds import GPU, SHIPPED
 from tests.scheduling.mixed import TREE, Mixed
+from vcsched.answers.questions.queues import queues
 from vcsched.cache.sums import resource_names
 from vcsched.columns.space import MOST_OF_ONE, MOST_UNOFFERED
-from vcsched.daemon.questions.queues import queues
 
 TPU = "google.com/tpu"
 

@@ -8,7 +8,7 @@ from tests.generators.effort import examples
 from tests.generators.faults import no_faults
 from tests.stories.events import Event, stories
 from tests.stories.story import Story
-from vcsched.cache.verify import verify
+from tests.support.verify import verify
 
 
 @pytest.mark.slow

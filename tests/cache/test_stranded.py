@@ -6,15 +6,16 @@ import msgspec
 import pytest
 
 from tests.harness import SessionWorld
+from vcsched.actions.eviction.release.partial_gangs import recovers_in_s
+from vcsched.answers.questions.capacity import capacity
+from vcsched.answers.questions.waiting import waiting
+from vcsched.answers.trials.branch import Branch
+from vcsched.answers.trials.listing import listing
 from vcsched.cli.explain.waiting import lines
-from vcsched.daemon.questions.capacity import capacity
-from vcsched.daemon.questions.waiting import waiting
-from vcsched.daemon.trials.branch import Branch
-from vcsched.daemon.trials.listing import listing
-from vcsched.eviction.release.partial_gangs import recovers_in_s
 from vcsched.kube import keys
 from vcsched.kube.link import Evict
 from vcsched.model.waiting import recovery
+from vcsched.policies.node_health.stranded import StrandedPods
 from vcsched.simulator.storage.registry import stamp_of
 
 SAFE = {keys.SAFE_TO_FORCE_DELETE: "true"}
@@ -241,7 +242,7 @@ def test_a_pod_is_force_deleted_when_its_toleration_ends_and_simulations_know_wh
 
     assert warning(world).endswith(recovery.after_toleration(300))
     assert deleted_after(world, 299) == []
-    assert recovers_in_s(world.cache) == 1
+    assert recovers_in_s(world.cache.part(StrandedPods), {}, world.cache.steady()) == 1
     assert deleted_after(world, 1) == ["train-1"]
 
 
@@ -269,7 +270,7 @@ def test_a_tolerating_pod_without_the_annotation_is_told_to_get_one_and_to_be_de
 def test_a_pod_that_tolerates_the_taint_out_of_service_is_not_said_to_end_until_it_is_deleted():
     world = running(spec={"tolerations": [{"operator": "Exists"}]})
     set_ready(world, "Unknown", "n-1", taints=[{"key": keys.TAINT_OUT_OF_SERVICE, "effect": "NoExecute"}])
-    stranded = world.cache.stranded
+    stranded = world.cache.part(StrandedPods)
     assert warning(world).endswith(recovery.TOLERATES_TAINT)
 
     delete_gracefully(world)

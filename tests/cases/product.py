@@ -15,11 +15,11 @@ from typing import Any
 import numpy as np
 
 from tests.devices.world import answer
-from vcsched.cache.cache import SchedulerCache
+from tests.support.verify import verify
 from vcsched.cache.options import CacheOptions
-from vcsched.cache.verify import verify
 from vcsched.conf.configuration import Configuration
 from vcsched.conf.reader import parse
+from vcsched.features import new_cache
 from vcsched.framework.registry import Registry
 from vcsched.framework.session import Session
 from vcsched.kube.link import Bind, Deleted, Evict, Outbound, ReserveClaim, SwapIntents, Upsert, Wrote
@@ -96,7 +96,7 @@ class InMemory:
         options = CacheOptions(
             scheduler_names=(case.data["scheduler"],), sharding_mode=case.options.get("scheduler-sharding-mode", "none")
         )
-        self.cache = SchedulerCache(options=options, clock=lambda: self.now, steady=lambda: self.now)
+        self.cache = new_cache(options=options, clock=lambda: self.now, steady=lambda: self.now)
         self.scheduler = Scheduler(
             self.cache, configuration(case, profile, switches), registry=REGISTRY, metrics=METRICS, seed=seed
         )

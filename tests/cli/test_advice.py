@@ -7,13 +7,13 @@ from types import SimpleNamespace
 import pytest
 from click.testing import CliRunner
 
+from vcsched.answers.questions.answers import answers
 from vcsched.cli.client.asking import UnavailableError
 from vcsched.cli.explain import command
 from vcsched.conf.duration import age
 from vcsched.daemon.http.asker import Asker
 from vcsched.daemon.http.questions import question_routes
 from vcsched.daemon.http.server import Asked
-from vcsched.daemon.questions.answers import answers
 
 pytestmark = pytest.mark.slow
 

@@ -8,11 +8,11 @@ import pytest
 from tests.cli.test_kubectl import _nothing_else, serve  # noqa: F401
 from tests.cli.test_logs import ended, run  # noqa: F401
 from tests.workloads.conftest import WorkloadWorld
+from vcsched.answers.trials.branch import Branch
+from vcsched.answers.trials.plan import plan
 from vcsched.cli.explain import command as explain
 from vcsched.cli.logs import progress
 from vcsched.cli.submit import options
-from vcsched.daemon.trials.branch import Branch
-from vcsched.daemon.trials.plan import plan
 from vcsched.kube import keys
 from vcsched.kube.workloads import arrays
 

@@ -13,9 +13,9 @@ from tests.e2e.controllers.process import wait
 from tests.e2e.installation import as_installed
 from tests.history.served import HOUR, add_job, sample, served
 from tests.workloads.operators import indexed, made
+from vcsched.answers.questions.schema import Estimate, Reason
 from vcsched.cli.main import main
 from vcsched.cli.past import questions
-from vcsched.daemon.questions.schema import Estimate, Reason
 from vcsched.history.answers import JobPage
 from vcsched.kube.workloads.status import Status
 from vcsched.kube.workloads.summary import summary_of

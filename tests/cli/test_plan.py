@@ -8,12 +8,12 @@ import pytest
 import yaml
 from click.testing import CliRunner
 
+from vcsched.answers.trials import plan as trial
+from vcsched.answers.trials.branch import Branch, UnusableError
+from vcsched.answers.trials.workloads import CONTROLLERS
 from vcsched.cli.check_conf import check_conf
 from vcsched.cli.client.asking import WrongUseError
 from vcsched.cli.plan import job_lines, plan
-from vcsched.daemon.trials import plan as trial
-from vcsched.daemon.trials.branch import Branch, UnusableError
-from vcsched.daemon.trials.workloads import CONTROLLERS
 from vcsched.kube.workloads.kinds import BY_KIND
 
 pytestmark = pytest.mark.slow

@@ -8,10 +8,10 @@ from click.testing import CliRunner
 from tests.e2e.controllers.process import wait
 from tests.e2e.installation import as_installed
 from tests.scheduling.mixed import Mixed
+from vcsched.answers.questions.queue import queue
+from vcsched.answers.questions.queues import queues
 from vcsched.cli.main import main
 from vcsched.cli.submit import command, creation
-from vcsched.daemon.questions.queue import queue
-from vcsched.daemon.questions.queues import queues
 from vcsched.kube import keys
 from vcsched.model.queue_times import KEYS
 from vcsched.simulator.cluster import ApiServer

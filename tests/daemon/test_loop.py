@@ -12,15 +12,15 @@ from typing import Any
 import pytest
 
 from tests.harness import SessionWorld
+from vcsched.answers.questions.explain import explain
+from vcsched.answers.questions.questions import Failed, Questions, ask
+from vcsched.answers.trials.ahead import ahead
+from vcsched.answers.trials.listing import listing
+from vcsched.answers.trials.outcome import what_helps
+from vcsched.answers.trials.when import when
 from vcsched.daemon.at_once import AtOnce
 from vcsched.daemon.loop import FAILURES_IN_A_ROW, Loop
-from vcsched.daemon.questions.explain import explain
-from vcsched.daemon.questions.questions import Failed, Questions, ask
 from vcsched.daemon.reload import InForce
-from vcsched.daemon.trials.ahead import ahead
-from vcsched.daemon.trials.listing import listing
-from vcsched.daemon.trials.outcome import what_helps
-from vcsched.daemon.trials.when import when
 from vcsched.daemon.watchdog import Watchdog
 from vcsched.framework.registry import PluginLoadError, Registry
 from vcsched.kube.link import Deleted, Question, Synced, Unwatched

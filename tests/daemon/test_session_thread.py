@@ -8,11 +8,11 @@ from typing import Any
 
 import pytest
 
+from vcsched.answers.questions.questions import Questions
 from vcsched.daemon import session_thread
 from vcsched.daemon.file_watch import DirectoryWatch
 from vcsched.daemon.options.flags import parse_options
 from vcsched.daemon.options.gates import FeatureGates
-from vcsched.daemon.questions.questions import Questions
 from vcsched.kube.link import Link
 
 

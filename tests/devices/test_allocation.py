@@ -3,6 +3,7 @@
 import pytest
 
 from vcsched.kube.link import ReserveClaim
+from vcsched.resources.devices.devices import Devices
 from vcsched.simulator.devices import DRIVER
 
 A = f'device.attributes["{DRIVER}"]'
@@ -50,7 +51,7 @@ def test_a_selector_runs_once_for_each_kind_of_device_and_not_for_each_pod(world
     world.run()
 
     assert {node[0] for node in world.binds().values()} == {"m"}
-    assert world.cache.cluster_state.devices.templates["default/b"].options[0].selectors[0].evaluations == 2
+    assert world.cache.part(Devices).templates["default/b"].options[0].selectors[0].evaluations == 2
 
 
 def test_the_search_revises_a_device_that_a_later_request_needs(world):

@@ -2,8 +2,8 @@
 
 import pytest
 
-from vcsched.cache.writes.claim_writes import STRANDED_S
 from vcsched.kube.link import Bind, PodStatus, ReleaseClaim, ReserveClaim, Wrote
+from vcsched.resources.devices.claim_writes import STRANDED_S
 from vcsched.simulator.devices import DRIVER
 
 CONDITIONS = {"bindingConditions": ["Attached"], "bindingFailureConditions": ["Broken"]}
@@ -48,7 +48,7 @@ def test_a_pod_is_bound_when_the_binding_conditions_of_its_gang_are_true(world):
     world.run()
     report(world, "g-0", "Attached")
     assert world.bound("g") == 0
-    assert "1 wait for devices: condition Attached of device gpu-" in world.cache.binder.volume_binds.told("default/g")
+    assert "1 wait for devices: condition Attached of device gpu-" in world.cache.binder.held_binds.told("default/g")
 
     report(world, "g-1", "Attached")
     assert world.bound("g") == 2

@@ -6,9 +6,9 @@ from collections import Counter
 import pytest
 
 from tests.devices.world import DeviceWorld
-from vcsched.cache.writes.claim_writes import STRANDED_S
 from vcsched.conf.loader import BUILT_IN
 from vcsched.model.status import PENDING, RELEASING
+from vcsched.resources.devices.claim_writes import STRANDED_S
 from vcsched.simulator.devices import DRIVER
 
 EVICTING = BUILT_IN.replace("allocate,", "allocate, preempt, reclaim,")

@@ -6,10 +6,10 @@ from pathlib import Path
 import pytest
 
 from tests.daemon.questions.test_explain import ask
+from vcsched.answers.trials.branch import Branch
+from vcsched.answers.trials.plan import plan
+from vcsched.answers.trials.when import when
 from vcsched.cli.explain import pod, queue
-from vcsched.daemon.trials.branch import Branch
-from vcsched.daemon.trials.plan import plan
-from vcsched.daemon.trials.when import when
 from vcsched.simulator.devices import DRIVER
 
 JOB = """

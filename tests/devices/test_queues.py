@@ -3,9 +3,9 @@
 import pytest
 
 from tests.devices.world import DeviceWorld
-from vcsched.daemon.questions.queue import queue as explain_queue
-from vcsched.daemon.questions.queues import queues
-from vcsched.daemon.trials.never import never
+from vcsched.answers.questions.queue import queue as explain_queue
+from vcsched.answers.questions.queues import queues
+from vcsched.answers.trials.never import never
 from vcsched.kube.link import PodStatus, QueueStatus
 from vcsched.model.waiting import codes
 from vcsched.simulator.devices import DRIVER

@@ -7,13 +7,13 @@ from itertools import combinations, product
 import msgspec
 import pytest
 
-from vcsched.cache.devices.turns import MOST
 from vcsched.kube.objects.devices import DeviceClaim, DeviceClass, ResourceSliceSpec
 from vcsched.model.rules.devices import allocator
 from vcsched.model.rules.devices.allocator import FEW_STEPS, LONG_SEARCHES, STEPS, allocate
 from vcsched.model.rules.devices.effort import EFFORT
 from vcsched.model.rules.devices.pools import Pool
 from vcsched.model.rules.devices.requests import Class, spec_of
+from vcsched.resources.devices.turns import MOST
 from vcsched.simulator.devices import DRIVER
 
 A = f'device.attributes["{DRIVER}"]'

@@ -3,9 +3,9 @@
 import pytest
 
 from tests.devices.world import DeviceWorld
+from vcsched.answers.recorder import Recorder
 from vcsched.cli.replay.course import Course
 from vcsched.cli.replay.sources import recording
-from vcsched.daemon.recorder import Recorder
 from vcsched.simulator.devices import DRIVER
 
 

@@ -3,6 +3,7 @@
 from tests.harness import SessionWorld, start_pod, wire
 from vcsched.conf.loader import BUILT_IN
 from vcsched.kube.link import ReleaseClaim, ReserveClaim, Wrote
+from vcsched.resources.devices.devices import Devices
 
 
 def answer(claim, write):
@@ -105,5 +106,5 @@ class DeviceWorld(SessionWorld):
 
     def taken(self):
         """How many devices count as allocated."""
-        pools = self.cache.cluster_state.devices.inventory.pools.values()
+        pools = self.cache.part(Devices).inventory.pools.values()
         return sum(len(pool.usage.taken) + len(pool.usage.shares) for pool in pools)

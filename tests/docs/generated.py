@@ -12,13 +12,13 @@ import msgspec
 import yaml
 
 from tests.docs import reference, results, timers
+from vcsched.answers.questions.schema import ANSWERS
+from vcsched.answers.trials.conf_check import arguments_of
 from vcsched.conf.action_arguments import DECLARE
 from vcsched.conf.arguments import Arguments
 from vcsched.conf.compat import CompatibilitySwitch
 from vcsched.daemon.options.flags import SILENT_VARIABLES, Options
 from vcsched.daemon.options.gates import READ
-from vcsched.daemon.questions.schema import ANSWERS
-from vcsched.daemon.trials.conf_check import arguments_of
 from vcsched.framework.combining import Point
 from vcsched.framework.points import Points
 from vcsched.framework.registry import Registry
@@ -93,9 +93,7 @@ def _silent_arguments() -> set[str]:
 def silent_points() -> str:
     """The points that neither the framework nor an action asks."""
     asked: set[str] = set()
-    for text in sources(
-        "search", "framework", "shares", "reporting", "autoscaling", "placement", "eviction", "actions"
-    ):
+    for text in sources("search", "framework", "shares", "reporting", "autoscaling", "actions"):
         if "class Points:" not in text:
             asked |= set(re.findall(r"\.(\w+)\b(?!\.add\()", text))
     names = [f"`{name}`" for name, value in vars(Points()).items() if isinstance(value, Point) and name not in asked]

@@ -7,32 +7,38 @@ ROWS = {
     "[Search budget](../design.md#the-search-budget)": {
         "framework.search_budget.LEAST_STEPS": "Steps, such as tentative evictions, for a session's failed searches",
         "framework.search_budget.STEPS_PER_S": "The same for each second since the last session, if that is more",
-        "eviction.search.victim_search.MANY_STEPS": (
+        "actions.eviction.search.victim_search.MANY_STEPS": (
             "Steps after which a failed victim search is not repeated at every change"
         ),
-        "eviction.retry.failures.MAX_AGE_S": "Time after which a failed victim search is repeated in any case",
-        "eviction.admission.best_case.MOST_REMOVED": (
+        "actions.eviction.retry.failures.MAX_AGE_S": "Time after which a failed victim search is repeated in any case",
+        "actions.eviction.admission.best_case.MOST_REMOVED": (
             "Possible victims beyond which a job is admitted to evict without a dry run"
         ),
-        "placement.backtracking.SEARCH_BUDGET": "Placements tried in one exhaustive search for a gang's nodes",
-        "placement.backtracking.SESSION_BUDGET": "Placements tried in one session to rearrange gangs that do not fit",
+        "actions.placement.backtracking.SEARCH_BUDGET": "Placements tried in one exhaustive search for a gang's nodes",
+        "actions.placement.backtracking.SESSION_BUDGET": (
+            "Placements tried in one session to rearrange gangs that do not fit"
+        ),
     },
     "[Victim search](eviction.md)": {
-        "eviction.search.victim_search.ENOUGH_NODES": "Working plans after which the search for one pod ends",
-        "eviction.search.victim_search.PRICED_NODES": (
+        "actions.eviction.search.victim_search.ENOUGH_NODES": "Working plans after which the search for one pod ends",
+        "actions.eviction.search.victim_search.PRICED_NODES": (
             "Nodes that cost more than the best plan, after which it also ends"
         ),
-        "eviction.search.reprieve.MOST_REPACKED": "Preemptors that are rearranged to spare a victim",
-        "eviction.search.committer.BATCH": (
+        "actions.eviction.search.reprieve.MOST_REPACKED": "Preemptors that are rearranged to spare a victim",
+        "actions.eviction.search.committer.BATCH": (
             "Victims and preemptors that are collected before the evictions are committed"
         ),
-        "eviction.whole_gangs.selection.FEW_OFFERS": "Most gangs and surplus pods whose combinations are enumerated",
-        "eviction.whole_gangs.planner.JOB_BUDGET": "Combinations that are enumerated for one job",
-        "eviction.whole_gangs.planner.SESSION_BUDGET": "The same for all jobs of one action",
-        "eviction.whole_gangs.planner.LONG_STEPS": "Steps after which no further combination is enumerated",
+        "actions.eviction.whole_gangs.selection.FEW_OFFERS": (
+            "Most gangs and surplus pods whose combinations are enumerated"
+        ),
+        "actions.eviction.whole_gangs.planner.JOB_BUDGET": "Combinations that are enumerated for one job",
+        "actions.eviction.whole_gangs.planner.SESSION_BUDGET": "The same for all jobs of one action",
+        "actions.eviction.whole_gangs.planner.LONG_STEPS": "Steps after which no further combination is enumerated",
     },
     "[Evictions](eviction.md#how-evictions-are-carried-out)": {
-        "eviction.retry.patience.AT_ONCE_S": "Reclaim is not deferred if it loses less work than a wait of this length",
+        "actions.eviction.retry.patience.AT_ONCE_S": (
+            "Reclaim is not deferred if it loses less work than a wait of this length"
+        ),
         "shares.request_peaks.REMEMBERED_S": "Least time for which lost pods count for a queue's share in reclaim",
         "cache.writes.evictions._AFTER_REFUSAL": "Pause after the API server has refused an eviction",
         "cache.writes.evictions._TRUCE": "Pause before a queue takes back what was reclaimed from it",
@@ -45,8 +51,8 @@ ROWS = {
         "cache.gangs.successors.WITHIN_S": "Wait for the replacement of a lost pod, once that is gone",
         "cache.gangs.successors.MOST_JOB_PAUSE_S": "Longest back-off of the Job controller that extends this wait",
         "plugins.predicates.nominated.HELD_S": "Hold for a pod that another scheduler has nominated",
-        "cache.volumes.attachments.DETACH_S": "Wait for a victim's volume to be detached",
-        "cache.devices.allocations.DEALLOCATION_S": "Wait for a victim's ResourceClaim to be deallocated",
+        "resources.volumes.attachments.DETACH_S": "Wait for a victim's volume to be detached",
+        "resources.devices.allocations.DEALLOCATION_S": "Wait for a victim's ResourceClaim to be deallocated",
         "cache.stages.placeholders.MOST_IN_GANG": "Placeholders for the later stages of one gang",
         "cache.stages.placeholders.MOST_IN_ALL": "The same for all gangs",
     },
@@ -90,7 +96,7 @@ ROWS = {
         "model.lengths.LASTING_S": "Least age of a pod for whose end such a job does not keep its place",
     },
     "Placement and binds": {
-        "cache.gpu_types.charges.MOST_SETS": "Combinations of GPU types for which shares are computed",
+        "resources.gpu_types.charges.MOST_SETS": "Combinations of GPU types for which shares are computed",
         "plugins.fragmentation.mix.JOBS": "Recent jobs from which `fragmentation` predicts demand",
         "plugins.fragmentation.plugin.SHARING_JOBS": "The same with shared GPUs",
         "plugins.network_topology_aware.scores._NODES_A_CHANGE": (
@@ -98,7 +104,7 @@ ROWS = {
         ),
         "cache.writes.binder._BACK_OFF": "Pause after a failed bind",
         "cache.writes.stalled.PAUSE_TIMEOUTS": "Pause after a wait for volumes timed out, in multiples of the timeout",
-        "cache.writes.claim_writes.STRANDED_S": "Time for which a pod keeps its DRA devices after a failed bind",
+        "resources.devices.claim_writes.STRANDED_S": "Time for which a pod keeps its DRA devices after a failed bind",
         "cache.writes.node_locks.ADMISSION_S": "Wait for a kubelet to admit a pod with a shared GPU",
     },
     "[Finished jobs](../tasks/install.md#finished-jobs)": {
@@ -106,9 +112,9 @@ ROWS = {
         "history.deletion.PASS_EVERY_S": "Time between two searches for finished jobs to delete",
     },
     "[Time limits](time-limits.md)": {
-        "cache.time_limits.runs.NOTICE_S": "Least time that a new limit leaves a running job",
-        "cache.time_limits.stops.CONTROLLER_S": "Wait for the controller `stop`, after which a pod is deleted",
-        "cache.time_limits.stops.AGAIN_S": "Time after which a lost write is repeated",
+        "policies.time_limits.runs.NOTICE_S": "Least time that a new limit leaves a running job",
+        "policies.time_limits.stops.CONTROLLER_S": "Wait for the controller `stop`, after which a pod is deleted",
+        "policies.time_limits.stops.AGAIN_S": "Time after which a lost write is repeated",
     },
     "[Idle GPUs](idle-gpus.md)": {
         "history.idle.monitor.STEP_S": "Period of one reading",
@@ -123,12 +129,14 @@ ROWS = {
         "daemon.http.starts.OLDEST_S": "Age of a simulation after which its starts are not shown",
     },
     "[Node failures](../tasks/node-failures.md)": {
-        "cache.health.stranded.UNREACHABLE_S": "Least time for which a node is unreachable before a force deletion",
-        "cache.health.stranded.KUEUE_OVERDUE_S": "Wait after the grace period of a pod with Kueue's annotation",
-        "cache.health.stranded.LARGE": "Part of the nodes whose outage stops all force deletions",
-        "cache.health.failures.REPEATED": "Different jobs whose pods fail in a row before a node is tried last",
-        "cache.health.failures.MEMORY_S": "Time for which a failure counts against a node",
-        "cache.health.failures._BACK_OFF": "Time for which a node that rejects pods is set aside",
+        "policies.node_health.stranded.UNREACHABLE_S": (
+            "Least time for which a node is unreachable before a force deletion"
+        ),
+        "policies.node_health.stranded.KUEUE_OVERDUE_S": "Wait after the grace period of a pod with Kueue's annotation",
+        "policies.node_health.stranded.LARGE": "Part of the nodes whose outage stops all force deletions",
+        "policies.node_health.failures.REPEATED": "Different jobs whose pods fail in a row before a node is tried last",
+        "policies.node_health.failures.MEMORY_S": "Time for which a failure counts against a node",
+        "policies.node_health.failures._BACK_OFF": "Time for which a node that rejects pods is set aside",
         "model.maintenance.MARGIN_S": "Least time between a pod's end and the maintenance of its node",
     },
     "[Node autoscalers](../tasks/autoscaling.md)": {
@@ -137,8 +145,8 @@ ROWS = {
         "model.scale_up.BACK_OFF": "Pause after an attempt that left no bought node empty",
         "model.scale_up.WASTE_PAUSE_S": "First pause after an attempt that did",
         "autoscaling.shortfall.MOST_EXCLUDED": "Nodes that a request pod rules out by name",
-        "cache.autoscaling.request_pods.MOST": "Request pods of all jobs together",
-        "cache.autoscaling.request_pods._FORBIDDEN_S": "Time for which a job does without forbidden request pods",
+        "policies.autoscaler.request_pods.MOST": "Request pods of all jobs together",
+        "policies.autoscaler.request_pods._FORBIDDEN_S": "Time for which a job does without forbidden request pods",
     },
     "[Errors](../reliability.md#errors-bad-input-and-clocks)": {
         "model.object_faults.RETRY_S": "Time for which an error in its bookkeeping stops a job, queue or node",

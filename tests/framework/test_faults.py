@@ -12,10 +12,10 @@ from tests.actions.playing import LiveWorld
 from tests.actions.situations import SHIPPED
 from tests.framework.test_isolation import with_plugin
 from tests.harness import SessionWorld
+from vcsched.answers.questions.queues import queues
 from vcsched.columns.journal import Ledger, Op
 from vcsched.columns.space import CPU
 from vcsched.conf.loader import BUILT_IN
-from vcsched.daemon.questions.queues import queues
 from vcsched.framework.faults import Faults
 from vcsched.framework.plugin import PERMIT, Plugin
 from vcsched.framework.registry import Registry

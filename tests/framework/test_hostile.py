@@ -11,7 +11,7 @@ from tests.generators import hostile
 from tests.generators.effort import examples
 from tests.generators.faults import no_faults
 from tests.harness import KIND_OF, SessionWorld
-from vcsched.cache.verify import verify
+from tests.support.verify import verify
 from vcsched.kube.objects import KINDS
 from vcsched.kube.watch.known import Known
 from vcsched.simulator.world import World

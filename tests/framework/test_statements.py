@@ -15,7 +15,7 @@ from tests.generators.digest import digest
 from tests.generators.effort import examples
 from tests.generators.faults import no_faults
 from tests.harness import SessionWorld
-from vcsched.cache.verify import verify
+from tests.support.verify import verify
 from vcsched.conf.arguments import Arguments
 from vcsched.framework.plugin import Ledger, Op, Plugin, Refused
 from vcsched.framework.session import Session

@@ -21,8 +21,8 @@ from tests.generators.portrait import portrait
 from tests.harness import SessionWorld
 from tests.stories.events import Event, histories, stories
 from tests.stories.story import Story
+from tests.support.verify import verify
 from vcsched.cache.sums.compaction import compact
-from vcsched.cache.verify import verify
 from vcsched.columns.space import PODS
 from vcsched.framework.blocked_jobs import BlockedJobs, RetryCandidates
 from vcsched.kube.link import Bind, Evict

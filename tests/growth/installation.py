@@ -12,7 +12,8 @@ from tests.week.cluster.loop import VirtualWallClockLoop
 from tests.week.cluster.scheduler import CONFIGURATIONS
 from tests.workloads import operators
 from tests.workloads.endings import ENDINGS
-from vcsched.cache.cache import SchedulerCache
+from vcsched.answers.questions.answers import answers
+from vcsched.answers.questions.questions import Questions
 from vcsched.cli import shipped
 from vcsched.conf.reader import parse
 from vcsched.controllers.app import _CONTROLLERS
@@ -23,8 +24,7 @@ from vcsched.controllers.watches import Reflection, StoreWatch
 from vcsched.daemon.loop import Loop
 from vcsched.daemon.options import settings
 from vcsched.daemon.options.flags import parse_options
-from vcsched.daemon.questions.answers import answers
-from vcsched.daemon.questions.questions import Questions
+from vcsched.features import new_cache
 from vcsched.history.collect.intake import Intake
 from vcsched.history.collect.tracker import Tracker
 from vcsched.history.collect.watches import Watches
@@ -144,7 +144,7 @@ class SchedulerProcess:
         options, _ = parse_options(list(shipped.scheduler_flags()))
         gates = settings.gates_of(options, "v1.36.0")
         cache_options = settings.for_server(settings.cache_options_of(options), gates)
-        self.cache = cache = SchedulerCache(options=cache_options, clock=clock, steady=clock)
+        self.cache = cache = new_cache(options=cache_options, clock=clock, steady=clock)
         self.scheduler = Scheduler(cache, parse(configuration), seed=0)
         self._questions = Questions(answers(""))
         idle = SimpleNamespace(refresh=lambda: False, work=lambda: None)

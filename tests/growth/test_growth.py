@@ -24,8 +24,8 @@ pytestmark = [pytest.mark.slow, pytest.mark.inside]
 WAVES = 2
 LIMITS = (
     "cache.cache.LOGGED",
-    "cache.dependencies.replacements._MOST_PLACES",
-    "cache.dependencies.waits._MOST_DEPARTED",
+    "policies.dependencies.replacements._MOST_PLACES",
+    "policies.dependencies.waits._MOST_DEPARTED",
     "cache.gangs.succeeded_pods._MOST_PARKED",
     "controllers.store.TOMBSTONES",
     "kube.write.correlator.REMEMBERED",

@@ -4,10 +4,11 @@ import pytest
 
 from tests.harness import configuration_of
 from tests.health.worlds import EVICTING, GPU, HOUR, ONE, REJECTED, SHIPPED, WHOLE, Cluster
-from vcsched.daemon.questions.capacity import capacity
-from vcsched.daemon.questions.podgroup import podgroup
-from vcsched.daemon.trials.when import when
+from vcsched.answers.questions.capacity import capacity
+from vcsched.answers.questions.podgroup import podgroup
+from vcsched.answers.trials.when import when
 from vcsched.kube import keys
+from vcsched.policies.node_health.tracker import NodeHealth
 
 CONDITIONS = {"predicate.BadNodeConditions": "KernelDeadlock, GPUReady=False"}
 
@@ -91,7 +92,7 @@ def test_the_failures_of_two_jobs_do_not_mark_a_node_for_other_jobs(status, has_
         world.end(f"again-{number}", **status)
 
     assert world.start("other", **WHOLE) == {"n-0"}
-    assert not world.cache.cluster_state.health.marked
+    assert not world.cache.part(NodeHealth).marked
 
 
 def test_a_pod_that_names_its_node_cannot_set_it_aside():

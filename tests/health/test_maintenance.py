@@ -5,15 +5,15 @@ import pytest
 import yaml
 
 from tests.health.worlds import DAY, EVICTING, GPU, HOUR, ONE, WHOLE, Cluster
+from vcsched.answers.questions.board import overview
+from vcsched.answers.questions.capacity import capacity
+from vcsched.answers.questions.maintenance import maintenance
+from vcsched.answers.questions.queues import queues
+from vcsched.answers.trials.listing import listing
+from vcsched.answers.trials.outcome import what_helps
+from vcsched.answers.trials.plan import plan
+from vcsched.answers.trials.when import when
 from vcsched.cli.queues import lines
-from vcsched.daemon.questions.board import overview
-from vcsched.daemon.questions.capacity import capacity
-from vcsched.daemon.questions.maintenance import maintenance
-from vcsched.daemon.questions.queues import queues
-from vcsched.daemon.trials.listing import listing
-from vcsched.daemon.trials.outcome import what_helps
-from vcsched.daemon.trials.plan import plan
-from vcsched.daemon.trials.when import when
 from vcsched.kube import keys
 from vcsched.simulator.world import World
 

@@ -8,11 +8,11 @@ import yaml
 
 import vcsched
 from tests.harness import SessionWorld, start_pod
+from vcsched.answers.questions.capacity import capacity
+from vcsched.answers.questions.node import node as about_node
+from vcsched.answers.trials.branch import Branch
 from vcsched.cli.explain.node import lines
 from vcsched.cli.nodes import _lines
-from vcsched.daemon.questions.capacity import capacity
-from vcsched.daemon.questions.node import node as about_node
-from vcsched.daemon.trials.branch import Branch
 from vcsched.kube import keys
 from vcsched.kube.link import Bind
 from vcsched.model.maintenance import Window

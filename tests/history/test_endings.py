@@ -9,11 +9,11 @@ from tests.history.conftest import SQLITE_ONLY
 from tests.history.world import HistoryWorld
 from tests.workloads.endings import ENDINGS
 from tests.workloads.operators import QUEUE, definition, everything, made, pod, samples, template
+from vcsched.answers.questions.explain import explain
+from vcsched.answers.trials.branch import Branch
+from vcsched.answers.trials.listing import listing
 from vcsched.cli.main import main
 from vcsched.controllers.podgroup import group_name, pod_group
-from vcsched.daemon.questions.explain import explain
-from vcsched.daemon.trials.branch import Branch
-from vcsched.daemon.trials.listing import listing
 from vcsched.kube import keys
 from vcsched.kube.workloads import kinds
 from vcsched.simulator.cluster import ApiServer

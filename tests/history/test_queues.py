@@ -28,10 +28,10 @@ from tests.history.conftest import SQLITE_ONLY
 from tests.history.served import HOUR
 from tests.history.world import HistoryWorld
 from tests.workloads.operators import QUEUE, made
+from vcsched.answers.questions.queues import queues
+from vcsched.answers.trials.branch import Branch
+from vcsched.answers.trials.listing import listing
 from vcsched.cli.past.listing import _update
-from vcsched.daemon.questions.queues import queues
-from vcsched.daemon.trials.branch import Branch
-from vcsched.daemon.trials.listing import listing
 from vcsched.kube.keys import GROUP_NAME, SCHEDULING_API
 from vcsched.simulator.storage.registry import stamp_of
 

@@ -13,7 +13,7 @@ from vcsched.kube import keys
 PACKAGE = Path(vcsched.__file__).parent
 NAMES = {name: value for name, value in vars(keys).items() if name.isupper()}
 WORDS = {"cpu", "memory", "pods", "Invalid"}  # they mean other things, too
-HOMONYMS = {("model/scale_up.py", "Idle"), ("cache/dumper/nodes.py", "Idle")}  # a phase, and a key of Volcano's dump
+HOMONYMS = {("model/scale_up.py", "Idle"), ("reporting/dump/nodes.py", "Idle")}  # a phase, and a key of Volcano's dump
 LABEL = re.compile(r"[\w.-]*(volcano\.sh|k8s\.io|kubernetes\.io|nvidia\.com)/(?!v\d)[\w.-]+")
 
 

@@ -7,11 +7,11 @@ from typing import Any
 import pytest
 
 from tests.harness import SessionWorld
+from vcsched.answers.trials import branch
+from vcsched.answers.trials.branch import Branch
 from vcsched.cache.gangs import successors
 from vcsched.conf import reader
 from vcsched.conf.findings import ConfigurationError
-from vcsched.daemon.trials import branch
-from vcsched.daemon.trials.branch import Branch
 from vcsched.kube.objects.base import PREFERRED, REQUIRED
 from vcsched.model import limits
 

@@ -5,13 +5,13 @@ from pathlib import Path
 import click
 import pytest
 
+from vcsched.answers.trials.manifest import ManifestError, read_manifest
 from vcsched.cli import simulate
 from vcsched.cli.migrate import files
 from vcsched.cli.migrate.model import InputError
 from vcsched.cli.replay.sources import SourceError, read
 from vcsched.controllers.admission.pods import read_groups
 from vcsched.controllers.hypernode import read_conf
-from vcsched.daemon.trials.manifest import ManifestError, read_manifest
 from vcsched.model.rules.sharing.cards import SharingError
 from vcsched.model.rules.sharing.config import parse_config
 

@@ -11,17 +11,17 @@ import aiohttp
 import pytest
 
 from tests.harness import SessionWorld
-from vcsched.daemon import recorder
+from vcsched.answers import recorder
+from vcsched.answers.questions.questions import Failed
+from vcsched.answers.recorder import Recorder
+from vcsched.answers.trials import branch
+from vcsched.answers.trials.branch import Branch, UnusableError
+from vcsched.answers.trials.manifest import ManifestError, read_manifest
 from vcsched.daemon.http.asker import Asker
 from vcsched.daemon.http.lanes import MOST_TRIALS
 from vcsched.daemon.http.questions import question_routes
 from vcsched.daemon.http.routes import health_routes, metrics_routes
 from vcsched.daemon.http.server import MAX_BODY_BYTES, serve
-from vcsched.daemon.questions.questions import Failed
-from vcsched.daemon.recorder import Recorder
-from vcsched.daemon.trials import branch
-from vcsched.daemon.trials.branch import Branch, UnusableError
-from vcsched.daemon.trials.manifest import ManifestError, read_manifest
 from vcsched.kube.link import Link
 
 ALIASES = "kind: Pod\napiVersion: v1\nmetadata: {name: p}\na0: &a0 [x, x]\n" + "".join(

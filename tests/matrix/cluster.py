@@ -21,10 +21,10 @@ from tests.matrix.checker import check
 from tests.matrix.controllers import Jobs, Kubelets, release_claims, report_pinned_cpus
 from tests.matrix.objects import is_terminating, node_of, occupies_node
 from tests.matrix.store import Store
-from vcsched.cache.verify import Inconsistent
+from tests.support.verify import Inconsistent
+from vcsched.answers.trials import plan, when
+from vcsched.answers.trials.branch import Branch
 from vcsched.conf.configuration import Configuration
-from vcsched.daemon.trials import plan, when
-from vcsched.daemon.trials.branch import Branch
 from vcsched.kube.link import Event, Evict, Outbound
 
 ANSWER_TIMEOUT_S = 600.0

@@ -5,7 +5,7 @@ from tests.matrix.columns import column
 from tests.matrix.objects import node_of
 from tests.matrix.rows import ROWS, Row
 from tests.matrix.situations import require, small_jobs, state_of
-from vcsched.daemon.trials.when import when
+from vcsched.answers.trials.when import when
 from vcsched.simulator.storage.registry import stamp_of
 
 DOMAIN_ROWS = [name for name, row in ROWS.items() if row.constraint.name in ("rack", "hypernode", "sub-group")]

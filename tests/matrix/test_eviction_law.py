@@ -18,7 +18,7 @@ from tests.matrix.cluster import Cluster
 from tests.matrix.configuration import configuration
 from tests.matrix.objects import annotation, is_terminating, name_of, node_of, occupies_node, uid_of
 from tests.matrix.test_work_lost import RECLAIMING, Teams
-from vcsched.eviction.search.idle_holds import IdleHolds
+from vcsched.actions.eviction.search.idle_holds import IdleHolds
 from vcsched.framework.statement import Statement
 from vcsched.kube.keys import EVICTED_FOR, GPU_PRODUCT, GROUP_NAME, NVIDIA_GPU
 from vcsched.kube.link import Evict

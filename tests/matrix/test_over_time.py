@@ -6,9 +6,9 @@ from tests.matrix.cluster import Cluster
 from tests.matrix.configuration import configuration
 from tests.matrix.objects import name_of
 from tests.matrix.situations import PREEMPT_ACTIONS, state_of
+from vcsched.answers.recorder import Recorder
+from vcsched.answers.trials.when import GRAIN, when
 from vcsched.cli.when import _lines
-from vcsched.daemon.recorder import Recorder
-from vcsched.daemon.trials.when import GRAIN, when
 from vcsched.kube import keys
 from vcsched.simulator.volumes import PROVISIONER
 

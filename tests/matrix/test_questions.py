@@ -11,11 +11,11 @@ from tests.matrix.columns import column
 from tests.matrix.objects import name_of
 from tests.matrix.rows import Row
 from tests.matrix.situations import draft_big_gang, finish, full_cluster, require, small_jobs
+from vcsched.answers.recorder import Recorder
+from vcsched.answers.trials.plan import plan
+from vcsched.answers.trials.when import when
 from vcsched.cli.replay.course import Course
 from vcsched.cli.replay.sources import recording
-from vcsched.daemon.recorder import Recorder
-from vcsched.daemon.trials.plan import plan
-from vcsched.daemon.trials.when import when
 from vcsched.simulator.fragments import Obj
 
 pytestmark = pytest.mark.slow

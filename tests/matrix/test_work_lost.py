@@ -9,8 +9,8 @@ import yaml
 from tests.matrix.cluster import Cluster
 from tests.matrix.configuration import configuration
 from tests.matrix.situations import state_of
-from vcsched.daemon.questions.waiting import obstacle
-from vcsched.daemon.trials.plan import plan
+from vcsched.answers.questions.waiting import obstacle
+from vcsched.answers.trials.plan import plan
 from vcsched.kube.keys import LAST_CHECKPOINT, MIN_RUNTIME, NVIDIA_GPU, SPARK_ROLE
 from vcsched.simulator.storage.registry import stamp_of
 

@@ -24,8 +24,8 @@ from tests.health.worlds import REJECTED, Cluster
 from tests.history.served import IDLE_WARNING, served
 from tests.programs import program
 from tests.workloads import operators
-from vcsched.daemon.questions import node_map
-from vcsched.daemon.questions.schema import Estimate, Outside, Reason
+from vcsched.answers.questions import node_map
+from vcsched.answers.questions.schema import Estimate, Outside, Reason
 from vcsched.kube.keys import GPU_PRODUCT, GROUP_MIN_MEMBER, TOKEN_HEADER
 from vcsched.simulator.cluster import ApiServer, Settings
 from vcsched.simulator.workers.kubelet import Pace

@@ -4,8 +4,8 @@ import json
 from dataclasses import replace
 
 from tests.harness import SessionWorld
-from vcsched.cache.cache import SchedulerCache
 from vcsched.cache.options import CacheOptions
+from vcsched.features import new_cache
 
 
 def conf(*tiers, actions="enqueue, allocate, backfill", **sections):
@@ -27,7 +27,7 @@ class WorldWithOptions(SessionWorld):
 
     def _know_nothing(self):
         super()._know_nothing()
-        self.cache = SchedulerCache(options=self._options, clock=lambda: self.now, steady=lambda: self.now)
+        self.cache = new_cache(options=self._options, clock=lambda: self.now, steady=lambda: self.now)
 
 
 def warnings_in(caplog):

@@ -7,9 +7,9 @@ import pytest
 from tests.cache.test_stranded import JOB, KUEUE, SAFE, VCJOB, deleted_after, owned_by, set_ready, tolerating
 from tests.harness import SessionWorld
 from tests.workloads.conftest import WorkloadWorld
+from vcsched.answers.questions.podgroup import podgroup
 from vcsched.cli import shipped
 from vcsched.controllers.retry.verdicts import CRASHED, RESTARTED, SURVIVOR
-from vcsched.daemon.questions.podgroup import podgroup
 from vcsched.kube import keys
 from vcsched.kube.link import Evict
 from vcsched.kube.workloads import kinds

@@ -5,9 +5,9 @@ import pytest
 from tests.daemon.trials.test_helps import helps
 from tests.queues.layouts import FLAT, IN_ALL_LAYOUTS, OWN, limited
 from tests.scheduling.mixed import CONF, GPU, H100, T4, Mixed
+from vcsched.answers.questions.queue import queue
+from vcsched.answers.questions.queues import queues
 from vcsched.cache.stages.sequences import limits_of
-from vcsched.daemon.questions.queue import queue
-from vcsched.daemon.questions.queues import queues
 
 
 @IN_ALL_LAYOUTS

@@ -11,7 +11,7 @@ from tests.week.clock import HOUR, MINUTE
 from tests.week.faults import test_autoscaled_queues
 from tests.week.faults.test_autoscalers import PURCHASE_S, running
 from tests.week.scaling.cloud import Pool
-from vcsched.daemon.trials.never import never
+from vcsched.answers.trials.never import never
 from vcsched.model.job_names import kind_and_name
 from vcsched.model.waiting import codes
 from vcsched.queues.limits import Capability, Limits

@@ -4,7 +4,7 @@ import pytest
 
 from tests.queues.layouts import FLAT, IN_ALL_LAYOUTS, OWN, limited
 from tests.scheduling.mixed import GPU, H100, T4
-from vcsched.daemon.trials.never import never
+from vcsched.answers.trials.never import never
 
 
 @IN_ALL_LAYOUTS

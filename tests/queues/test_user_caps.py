@@ -9,7 +9,7 @@ from tests.laws.test_limits_hold import add_without_pods
 from tests.queues.test_limits_everywhere import RESERVING
 from tests.scheduling.mixed import GPU, H100, TREE, Mixed
 from tests.week.clock import HOUR
-from vcsched.daemon.trials.never import never
+from vcsched.answers.trials.never import never
 from vcsched.kube import keys
 from vcsched.model.waiting import codes, messages
 from vcsched.queues.user_caps import UserCap

@@ -10,9 +10,9 @@ from click.testing import CliRunner
 
 from tests.e2e.installation import as_installed
 from tests.history.served import served
+from vcsched.answers.questions.answers import answers
+from vcsched.answers.trials.branch import Branch
 from vcsched.cli.main import main
-from vcsched.daemon.questions.answers import answers
-from vcsched.daemon.trials.branch import Branch
 from vcsched.history.records import Batch
 from vcsched.simulator.cluster import ApiServer
 

@@ -15,12 +15,12 @@ from click.testing import CliRunner
 
 from tests.harness import SessionWorld, wire
 from tests.released.json_keys import keys
+from vcsched.answers.questions.answers import answers
+from vcsched.answers.trials.branch import Branch
 from vcsched.cli.main import main
 from vcsched.cli.replay.report import page
 from vcsched.cli.replay.sources import read
 from vcsched.conf.reader import parse
-from vcsched.daemon.questions.answers import answers
-from vcsched.daemon.trials.branch import Branch
 from vcsched.framework.registry import Registry
 from vcsched.kube.link import ReadConfigMap, Wrote
 

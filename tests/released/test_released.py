@@ -8,10 +8,10 @@ import pytest
 
 from tests.harness import SessionWorld
 from tests.released.json_keys import keys
+from vcsched.answers.questions.explain import explain
+from vcsched.answers.questions.queues import queues
+from vcsched.answers.questions.waiting import waiting
 from vcsched.cli.replay.sources import read
-from vcsched.daemon.questions.explain import explain
-from vcsched.daemon.questions.queues import queues
-from vcsched.daemon.questions.waiting import waiting
 from vcsched.framework.registry import Registry
 from vcsched.kube.objects import Node
 from vcsched.scheduler import Scheduler

@@ -4,6 +4,7 @@ import pytest
 
 from tests.scheduling.loading import load
 from vcsched.kube.link import SelectNode
+from vcsched.resources.numa.nodes import NumaNodes
 
 CASE, NUMA = "node-leaves-while-a-volume-is-made", "numa-report-without-pods"
 
@@ -118,4 +119,4 @@ def test_it_does_not_count_for_a_pod_whose_cpus_it_still_shows_as_free():
     report["spec"]["numares"]["cpu"]["allocatable"] = "4-7"  # one of the two pods has been given its CPUs
     world.show(report)
 
-    assert world.cache.cluster_state.numa.told("n-0")[1].free == 0
+    assert world.cache.part(NumaNodes).told("n-0")[1].free == 0

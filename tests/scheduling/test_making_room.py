@@ -6,9 +6,9 @@ from tests.actions.playing import LiveWorld
 from tests.actions.situations import CAPACITY, SHIPPED
 from tests.scheduling.loading import load
 from vcsched.cache.gangs.lingering import AT_LEAST_S, AT_MOST_S, OVERDUE_S
-from vcsched.cache.volumes.attachments import DETACH_S
 from vcsched.cache.writes.overtaken import FIRST_PAUSE_S
 from vcsched.plugins.predicates.nominated import HELD_S
+from vcsched.resources.volumes.attachments import DETACH_S
 
 
 @pytest.mark.parametrize(("compatibility", "victims"), [("", ["low-0"]), ("awaitsTerminatingPods: true", [])])

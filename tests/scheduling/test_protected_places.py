@@ -3,7 +3,7 @@
 import pytest
 
 from tests.scheduling.mixed import GPU, GUIDE, H100, T4, TREE, Mixed
-from vcsched.daemon.questions.podgroup import podgroup
+from vcsched.answers.questions.podgroup import podgroup
 from vcsched.kube import keys
 
 PLUGINS = pytest.mark.parametrize("plugin", ["proportion", "capacity", TREE])

@@ -6,7 +6,7 @@ import pytest
 
 from tests.actions.playing import LiveWorld
 from tests.scheduling.loading import conf_of, load
-from vcsched.daemon.questions.podgroup import podgroup
+from vcsched.answers.questions.podgroup import podgroup
 
 BEYOND = "nodes-asked-beyond-capability"
 NO_POOL = {"cpu": 4, "node_selector": {"pool": "work"}, "min_resources": None}

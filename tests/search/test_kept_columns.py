@@ -14,7 +14,7 @@ from tests.generators.faults import no_faults
 from tests.search.kept import assert_kept_is_fresh, operate
 from tests.stories.events import Event, histories, stories
 from tests.stories.story import Story
-from vcsched.cache.verify import verify
+from tests.support.verify import verify
 from vcsched.conf.loader import BUILT_IN
 from vcsched.framework.combining import Opening
 from vcsched.framework.plugin import Ask, Fit, Node, Nodes, Plugin

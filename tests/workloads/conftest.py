@@ -6,8 +6,8 @@ from collections.abc import Iterable
 import pytest
 
 from tests.harness import SessionWorld, start_pod, wire
-from vcsched.cache.cache import SchedulerCache
 from vcsched.cache.options import CacheOptions
+from vcsched.features import new_cache
 from vcsched.kube.keys import CHARGED_TO
 from vcsched.kube.link import Bind, Deleted, PodStatus, Upsert
 from vcsched.kube.objects import Workload
@@ -25,7 +25,7 @@ class WorkloadWorld(SessionWorld):
     def _know_nothing(self) -> None:
         super()._know_nothing()
         options = CacheOptions(gangs_from=self.gangs_from, gate_removals=self.gate_removals)
-        self.cache = SchedulerCache(options=options, clock=self.cache.clock, steady=self.cache.steady)
+        self.cache = new_cache(options=options, clock=self.cache.clock, steady=self.cache.steady)
         self.made: dict[str, Obj] = {}
         self._owners: dict[str, Obj] = {}
 

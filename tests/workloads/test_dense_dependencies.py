@@ -9,6 +9,7 @@ from tests.workloads.operators import everything, indexed, made, pod, template
 from tests.workloads.test_dependencies import ended
 from vcsched.kube.keys import AFTER, GROUP_NAME
 from vcsched.model.waiting.dependencies import BEHIND
+from vcsched.policies.dependencies.waits import Dependencies
 
 
 def job(name, *after):
@@ -52,7 +53,7 @@ def lines_per_dependency(objects):
     """Return what one further waiting job costs in a namespace whose jobs are all stuck behind a failed one."""
     world, failed = WorkloadWorld(), ended(job("failed"), "Failed")
     world.create(failed, *objects)
-    dependencies = world.cache.dependencies
+    dependencies = world.cache.part(Dependencies)
     world.upsert(everything(job("further", "last-0")))
 
     lines = lines_run(dependencies.refresh)

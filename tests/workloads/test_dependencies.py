@@ -6,15 +6,16 @@ from pathlib import Path
 import pytest
 
 from tests.workloads.operators import everything, indexed, job_set, made, pod, samples, template
+from vcsched.answers.recorder import Recorder
+from vcsched.answers.trials.when import when
 from vcsched.cache.gangs.lingering import OVERDUE_S
 from vcsched.cli.replay.course import Course
 from vcsched.cli.replay.sources import read
 from vcsched.controllers.job.lifecycle import BY_POLICY
-from vcsched.daemon.recorder import Recorder
-from vcsched.daemon.trials.when import when
 from vcsched.kube.keys import AFTER, AFTER_PROGRESS, GROUP_MIN_MEMBER, GROUP_NAME, REPLACED_JOB
 from vcsched.kube.link import PodStatus
 from vcsched.kube.write import overlay
+from vcsched.policies.dependencies.waits import Dependencies
 from vcsched.simulator.storage.registry import stamp_of
 
 
@@ -348,7 +349,7 @@ def test_a_replay_keeps_the_order_and_forgets_what_ended_before_the_recording(wo
 
 def test_nothing_is_kept_while_unused_or_written_while_idle(world):
     submit(world, "first")
-    assert not world.cache.dependencies.outcomes.names
+    assert not world.cache.part(Dependencies).outcomes.names
     submit(world, "next", "first")
     written = len(world.writes)
 

@@ -48,9 +48,9 @@ def test_a_job_takes_neither_state_nor_annotations_from_an_owner_in_another_name
     world.create(*claiming(owner))
 
     job, task = world.job("copy", OTHER), world.task("copy", OTHER)
-    assert state_of(world.cache, job) == "Running"
+    assert state_of(world.cache.cluster_state, job) == "Running"
     assert job.min_resources == {"cpu": 1000}
-    assert stated(world.cache, task, KEEP_BROKEN_GANG, if_invalid=True) is None
+    assert stated(world.cache.cluster_state, task, KEEP_BROKEN_GANG, if_invalid=True) is None
 
 
 @pytest.mark.parametrize(("namespace", "seconds"), [("default", None), (OTHER, 600)])

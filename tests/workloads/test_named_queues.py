@@ -5,8 +5,8 @@ import pytest
 from tests.workloads.conftest import WorkloadWorld
 from tests.workloads.operators import QUEUE, everything, indexed, made, pod, template
 from tests.workloads.test_owners import EVICTING
-from vcsched.daemon.questions.names import owned_by
-from vcsched.daemon.questions.podgroup import podgroup
+from vcsched.answers.questions.names import owned_by
+from vcsched.answers.questions.podgroup import podgroup
 from vcsched.kube import keys
 from vcsched.model.job_names import kind_and_name
 from vcsched.model.waiting import codes

@@ -21,9 +21,9 @@ from tests.workloads.operators import (
     samples,
     template,
 )
-from vcsched.daemon.questions.names import owned_by
-from vcsched.daemon.trials.branch import Branch, UnusableError
-from vcsched.daemon.trials.plan import plan
+from vcsched.answers.questions.names import owned_by
+from vcsched.answers.trials.branch import Branch, UnusableError
+from vcsched.answers.trials.plan import plan
 from vcsched.kube import keys
 from vcsched.kube.link import Bind, Event, PodGroupStatus, PodStatus, QueueStatus
 from vcsched.kube.workloads import kinds

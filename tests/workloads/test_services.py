@@ -8,8 +8,8 @@ import yaml
 from tests.health.worlds import SHIPPED
 from tests.workloads.conftest import WorkloadWorld
 from tests.workloads.operators import QUEUE, everything, made, pod, samples, template
-from vcsched.daemon.trials.branch import Branch
-from vcsched.daemon.trials.when import when
+from vcsched.answers.trials.branch import Branch
+from vcsched.answers.trials.when import when
 from vcsched.kube import keys
 from vcsched.kube.link import Autoscalers, Bind
 from vcsched.simulator.storage.registry import stamp_of

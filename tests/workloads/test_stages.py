@@ -10,10 +10,10 @@ from tests.matrix.configuration import configuration
 from tests.workloads.conftest import WorkloadWorld
 from tests.workloads.operators import everything, executor, indexed, job_set, made, operate, pod, samples, template
 from tests.workloads.test_owners import EVICTING, planned
+from vcsched.answers.questions.podgroup import podgroup
+from vcsched.answers.trials.branch import Branch
+from vcsched.answers.trials.listing import listing
 from vcsched.cache.stages.placeholders import NOT_HELD
-from vcsched.daemon.questions.podgroup import podgroup
-from vcsched.daemon.trials.branch import Branch
-from vcsched.daemon.trials.listing import listing
 from vcsched.kube import keys
 from vcsched.kube.link import RemoveGate
 from vcsched.simulator.devices import generated_claim

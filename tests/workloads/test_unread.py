@@ -5,7 +5,7 @@ import json
 import pytest
 
 from tests.workloads.operators import everything, indexed, made, pod, samples, template
-from vcsched.daemon.questions.podgroup import podgroup
+from vcsched.answers.questions.podgroup import podgroup
 from vcsched.kube import keys
 from vcsched.kube.link import Event
 from vcsched.kube.workloads import kinds

@@ -11,11 +11,11 @@ from tests.workloads.operators import pod, template
 from tests.workloads.test_owners import planned
 from tests.workloads.test_spark import HOLDS, NO_HOLD
 from tests.workloads.test_stages import add_cpus, end, placed
+from vcsched.answers.questions.podgroup import podgroup
+from vcsched.answers.recorder import Recorder
 from vcsched.cache.stages.placeholders import NOT_HELD
 from vcsched.controllers.job import manifests
 from vcsched.controllers.job.spec import read_job
-from vcsched.daemon.questions.podgroup import podgroup
-from vcsched.daemon.recorder import Recorder
 from vcsched.kube import keys
 
 ONE_CPU = pod_spec({"cpu": "1"})

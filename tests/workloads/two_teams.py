@@ -16,6 +16,7 @@ from vcsched.kube.link import Bind, Deleted, PodStatus, Upsert
 from vcsched.kube.objects import PodGroup, VolcanoJob, Workload
 from vcsched.kube.write import overlay
 from vcsched.model.job_names import kind_and_name, user_of
+from vcsched.policies.dependencies.waits import Dependencies
 from vcsched.simulator.storage.registry import stamp_of
 
 SPEECH, VISION = "speech", "vision"
@@ -124,11 +125,11 @@ class TwoTeams(WorkloadWorld):
 
     def speech_jobs(self):
         """Return the `JobFacts` of the jobs of `speech` by name."""
-        unmet = self.cache.dependencies.waiting.get(SPEECH, {})
+        unmet = self.cache.part(Dependencies).waiting.get(SPEECH, {})
         return {
             kind_and_name(job)[1]: JobFacts(
                 job.queue_name,
-                state_of(self.cache, job),
+                state_of(self.cache.cluster_state, job),
                 [each.name for each in unmet.get(job, ())],
                 job.priority,
                 user_of(job),

@@ -1,4 +1,5 @@
-"""Actions, one module each: what a session does, in the configured order (spec 04).
+"""The steps of a session, one module each, which run in the configured order (spec 04).
 
-An action has a `name` and `execute(ssn)`; it sees the framework and the model only.
+An action has a `name` and `execute(ssn)`. The actions share `placement`, which finds nodes for a gang, and `eviction`,
+which finds victims.
 """

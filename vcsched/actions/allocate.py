@@ -11,14 +11,15 @@ from functools import cmp_to_key
 from typing import TYPE_CHECKING, ClassVar
 
 from vcsched.actions._rotation import QueueRotation
+from vcsched.actions.placement.eligibility import is_due, may_be_placed
+from vcsched.actions.placement.fit import takes
+from vcsched.actions.placement.nominations import has_nomination, place_on_nominated_nodes, show_leaving
+from vcsched.actions.placement.placer import GangPlacer
+from vcsched.actions.placement.reference import DomainTrials
+from vcsched.cache.gangs.successors import Successors
 from vcsched.framework import orders
 from vcsched.model.hypernode import ROOT
 from vcsched.model.status import PIPELINED
-from vcsched.placement.eligibility import is_due, may_be_placed
-from vcsched.placement.fit import takes
-from vcsched.placement.nominations import has_nomination, place_on_nominated_nodes, show_leaving
-from vcsched.placement.placer import GangPlacer
-from vcsched.placement.reference import DomainTrials
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
@@ -78,7 +79,7 @@ class Allocate:
             more = False
             with ssn.guard(gang, self.name):
                 more = self._place(ssn, gang, work[gang])
-                if ssn.cache.successors.are_guessed(gang):
+                if ssn.part(Successors).are_guessed(gang):
                     _hold_what_fits(ssn, gang)
             if not more:
                 left.pop(gang, None)
@@ -136,7 +137,7 @@ class Allocate:
         with ssn.guard(gang, self.name):
             statement = self._run(gang, work[gang])
             if statement is not None:
-                is_whole = ssn.job_ready(gang) or gang in ssn.cache.successors.expected
+                is_whole = ssn.job_ready(gang) or ssn.expects_pods(gang)
                 statement.rollback()
             work[gang] = self._begin(ssn, gang)
         return is_whole and bool(work[gang])

@@ -6,12 +6,13 @@ ready keeps its node only until the session ends.
 
 from typing import TYPE_CHECKING, ClassVar
 
+from vcsched.actions.placement.eligibility import may_be_placed
+from vcsched.actions.placement.nominations import show_leaving
+from vcsched.actions.placement.pod_run import taking_rows
+from vcsched.cache.writes.refusing import RefusingNodes
 from vcsched.framework import orders
 from vcsched.framework.statement import Statement, bind_allocated, reopen_best_effort
 from vcsched.model.waiting.fit_errors import everywhere
-from vcsched.placement.eligibility import may_be_placed
-from vcsched.placement.nominations import show_leaving
-from vcsched.placement.pod_run import taking_rows
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
@@ -64,7 +65,7 @@ class Backfill:
         """Allocate one task on its best node, and commit its job's statement if the job is then ready."""
         job = task.job
         assert job is not None
-        if ssn.within_pod_limit is not None and job.queue is not None and not ssn.within_pod_limit(job.queue, task):
+        if job.queue is not None and not ssn.within_limits(job.queue, task):
             ssn.refusals.by_share(job, task)
             return
         refused = ssn.pre_predicate(task)
@@ -73,7 +74,7 @@ class Backfill:
             return
         ask = ssn.search.ask(task)
         allowed = ssn.topology.nodes_for(task).rows
-        tried = taking_rows(ssn, job, allowed) if ssn.cache.binder.refusing else allowed
+        tried = taking_rows(ssn, job, allowed) if ssn.part(RefusingNodes) else allowed
         rows = ssn.search.feasible(ask, room=False, rows=tried)
         row = ssn.search.best(ask, rows) if len(rows) else None
         if row is None:

@@ -12,10 +12,10 @@ in job order, but only until admissions have used up what was freed. So a sessio
 from typing import TYPE_CHECKING, ClassVar
 
 from vcsched.actions._rotation import QueueRotation
+from vcsched.actions.eviction.admission.entitlements import Entitlements
+from vcsched.actions.eviction.admission.obtainable import Obtainable
+from vcsched.actions.eviction.admission.prospects import EvictionProspects
 from vcsched.autoscaling.admission import could_get_nodes
-from vcsched.eviction.admission.entitlements import Entitlements
-from vcsched.eviction.admission.obtainable import Obtainable
-from vcsched.eviction.admission.prospects import EvictionProspects
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
@@ -68,4 +68,8 @@ class Enqueue:
             ssn.block(job, self.name)
 
     def _could_get_room(self, ssn: Session, job: Job) -> bool:
-        return ssn.job_enqueueable.is_urged(job) or self._prospects.could_make_room(job) or could_get_nodes(ssn, job)
+        return (
+            ssn.job_enqueueable.overrules_shortage(job)
+            or self._prospects.could_make_room(job)
+            or could_get_nodes(ssn, job)
+        )

@@ -5,8 +5,8 @@ It is `preempt` with the argument `wholeGangs`: `eviction.whole_gangs` chooses t
 
 from typing import TYPE_CHECKING, ClassVar
 
+from vcsched.actions.eviction.whole_gangs.reference import ReferenceGangSearch
 from vcsched.actions.preempt import Preempt
-from vcsched.eviction.whole_gangs.reference import ReferenceGangSearch
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session

@@ -11,28 +11,28 @@ from typing import TYPE_CHECKING, ClassVar, override
 
 import numpy as np
 
-from vcsched.eviction.retry.idle_runs import IdleRuns
-from vcsched.eviction.retry.patience import let_reclaim_go_first, waiting_owners
-from vcsched.eviction.search.cost import loss_of
-from vcsched.eviction.search.preemptors import Preemptors, by_queue, pending_jobs
-from vcsched.eviction.search.reference import preempt_search
-from vcsched.eviction.search.rules import Cost, VictimRules
-from vcsched.eviction.search.victim_search import VictimSearch
-from vcsched.eviction.victims.candidates import PreemptionContext
-from vcsched.eviction.victims.limits import LimitVictims
-from vcsched.eviction.victims.lower_jobs import JobVictims, LowerJobs
-from vcsched.eviction.victims.shares import under_limit
+from vcsched.actions.eviction.retry.idle_runs import IdleRuns
+from vcsched.actions.eviction.retry.patience import let_reclaim_go_first, waiting_owners
+from vcsched.actions.eviction.search.cost import loss_of
+from vcsched.actions.eviction.search.preemptors import Preemptors, by_queue, pending_jobs
+from vcsched.actions.eviction.search.reference import preempt_search
+from vcsched.actions.eviction.search.rules import Cost, VictimRules
+from vcsched.actions.eviction.search.victim_search import VictimSearch
+from vcsched.actions.eviction.victims.candidates import PreemptionContext
+from vcsched.actions.eviction.victims.limits import LimitVictims
+from vcsched.actions.eviction.victims.lower_jobs import JobVictims, LowerJobs
+from vcsched.actions.eviction.victims.shares import under_limit
+from vcsched.actions.placement.fit import may_hold
 from vcsched.framework.orders import queue_of_queues, waiting_tasks
 from vcsched.model.status import EVICTABLE
-from vcsched.placement.fit import may_hold
 from vcsched.topology.topology import has_network_topology
 
 if TYPE_CHECKING:
     from collections.abc import Hashable, Iterable
 
+    from vcsched.actions.eviction.search.dry_run import Eviction
+    from vcsched.actions.eviction.search.index import Bounds
     from vcsched.columns.table import FloatArray
-    from vcsched.eviction.search.dry_run import Eviction
-    from vcsched.eviction.search.index import Bounds
     from vcsched.framework.rule_points import Victims
     from vcsched.framework.session import Session
     from vcsched.framework.statement import Statement
@@ -55,8 +55,7 @@ class Preempt:
 
     def run(self, ssn: Session, action: str, *, whole_gangs: bool) -> None:
         """Run under the name of an action. With `whole_gangs`, victims are chosen for all pods of a gang together."""
-        if ssn.before_preemption is not None:
-            ssn.before_preemption()
+        ssn.before_preemption()
         search = self._search = self._search or (VictimSearch() if whole_gangs else preempt_search(ssn))
         lower_jobs, voters = self._lower_jobs, ssn.unified_evictable if whole_gangs else ssn.preemptable
         lower_jobs.begin(ssn, voters)

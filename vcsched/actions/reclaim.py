@@ -10,19 +10,19 @@ from typing import TYPE_CHECKING, ClassVar, override
 
 import numpy as np
 
+from vcsched.actions.eviction.retry.idle_runs import IdleRuns
+from vcsched.actions.eviction.retry.patience import deferral_of
+from vcsched.actions.eviction.search.cost import loss_of
+from vcsched.actions.eviction.search.preemptors import Preemptors, by_queue, pending_jobs
+from vcsched.actions.eviction.search.reference import reclaim_search
+from vcsched.actions.eviction.search.rules import Cost, VictimRules
+from vcsched.actions.eviction.search.victim_search import VictimSearch
+from vcsched.actions.eviction.victims.candidates import PreemptionContext
+from vcsched.actions.eviction.victims.limits import LimitVictims
+from vcsched.actions.eviction.victims.over_share import OverShare
+from vcsched.actions.eviction.victims.shares import is_claimed_back, may_take, predictors, under_limit
+from vcsched.actions.eviction.whole_gangs.own_types import OwnTypes
 from vcsched.conf.action_arguments import patience_s
-from vcsched.eviction.retry.idle_runs import IdleRuns
-from vcsched.eviction.retry.patience import deferral_of
-from vcsched.eviction.search.cost import loss_of
-from vcsched.eviction.search.preemptors import Preemptors, by_queue, pending_jobs
-from vcsched.eviction.search.reference import reclaim_search
-from vcsched.eviction.search.rules import Cost, VictimRules
-from vcsched.eviction.search.victim_search import VictimSearch
-from vcsched.eviction.victims.candidates import PreemptionContext
-from vcsched.eviction.victims.limits import LimitVictims
-from vcsched.eviction.victims.over_share import OverShare
-from vcsched.eviction.victims.shares import is_claimed_back, may_take, predictors, under_limit
-from vcsched.eviction.whole_gangs.own_types import OwnTypes
 from vcsched.framework.orders import queue_of_queues
 from vcsched.model import readiness
 from vcsched.model.job import Deferral
@@ -33,9 +33,9 @@ from vcsched.shares.crowding import may_have_pool
 if TYPE_CHECKING:
     from collections.abc import Hashable, Iterable, Iterator
 
+    from vcsched.actions.eviction.search.dry_run import Eviction
+    from vcsched.actions.eviction.search.index import Bounds
     from vcsched.columns.table import FloatArray
-    from vcsched.eviction.search.dry_run import Eviction
-    from vcsched.eviction.search.index import Bounds
     from vcsched.framework.rule_points import Limit, Victims
     from vcsched.framework.session import Session
     from vcsched.framework.statement import Statement

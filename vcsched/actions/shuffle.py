@@ -5,7 +5,7 @@ Critical pods are not evicted, even if a plugin selects them (`victimVeto`).
 
 from typing import TYPE_CHECKING, ClassVar
 
-from vcsched.eviction.victims.candidates import is_critical, is_refused
+from vcsched.actions.eviction.victims.candidates import is_critical, is_refused
 from vcsched.model.status import RUNNING
 
 if TYPE_CHECKING:

@@ -5,6 +5,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.model.waiting.blocked import RetryHint
 from vcsched.model.waiting.codes import OF_RESOURCES
+from vcsched.policies.autoscaler.autoscaler import Autoscaler
 from vcsched.queues.demand import by_column, needs_of
 
 if TYPE_CHECKING:
@@ -15,7 +16,7 @@ if TYPE_CHECKING:
 def could_get_nodes(ssn: Session, job: Job) -> bool:
     """Return whether a job that admission refused should be admitted so that it can trigger a scale-up. Its queue must
     be open, and no capability may block it. A blocked job is retried when enough of the capability is unused."""
-    if not ssn.cache.autoscaler.is_on or job.queue is None or not job.queue.is_open(ssn.compat.stateless_queue_closed):
+    if not ssn.part(Autoscaler).is_on or job.queue is None or not job.queue.is_open(ssn.compat.stateless_queue_closed):
         return False
     if job.refusal is not None and job.refusal.stage not in OF_RESOURCES:
         return False

@@ -10,11 +10,13 @@ import numpy as np
 
 from vcsched.autoscaling.competing_requests import precedence
 from vcsched.autoscaling.room import slots_of
+from vcsched.cache.sums.withheld import Withheld
 from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.framework.plugin import UNSCHEDULABLE, Ask, Nodes, Plugin
 from vcsched.model.amounts.gpu_types import is_gpu
 from vcsched.model.waiting.blocked import RetryHint
 from vcsched.model.waiting.hold import Hold
+from vcsched.policies.autoscaler.autoscaler import Autoscaler
 from vcsched.queues.demand import dearest_resource, needed_tasks
 from vcsched.search.summary import EPSILON
 
@@ -54,7 +56,7 @@ class Arrivals:
 
     def _divide(self, ssn: Session, scale_ups: ScaleUps) -> None:
         gangs, free = dict(scale_ups.gangs), np.maximum(ssn.node_table.idle[:, : ssn.node_table.n], 0.0)
-        for hold in ssn.cache.withheld.table().holds:
+        for hold in ssn.part(Withheld).table().holds:
             if hold.purpose != _WAITS and hold.job not in gangs:
                 free[:, list(hold.rows)] = 0.0
         exhausted: set[Hashable] = set()
@@ -86,7 +88,7 @@ class Arrivals:
         for tasks in sorted(alike.values(), key=lambda tasks: tasks[-1].request is not main):
             task, left = tasks[-1], len(tasks)
             slots = slots_of(ssn, job, task, free)
-            if ssn.is_one_per_node is not None and ssn.is_one_per_node(task):
+            if ssn.one_per_node(task):
                 slots = np.minimum(slots, 1.0)
             inside = slots * in_domain
             found = min(left, int(inside.sum()))
@@ -102,7 +104,7 @@ class Arrivals:
             if task.request is main:
                 fitting += found
             if found < len(tasks) and is_gpu(dearest_resource(task)):  # a CPU pod could take its new nodes
-                for row in [node.row for node in ssn.cache.autoscaler.unfinished_nodes()]:
+                for row in [node.row for node in ssn.part(Autoscaler).unfinished_nodes()]:
                     if ssn.usable.pools().reach(task.form, ssn.usable.groups_of(job)).allowed[row] and row not in held:
                         held[row], free[:, row] = free[:, row].copy(), 0.0
         if held:

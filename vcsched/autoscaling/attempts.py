@@ -8,11 +8,13 @@ import logging
 from math import floor, inf
 from typing import TYPE_CHECKING, Final
 
+from vcsched.cache.sums.withheld import Withheld
 from vcsched.conf.duration import wait_text
 from vcsched.kube.keys import GPU_PRODUCT
 from vcsched.kube.printable import printable
 from vcsched.model import readiness
 from vcsched.model.scale_up import BACK_OFF, DAY_S, Phase
+from vcsched.policies.autoscaler.autoscaler import Autoscaler
 
 if TYPE_CHECKING:
     from vcsched.autoscaling.room import Room
@@ -35,7 +37,7 @@ def begin(ssn: Session, job: Job, state: ScaleUp) -> None:
         state.answered_at = max(state.answered_at, floor(ssn.now) - (1.0 if state.cause else BACK_OFF.first_s))
     state.enter(Phase.ASKING)
     state.asked_at = state.active_at = float(floor(ssn.now))
-    state.deadline, state.running = ssn.steady + ssn.cache.options.node_wait_s, readiness.holding(job.counts)
+    state.deadline, state.running = ssn.steady + ssn.options.node_wait_s, readiness.holding(job.counts)
     state.refusal, state.is_ordered, state.fitting = "", False, 0
 
 
@@ -67,7 +69,7 @@ def follow(ssn: Session, job: Job, state: ScaleUp, shortfall: Shortfall, room: R
     Once no nodes are on their way, a refusal ends the attempt. So does silence after a gang's order has arrived. Any
     other job waits for an answer, unless none may come: its pool is fixed, or its pods seem to fit nodes that are held.
     """
-    autoscaler, wait_s = ssn.cache.autoscaler, ssn.cache.options.node_wait_s
+    autoscaler, wait_s = ssn.part(Autoscaler), ssn.options.node_wait_s
     is_growing = state.active_at == inf
     if state.refusal and is_growing and not state.cause:
         state.enter(Phase.REFUSED)
@@ -104,7 +106,7 @@ def let_go(ssn: Session, job: Job, state: ScaleUp, room: Room, cause: str, has_c
         return
     if not state.is_ordered or room.free.get(state.domain, 0.0) < state.pods:  # otherwise size is not what it lacks
         state.sizes[state.domain] = room.capacity.get(state.domain, 0.0)
-    of_others = [hold.rows for hold in ssn.cache.withheld.table().holds if hold.job is not job]
+    of_others = [hold.rows for hold in ssn.part(Withheld).table().holds if hold.job is not job]
     if room.empty_rows().difference(*of_others):
         state.wasteful.add(state.failures)
     if has_choice and state.domain:
@@ -146,4 +148,4 @@ def keeps_reserved_nodes(ssn: Session, job: Job, state: ScaleUp, room: Room) -> 
 
 
 def _is_recent(ssn: Session, state: ScaleUp) -> bool:
-    return ssn.now < state.asked_at + ssn.cache.options.node_wait_s
+    return ssn.now < state.asked_at + ssn.options.node_wait_s

@@ -12,11 +12,12 @@ from vcsched.autoscaling.competing_requests import compete, could_use
 from vcsched.autoscaling.node_pools import pools_for
 from vcsched.kube.keys import KARPENTER_MISMATCHES
 from vcsched.model.waiting import codes
+from vcsched.policies.autoscaler.autoscaler import Autoscaler
 from vcsched.queues.demand import dearest_resource
 
 if TYPE_CHECKING:
     from vcsched.autoscaling.shortfall import Shortfall
-    from vcsched.cache.cache import SchedulerCache
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.kube.link import NodePool
     from vcsched.model.form import Form
     from vcsched.model.job import Job
@@ -38,30 +39,30 @@ class Growth:
         self._suits: dict[tuple[Form, bool], bool] = {}  # until `update` or a new buyer
         self._ordered_at = -inf
 
-    def update(self, cache: SchedulerCache) -> None:
+    def update(self, cluster_state: ClusterState, now: float) -> None:
         """Read which pools are growing. An autoscaler without a status has one pool, whose name is empty."""
-        pools, autoscaler = cache.autoscaler.growing_pools(), cache.autoscaler
-        has_order = cache.clock() < self._ordered_at + _QUIET_S
+        pools, autoscaler = cluster_state.part(Autoscaler).growing_pools(), cluster_state.part(Autoscaler)
+        has_order = now < self._ordered_at + _QUIET_S
         if not autoscaler.found.pools and (has_order or autoscaler.unfinished_nodes()):
             pools = {""}
         for name in (self._pools if has_order else set(self._buyers)) - pools:  # an order may precede its status
             self._buyers.pop(name, None)
         self._pools, self._suits = pools, {}
 
-    def suits(self, cache: SchedulerCache, task: Task, *, is_refused: bool) -> bool:
+    def suits(self, cluster_state: ClusterState, task: Task, *, is_refused: bool) -> bool:
         """Return whether a growing pool suits a pod. A group with unknown buyers does, unless the pod is refused."""
         if (key := (task.form, is_refused)) not in self._suits:
-            unknown = set() if is_refused else set(cache.autoscaler.found.groups).difference(self._buyers)
-            names = unknown.union([pool.name for pool in pools_for(cache, task)]) if self._pools else set()
+            unknown = set() if is_refused else set(cluster_state.part(Autoscaler).found.groups).difference(self._buyers)
+            names = unknown.union([pool.name for pool in pools_for(cluster_state, task)]) if self._pools else set()
             self._suits[key] = any(
                 name in names or any(compete(task, buyer) for buyer in self._buyers.get(name, {}).values())
                 for name in self._pools
             )
         return self._suits[key]
 
-    def read_answers(self, cache: SchedulerCache, job: Job, state: ScaleUp, shortfall: Shortfall) -> bool:
+    def read_answers(self, cluster_state: ClusterState, job: Job, state: ScaleUp, shortfall: Shortfall) -> bool:
         """Take the new events about a job's pods into its `state`, and return whether its main nodes were ordered."""
-        autoscaler, main = cache.autoscaler, shortfall.task
+        autoscaler, main = cluster_state.part(Autoscaler), shortfall.task
         pods = {pod: task for pod, task in autoscaler.request_pods.of(job).items() if task.node is None}
         if not shortfall.is_steered:
             pods |= {(task.namespace, task.uid): task for task in job.pending.values() if _asks(task)}

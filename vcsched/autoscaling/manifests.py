@@ -2,13 +2,14 @@
 
 from typing import TYPE_CHECKING, Any, Final
 
-from vcsched.cache.autoscaling.request_pods import NodeRequest, label_of
 from vcsched.kube.keys import GPU_PRODUCT, HOSTNAME, NODE_REQUEST, PODS
 from vcsched.kube.objects.base import REQUIRED
 from vcsched.model.amounts.resources import quantities
 from vcsched.model.rules.node_affinity import rule_of
 from vcsched.model.rules.selectors import DOES_NOT_EXIST, IN, Requirement, requirement
 from vcsched.model.rules.volumes.reach import NEWER
+from vcsched.policies.autoscaler.request_pods import NodeRequest, label_of
+from vcsched.resources.volumes.storage import Storage
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
@@ -35,7 +36,7 @@ def terms_of(ssn: Session, task: Task) -> list[list[Requirement]]:
     rule = rule_of(task.form)
     always = list(rule.selector)
     for claim in task.volume_claims:
-        if (volume := ssn.cluster_state.storage.volumes.get(claim.volume_name)) is not None:
+        if (volume := ssn.part(Storage).volumes.get(claim.volume_name)) is not None:
             always += [Requirement(NEWER.get(key, key), IN, values) for key, values in volume.reach.zones]
             if volume.reach.rule is not None and volume.reach.rule.terms:
                 always += volume.reach.rule.terms[0].labels
@@ -53,7 +54,7 @@ def request_for(
     choices = [further, untyped] if or_untyped else [further]
     if all(terms := [term + each for each in choices for term in terms_of(ssn, task)]):
         affinity["nodeAffinity"] = {REQUIRED: {"nodeSelectorTerms": [_term(term) for term in terms]}}
-    if ssn.is_one_per_node is not None and ssn.is_one_per_node(task):
+    if ssn.one_per_node(task):
         siblings = {"matchLabels": {NODE_REQUEST: label_of(job)}}
         affinity["podAntiAffinity"] = {REQUIRED: [{"labelSelector": siblings, "topologyKey": HOSTNAME}]}
     resources = {"requests": amounts, "limits": amounts}

@@ -13,14 +13,15 @@ from vcsched.kube.link import NodePool
 from vcsched.model.amounts.gpu_types import is_gpu
 from vcsched.model.amounts.resources import amounts
 from vcsched.model.rules.taints import untolerated
+from vcsched.policies.autoscaler.autoscaler import Autoscaler
 from vcsched.queues.demand import dearest_resource, needed_tasks
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
-    from vcsched.cache.cache import SchedulerCache
     from vcsched.cache.cluster_state import ClusterState
     from vcsched.columns.table import FloatArray, IntArray
+    from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.node import Node
     from vcsched.model.task import Task
@@ -36,15 +37,17 @@ class Obstacle(NamedTuple):
     is_certain: bool
 
 
-def pools_for(cache: SchedulerCache, task: Task, *, guesses: bool = True) -> list[NodePool]:
+def pools_for(cluster_state: ClusterState, task: Task, *, guesses: bool = True) -> list[NodePool]:
     """Return the pools whose labels and taints allow a pod; their instance types are unknown. With `guesses`, a GPU pod
     gets only the pools that show signs of having its GPU resource, if any pool does."""
-    pools = [pool for pool in cache.autoscaler.found.pools or (NodePool(),) if could_use(task, pool.labels)]
+    pools = [
+        pool for pool in cluster_state.part(Autoscaler).found.pools or (NodePool(),) if could_use(task, pool.labels)
+    ]
     if guesses and is_gpu(resource := dearest_resource(task)):
-        pools = [pool for pool in pools if _shows_gpus(cache.cluster_state, pool, resource)] or pools
+        pools = [pool for pool in pools if _shows_gpus(cluster_state, pool, resource)] or pools
     else:  # nodes without GPUs are cheaper
-        gpus = {NVIDIA_GPU, *filter(is_gpu, cache.cluster_state.space.names)}
-        pools.sort(key=lambda pool: any(_shows_gpus(cache.cluster_state, pool, name) for name in gpus))
+        gpus = {NVIDIA_GPU, *filter(is_gpu, cluster_state.space.names)}
+        pools.sort(key=lambda pool: any(_shows_gpus(cluster_state, pool, name) for name in gpus))
     return [pool for pool in pools if not untolerated(pool.taints, task.form.spec.tolerations)]
 
 
@@ -87,15 +90,15 @@ class Ceiling:
     has the count for each present node. `likely` is the total once the pools have grown to their limits with nodes of
     the sizes seen so far."""
 
-    def __init__(self, cache: SchedulerCache, usable: Usable, job: Job, task: Task, pods: int) -> None:
-        self._cache, self.task, self.pods, table = cache, task, pods, cache.cluster_state.nodes
+    def __init__(self, cluster_state: ClusterState, usable: Usable, job: Job, task: Task, pods: int) -> None:
+        self._state, self.task, self.pods, table = cluster_state, task, pods, cluster_state.nodes
         self.slots: FloatArray = usable.pools().slots(task.form, usable.groups_of(job), table.alloc[:, : table.n])
         self.resource: str = dearest_resource(task)
-        self._pools = pools_for(cache, task)
+        self._pools = pools_for(cluster_state, task)
         self.likely: float = self._with(self._pools, keeps_sizes=True)
 
     def _with(self, pools: list[NodePool], *, keeps_sizes: bool) -> float:
-        state, most = self._cache.cluster_state, float(self.slots.sum())
+        state, most = self._state, float(self.slots.sum())
         for pool in pools:
             rows, limits, request = rows_of(state, pool), limits_of(pool), self.task.request.by_name
             pods, size = times_within(limits, request), self._known_size(pool, rows) if keeps_sizes else {}
@@ -110,7 +113,7 @@ class Ceiling:
     def _known_size(self, pool: NodePool, rows: IntArray) -> dict[str, float]:
         """Return the size of a pool's largest node, or {} if it has none or no longer lists that instance type. A
         ceiling is an upper bound, unlike a trial, which adds the smallest suitable node."""
-        state = self._cache.cluster_state
+        state = self._state
         offered = state.nodes.alloc[state.space.index[self.resource], rows]
         node = state.node_at[int(rows[offered.argmax()])] if offered.any() else None
         own = "" if node is None else node.labels.get(INSTANCE_TYPE, "")
@@ -118,7 +121,7 @@ class Ceiling:
 
     def obstacle(self) -> Obstacle:
         """Return why the pools cannot hold all pods that the job needs. Call it only if `likely` is below `pods`."""
-        others = [pool for pool in pools_for(self._cache, self.task, guesses=False) if pool not in self._pools]
+        others = [pool for pool in pools_for(self._state, self.task, guesses=False) if pool not in self._pools]
         if self._with(self._pools, keeps_sizes=False) >= self.pods:
             doubt = ", with nodes of the size seen so far"
         elif self._with(self._pools + others, keeps_sizes=False) >= self.pods:
@@ -132,7 +135,7 @@ class Ceiling:
             return f"the limits of {_named(self._pools, 'and')} allow at most {self.likely:.0f} of its {self.pods} pods"
         if self._pools:
             return f"{_named(self._pools, 'and')} can add no node that holds one of its pods"
-        for pool in self._cache.autoscaler.found.pools:
+        for pool in self._state.part(Autoscaler).found.pools:
             taint = untolerated(pool.taints, self.task.form.spec.tolerations)
             if taint is not None and could_use(self.task, pool.labels):
                 return f"it does not tolerate the taint {taint.key} of NodePool {pool.name}"
@@ -143,12 +146,17 @@ def _named(pools: list[NodePool], conjunction: str) -> str:
     return f" {conjunction} ".join([f"NodePool {pool.name}" for pool in pools])
 
 
-def ceilings_of(cache: SchedulerCache, usable: Usable, job: Job) -> list[Ceiling]:
+def ceilings_of(cluster_state: ClusterState, usable: Usable, job: Job) -> list[Ceiling]:
     """Return a `Ceiling` for each form among a job's needed pods, except for pods that run in a fixed-size pool."""
     needed = needed_tasks(job)
     counts, kinds = Counter([task.form for task in needed]), {task.form: task for task in needed}
-    scaling = [task for task in kinds.values() if cache.autoscaler.adds_nodes_for(task)]
-    return [Ceiling(cache, usable, job, task, counts[task.form]) for task in scaling]
+    scaling = [task for task in kinds.values() if cluster_state.part(Autoscaler).adds_nodes_for(task)]
+    return [Ceiling(cluster_state, usable, job, task, counts[task.form]) for task in scaling]
+
+
+def session_ceilings(ssn: Session, job: Job) -> list[Ceiling]:
+    """Return `ceilings_of` a job in a session; none without an autoscaler."""
+    return ceilings_of(ssn.cluster_state, ssn.usable, job) if ssn.scale_ups.is_on else []
 
 
 def obstacle_of(ceilings: list[Ceiling]) -> Obstacle | None:

@@ -3,12 +3,12 @@
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from vcsched.autoscaling.shortfall import requests_in_place
-from vcsched.cache.autoscaling.autoscaler import removal_warning
-from vcsched.cache.autoscaling.request_pods import NodeRequest
 from vcsched.cache.gangs.job_states import STOPPED, state_of
 from vcsched.kube.keys import DO_NOT_DISRUPT, KARPENTER_POOL
 from vcsched.model import readiness
 from vcsched.model.status import HOLDING, RELEASING
+from vcsched.policies.autoscaler.autoscaler import Autoscaler, removal_warning
+from vcsched.policies.autoscaler.request_pods import NodeRequest
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
@@ -32,7 +32,7 @@ class Replacements:
 
     def update(self, ssn: Session) -> None:
         endangered: dict[Job, dict[str, Task]] = {}
-        for node in ssn.cache.autoscaler.leaving.values():
+        for node in ssn.part(Autoscaler).leaving.values():
             for task in node.tasks.values():
                 if task.job is not None and task.job.min_available > 1 and _needs_request(task, node):
                     endangered.setdefault(task.job, {})[task.uid] = task
@@ -41,13 +41,13 @@ class Replacements:
             if ranks:
                 self._ranks[job] = ranks
             wanted = [rank.request for rank in ranks.values() if rank.until > ssn.steady]
-            ssn.cache.autoscaler.request_pods.want(job, wanted, _PURPOSE)
+            ssn.part(Autoscaler).request_pods.want(job, wanted, _PURPOSE)
 
     def _current(self, ssn: Session, job: Job, known: dict[str, _Rank], there: dict[str, Task]) -> dict[str, _Rank]:
-        if not (ssn.cache.autoscaler.is_on and job.attached) or state_of(ssn.cache, job) in STOPPED:
+        if not (ssn.part(Autoscaler).is_on and job.attached) or state_of(ssn.cluster_state, job) in STOPPED:
             return {}
         if new := [task for uid, task in there.items() if uid not in known]:
-            until = ssn.steady + ssn.cache.options.node_wait_s
+            until = ssn.steady + ssn.options.node_wait_s
             for each in requests_in_place(ssn, job, new):
                 known[each.task.uid] = _Rank(each, until)
             for node in sorted({task.node_name for task in new if task.uid in known}):

@@ -4,11 +4,11 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
-from vcsched.cache.autoscaling.autoscaler import REMOVAL_TAINTS, created, is_leaving
 from vcsched.kube.keys import TAINTS_OF_NODE_STATE
 from vcsched.model.podflags import is_daemon
 from vcsched.model.rules.node_affinity import rule_of
 from vcsched.model.rules.taints import untolerated
+from vcsched.policies.autoscaler.autoscaler import REMOVAL_TAINTS, Autoscaler, created, is_leaving
 from vcsched.search.slots import slots_in
 
 if TYPE_CHECKING:
@@ -56,7 +56,7 @@ def slots_of(ssn: Session, job: Job, task: Task, amounts: FloatArray) -> FloatAr
 def deceptive_nodes(ssn: Session, job: Job, task: Task) -> list[Node]:
     """Return the nodes on which an autoscaler sees room for a pod that cannot go there, so that it would buy
     none. They are closed to the pod, or have pods that it ignores."""
-    state, autoscaler = ssn.cluster_state, ssn.cache.autoscaler
+    state, autoscaler = ssn.cluster_state, ssn.part(Autoscaler)
     if not autoscaler.adds_nodes_for(task):
         return []
     reach = ssn.usable.pools().reach(task.form, ssn.usable.groups_of(job), state.health.runs_into(task))
@@ -84,11 +84,11 @@ def _count(ssn: Session, job: Job, task: Task, label: str) -> Room:
         return {value or "": each for value, each in zip(column.values, sums, strict=False) if each}
 
     newest = max([created(node) for node in nodes], default=0.0)
-    bought = [node for node in nodes if ssn.cache.autoscaler.may_remove(node)]
+    bought = [node for node in nodes if ssn.part(Autoscaler).may_remove(node)]
     capacity = slots_of(ssn, job, task, state.nodes.alloc[:, :n])
-    leaving = [node.row for node in ssn.cache.autoscaler.leaving.values() if _suited(node, task)]
+    leaving = [node.row for node in ssn.part(Autoscaler).leaving.values() if _suited(node, task)]
     capacity[leaving] = slots_in(state.nodes.alloc[:, leaving], task.form.request.items)
-    has_pool = bool(capacity[ssn.cache.autoscaler.removable_rows].any())
+    has_pool = bool(capacity[ssn.part(Autoscaler).removable_rows].any())
     return Room(by_domain(capacity), by_domain(free), newest, bought, has_pool)
 
 

@@ -4,32 +4,33 @@ Jobs are judged when a session closes, so a new job evicts nothing in its first 
 
 from functools import partial
 from math import floor, inf
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, ClassVar, Final, override
 
 from vcsched.autoscaling import attempts
 from vcsched.autoscaling.capability_line import CapabilityLine
 from vcsched.autoscaling.competing_requests import compete, could_use, keeps_arrivals, preemptors_of
 from vcsched.autoscaling.growth import Growth
-from vcsched.autoscaling.node_pools import Ceiling, ceilings_of
 from vcsched.autoscaling.room import Room, Rooms
 from vcsched.autoscaling.shortfall import Shortfall, requests_to_keep
+from vcsched.framework.services import NodeScaling
 from vcsched.kube.keys import GPU_PRODUCT
 from vcsched.model.amounts.gpu_types import is_gpu
 from vcsched.model.scale_up import Phase, ScaleUp
 from vcsched.model.status import ALLOCATED, PIPELINED
 from vcsched.model.waiting import codes, messages
+from vcsched.policies.autoscaler.autoscaler import Autoscaler
 from vcsched.queues.demand import dearest_resource, total_of
 from vcsched.reporting.scale_ups import NODES_MAY_HELP
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
-    from vcsched.cache.autoscaling.request_pods import NodeRequest
     from vcsched.framework.session import Session
     from vcsched.kube.link import NodePool
     from vcsched.model.job import Job
     from vcsched.model.task import Task
     from vcsched.model.waiting.diagnosis import Diagnosis
+    from vcsched.policies.autoscaler.request_pods import NodeRequest
     from vcsched.queues.limits import Capability
 
 LOOK_S: Final = 3.0
@@ -37,9 +38,10 @@ LOOK_S: Final = 3.0
 _OF_PLACEMENT: Final = (*NODES_MAY_HELP, codes.SHARE, codes.LIMIT, codes.PLUGIN, codes.UNMET)
 
 
-class ScaleUps:
+class ScaleUps(NodeScaling):
     """Maintains `Job.scale_up` of pending jobs across sessions and reloads."""
 
+    is_on: ClassVar[bool] = True
     _ssn: Session
 
     def __init__(self) -> None:
@@ -65,7 +67,7 @@ class ScaleUps:
         while self._giving_way:
             if (gang := self._giving_way.pop()) in self._states:
                 ssn.reconsider(gang)
-        before, self._version = self._version, (ssn.cluster_state.node_log.position, ssn.cache.autoscaler.found)
+        before, self._version = self._version, (ssn.cluster_state.node_log.position, ssn.part(Autoscaler).found)
         if ssn.steady >= self._check_at or before != self._version:
             self._check_at = ssn.steady + LOOK_S
             self._check_jobs()
@@ -78,6 +80,7 @@ class ScaleUps:
         for job in ssn.cluster_state.jobs.values():
             self._drop(job)
 
+    @override
     def may_evict(self, job: Job) -> bool:
         """Return whether a job may evict pods. A job that can expect new nodes waits for those instead."""
         state = job.scale_up
@@ -112,21 +115,20 @@ class ScaleUps:
             ssn.wake_in(0.0)
         return preemptors
 
+    @override
     def could_grow_for(self, job: Job) -> bool:
         """Return whether the autoscaler may buy nodes for a job, and no competing pod has found its pool full."""
         task = None if job.scale_up is None else job.scale_up.task
         is_full = any(compete(task, full) for full in self._at_maximum)
-        return not is_full and self._ssn.cache.autoscaler.may_buy_for(job)
+        return not is_full and self._ssn.part(Autoscaler).may_buy_for(job)
 
-    def ceilings(self, job: Job) -> list[Ceiling]:
-        """Return, for each form among a job's needed pods, how many such pods the node pools could hold at most."""
-        return ceilings_of(self._ssn.cache, self._ssn.usable, job)
-
+    @override
     def has_order(self, job: Job) -> bool:
         """Return whether capabilities let a job ask, and nodes are ordered or likely. Not every order has an event."""
         state = job.scale_up
         return state is not None and state.has_turn and (state.is_ordered or self.could_grow_for(job))
 
+    @override
     def note_reservation(self, job: Job, awaited: Iterable[Task]) -> None:
         """Let a job at its capability forget its failures, if its reservation awaits only pods of its own queue."""
         state, is_own = job.scale_up, all(task.job and task.job.queue is job.queue for task in awaited)
@@ -150,16 +152,16 @@ class ScaleUps:
         self._states.pop(job, None)
         self.line.leave(job)
         self._open.pop(job, None)
-        self._ssn.cache.autoscaler.request_pods.want(job, [])
+        self._ssn.part(Autoscaler).request_pods.want(job, [])
 
     # ------------------------------------------------------------------ jobs that have not changed
 
     def _check_jobs(self) -> None:
-        ssn, autoscaler = self._ssn, self._ssn.cache.autoscaler
+        ssn, autoscaler = self._ssn, self._ssn.part(Autoscaler)
         autoscaler.expire_answers()
         changed = [pool.labels for pool in autoscaler.found.pools if self._pools and pool not in self._pools]
         self._pools = autoscaler.found.pools or self._pools
-        self._growth.update(ssn.cache)
+        self._growth.update(ssn.cluster_state, ssn.now)
         with_pool = {state.task.form for state in self._states.values() if state.has_pool and state.task is not None}
         denied = [job for job, state in self._states.items() if state.is_denied and ssn.steady >= state.paused_until]
         self._wanted = {limit for job in denied for limit in ssn.limits.over(job)}
@@ -192,12 +194,13 @@ class ScaleUps:
     def _observe(self, job: Job, state: ScaleUp, task: Task) -> None:
         """Tell an open attempt whether nodes are on their way, and which have come."""
         ssn = self._ssn
-        is_growing = self._growth.suits(ssn.cache, task, is_refused=bool(state.refusal))
+        is_growing = self._growth.suits(ssn.cluster_state, task, is_refused=bool(state.refusal))
         room = self._rooms.of(ssn, job, task, state.label) if keeps_arrivals(job) else None
         attempts.observe(ssn, job, state, room, is_growing=is_growing)
 
     # ------------------------------------------------------------------ one job
 
+    @override
     def judge(self, job: Job) -> None:
         """Decide whether and how a job asks for nodes. Call at session close, before reading why the job waits."""
         if job in self._giving_way and job.pending:
@@ -213,18 +216,18 @@ class ScaleUps:
             self._open.pop(job, None)
             if state.is_open:
                 self._open[job] = state
-            if (state.is_capped or state.is_denied) and ssn.cache.autoscaler.may_buy_for(job):
+            if (state.is_capped or state.is_denied) and ssn.part(Autoscaler).may_buy_for(job):
                 self.line.join(job, state)
             else:
                 self.line.leave(job)
             if not (state.asks or state.is_denied):
                 ssn.node_requests.withdraw(job.key)
             if before != (state.awaits, state.may_evict, state.is_denied, state.is_open):
-                if not (state.is_open or ssn.cache.options.is_live):
+                if not (state.is_open or ssn.options.is_live):
                     self._check_at = ssn.steady  # no time passes between the sessions of a trial
                 ssn.reconsider(job)
                 ssn.committed()
-        ssn.cache.autoscaler.request_pods.want(job, requests + requests_to_keep(ssn, job))
+        ssn.part(Autoscaler).request_pods.want(job, requests + requests_to_keep(ssn, job))
 
     def _advance(self, job: Job, state: ScaleUp) -> list[NodeRequest]:
         ssn = self._ssn
@@ -273,7 +276,7 @@ class ScaleUps:
         """Begin, continue or end a job's attempt to get nodes, and set `state.asks`. Call only if nodes would help."""
         ssn = self._ssn
         state.has_pool = state.has_pool or room.has_pool
-        read_answers = partial(self._growth.read_answers, ssn.cache, job, state, shortfall)
+        read_answers = partial(self._growth.read_answers, ssn.cluster_state, job, state, shortfall)
         if not state.is_open and (ssn.steady >= state.paused_until or (state.asks and read_answers())):
             attempts.begin(ssn, job, state)
         if state.is_open:
@@ -292,8 +295,8 @@ class ScaleUps:
 
     def _would_help(self, job: Job, found: Diagnosis, shortfall: Shortfall, room: Room) -> bool:
         """Return whether an autoscaler might buy nodes that start a job."""
-        ssn, autoscaler, task = self._ssn, self._ssn.cache.autoscaler, shortfall.task
-        if not (ssn.cache.options.is_live or autoscaler.adds_nodes_for(task)):
+        ssn, autoscaler, task = self._ssn, self._ssn.part(Autoscaler), shortfall.task
+        if not (ssn.options.is_live or autoscaler.adds_nodes_for(task)):
             return False  # a trial gets no refusal
         if autoscaler.ignores(task):
             return False

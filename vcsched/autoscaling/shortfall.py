@@ -11,15 +11,16 @@ from vcsched.model.amounts.gpu_types import split_name
 from vcsched.model.amounts.resources import dearness
 from vcsched.model.rules.selectors import IN, NOT_IN, Requirement, requirement
 from vcsched.model.status import ALLOCATED, PIPELINED
+from vcsched.policies.autoscaler.autoscaler import Autoscaler
 from vcsched.queues.demand import dearest_resource, needed_tasks
 
 if TYPE_CHECKING:
     from vcsched.autoscaling.room import Room
-    from vcsched.cache.autoscaling.request_pods import NodeRequest
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.node import Node
     from vcsched.model.task import Task
+    from vcsched.policies.autoscaler.request_pods import NodeRequest
     from vcsched.topology.layout import GangPart
 
 _FURTHER_PODS: Final = 200  # a job asks with request pods for no more at a time, unless its minimum is larger
@@ -36,7 +37,7 @@ def domains_of(ssn: Session, job: Job) -> tuple[str, dict[Task, str]]:
     return, for each pod under that constraint, the label's value where its part of the gang runs, or "" if nowhere."""
     layout = ssn.topology.layout(job)
     parts = [] if layout is None else list(layout.gang.walk())
-    known = _CHOSEN_LABELS.union(ssn.cache.autoscaler.found.labels) if parts else _CHOSEN_LABELS
+    known = _CHOSEN_LABELS.union(ssn.part(Autoscaler).found.labels) if parts else _CHOSEN_LABELS
     label = next((_label(part) for part in parts if _label(part) in known), "")
     homes: dict[Task, str] = {}
     for part in [part for part in parts if label and _label(part) == label]:
@@ -72,7 +73,7 @@ def requests_to_keep(ssn: Session, job: Job) -> list[NodeRequest]:
     if not (job.awaits_stage or job.counts[PIPELINED]):
         return []
     unbound = [task for task in job.tasks.values() if task.node is not None and _is_unbound(task)]
-    alone = [task for task in unbound if ssn.cache.autoscaler.adds_nodes_for(task) and _looks_empty(task.node)]
+    alone = [task for task in unbound if ssn.part(Autoscaler).adds_nodes_for(task) and _looks_empty(task.node)]
     return requests_in_place(ssn, job, unbound if alone and not job.counts[PIPELINED] else alone)
 
 
@@ -98,7 +99,7 @@ class Shortfall:
         self.tasks = list(dict.fromkeys(main + self.needed + further))
         is_forbidden = job.scale_up is not None and ssn.steady < job.scale_up.forbidden_until
         self.can_request = not is_forbidden and all(can_be_requested(task) for task in self.needed)
-        self._is_for_groups = ssn.cache.autoscaler.found.names == (keys.CLUSTER_AUTOSCALER,)
+        self._is_for_groups = ssn.part(Autoscaler).found.names == (keys.CLUSTER_AUTOSCALER,)
         self.label = ""
         self._homes: dict[Task, str] = {}
         self._groups: list[Requirement] = []
@@ -107,7 +108,7 @@ class Shortfall:
         self.by_type: dict[int, float] = {}
         deceptive = deceptive_nodes(ssn, job, self.task)
         # Karpenter accepts no pod that names nodes, but removes an empty node on which no pod seems to fit.
-        self._awaits_removal = ssn.cache.autoscaler.may_buy_for(job) and any(
+        self._awaits_removal = ssn.part(Autoscaler).may_buy_for(job) and any(
             keys.KARPENTER_POOL in node.labels and is_empty(node) for node in deceptive
         )
         if self.can_request:
@@ -125,7 +126,7 @@ class Shortfall:
         ssn, label = self._ssn, self.label
         if not self.has_choice:
             return self._homes.get(self.task, "")
-        of_pools = ssn.cache.autoscaler.found.labels.get(label, [])
+        of_pools = ssn.part(Autoscaler).found.labels.get(label, [])
         known = {value for value in ssn.cluster_state.label(label).values if value}.union(of_pools) - refused
         for task in {task if task.volume_claims else task.form: task for task in self.needed}.values():
             known = {value for value in known if task not in self._homes or self._accepts(task, label, value)}
@@ -175,7 +176,7 @@ class Shortfall:
         ssn, groups, state = self._ssn, self._ssn.usable.groups_of(self._job), self._job.scale_up
         if not groups or None in groups:
             return []
-        is_unknown = state is not None and state.cause and keys.NODE_GROUP not in ssn.cache.autoscaler.found.labels
+        is_unknown = state is not None and state.cause and keys.NODE_GROUP not in ssn.part(Autoscaler).found.labels
         if is_unknown and not ssn.usable.pools().reach(self.task.form, None).slots:
             return []
         return [requirement(keys.NODE_GROUP, IN, [group for group in groups if group])]

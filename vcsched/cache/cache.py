@@ -13,30 +13,21 @@ from dataclasses import replace
 from typing import Any
 
 from vcsched.cache.affinity.counters import PodCounters
-from vcsched.cache.autoscaling.autoscaler import Autoscaler
 from vcsched.cache.cluster_state import ClusterState
-from vcsched.cache.dependencies.replacements import Replacements
-from vcsched.cache.dependencies.waits import Dependencies
 from vcsched.cache.derived.gangs import DerivedGangs
-from vcsched.cache.devices.devices import Devices
 from vcsched.cache.forms import Forms, ShapeKey, Shapes
-from vcsched.cache.gangs.class_quotas import ClassQuotas
-from vcsched.cache.gangs.eviction_terms import EvictionTerms
 from vcsched.cache.gangs.groups import Groups
 from vcsched.cache.gangs.lingering import LingeringPods
 from vcsched.cache.gangs.shelf import Shelf
 from vcsched.cache.gangs.successors import Successors
-from vcsched.cache.gpu_types.charges import GpuTypes
 from vcsched.cache.handlers import HANDLERS, loads, pods, queues
-from vcsched.cache.health.stranded import StrandedPods
-from vcsched.cache.held.registry import HELD_KINDS
+from vcsched.cache.held.kind import HeldResource
 from vcsched.cache.held.resources import HeldResources
+from vcsched.cache.held.types import ResourceTypes
 from vcsched.cache.options import CacheOptions
+from vcsched.cache.policy import Policy
 from vcsched.cache.queues.namespace_queues import NamespaceQueues
-from vcsched.cache.queues.queue_access import QueueAccess
 from vcsched.cache.shards import Shards
-from vcsched.cache.sharing.ledger import SharedDevices
-from vcsched.cache.sharing.sources import Sources
 from vcsched.cache.stages.placeholders import Placeholders
 from vcsched.cache.stages.rollouts import Rollouts
 from vcsched.cache.sums.accounting import Accounting
@@ -45,18 +36,16 @@ from vcsched.cache.sums.contributions import contribution
 from vcsched.cache.sums.resource_names import free_unused_columns
 from vcsched.cache.sums.usage import ResourceUsage
 from vcsched.cache.sums.withheld import Withheld
-from vcsched.cache.time_limits.limits import TimeLimits
-from vcsched.cache.volumes.storage import Storage
 from vcsched.cache.writes.binder import Binder
 from vcsched.cache.writes.config_maps import ConfigMaps
 from vcsched.cache.writes.evictor import Evictor
 from vcsched.cache.writes.gate_removals import GateRemovals
 from vcsched.cache.writes.outbox import Outbox
 from vcsched.cache.writes.status_writer import StatusWriter
+from vcsched.conf.configuration import Configuration
 from vcsched.kube import objects
-from vcsched.kube.keys import AFTER, GROUP_NAME, REASON_INVALID, REPLACED_JOB
+from vcsched.kube.keys import GROUP_NAME, REASON_INVALID
 from vcsched.kube.link import (
-    Autoscalers,
     Deleted,
     Event,
     Inbound,
@@ -64,7 +53,6 @@ from vcsched.kube.link import (
     Measured,
     Question,
     Reference,
-    ScaleUpAnswer,
     Synced,
     Unreadable,
     Unwatched,
@@ -77,7 +65,6 @@ from vcsched.model.job import Job
 from vcsched.model.node import Node
 from vcsched.model.queue import Queue
 from vcsched.model.task import Task
-from vcsched.model.work import TERMS
 
 log = logging.getLogger(__name__)
 
@@ -85,7 +72,7 @@ LOGGED = 100_000  # changed rows that are remembered; a reader that is further b
 
 
 class SchedulerCache:
-    """Takes in objects, opens sessions and sends what they decided.
+    """Takes in objects, opens sessions and sends what they decided. `features.new_cache` builds one.
 
     `clock` gives unix seconds, to compare with the times in objects. `steady` gives seconds that only go forward, and
     measures every wait: a clock may be set back by days.
@@ -97,6 +84,10 @@ class SchedulerCache:
         options: CacheOptions | None = None,
         clock: Callable[[], float] = time.time,
         steady: Callable[[], float] = time.monotonic,
+        *,
+        resources: Iterable[type[HeldResource]],
+        types: Callable[[SchedulerCache], ResourceTypes],
+        policies: Iterable[type[Policy]],
     ) -> None:
         self.link = link or Link()
         self.options = options or CacheOptions()
@@ -104,18 +95,15 @@ class SchedulerCache:
         self.steady = steady
         self.cluster_state = ClusterState()
         self.cluster_state.counters = PodCounters(self.cluster_state)
-        self.cluster_state.storage = Storage(self.cluster_state, self.options.ignored_provisioners)
         self.shapes = Shapes(self.cluster_state)
         self.usage = ResourceUsage(self.cluster_state)
         self.withheld = Withheld(self.cluster_state)
         self.accounting = Accounting(self.cluster_state)
-        self.cluster_state.devices = Devices(self.accounting, steady)
         self.lingering = LingeringPods(self.accounting)
         self.forms = Forms(self.cluster_state.space, compares_tolerations=self.options.compares_tolerations)
         self.gone_jobs: list[Job] = []  # dropped since the last session, for metrics
         self.shelf = Shelf(self._take, steady)
         self.successors = Successors(self)
-        self.stranded = StrandedPods(self)
         self.groups = Groups(self.cluster_state, self.accounting, self.options.default_queue, self.gone_jobs)
         self.derived = DerivedGangs(self)
         self.placeholders = Placeholders(self, self.derived.left)  # rollouts are updated for every session
@@ -127,23 +115,15 @@ class SchedulerCache:
             self.outbox, self.cluster_state, self.status_writer, self.revert, clock, steady, self.options.component
         )
         self.config_maps = ConfigMaps(self.outbox, self.cluster_state)
-        sources = Sources(self.config_maps, steady)
-        self.cluster_state.shared = SharedDevices(self.cluster_state, sources, self.read_node_again, self.judge)
-        self.cluster_state.gpu_types = GpuTypes(self)
-        self.cluster_state.held = HeldResources(self, HELD_KINDS)
+        self.cluster_state.gpu_types = self.cluster_state.add_part(types(self))
+        self.cluster_state.held = HeldResources(self, resources)
         self._handlers = dict(HANDLERS)
         for kind in self.cluster_state.held.kinds:
             self._handlers.update(kind.handlers)
-            self.binder.volume_binds.steps += kind.pre_bind_steps()
+            self.binder.held_binds.steps += kind.pre_bind_steps()
         self.binder.node_locks.clock = clock if self.options.is_live else None
         self.gate_removals = GateRemovals(self.outbox, self.accounting, self.options.gate_removals, steady)
         self.namespace_queues = NamespaceQueues(self)
-        self.queue_access = QueueAccess(self)
-        self.time_limits = TimeLimits(self)
-        self.dependencies = Dependencies(self)
-        self.replacements = Replacements(self)
-        self.class_quotas = ClassQuotas(self)
-        self.autoscaler = Autoscaler(self)
         self.shards = Shards(self.options.sharding_name, self.outbox, self.cluster_state, clock)
         if self.options.sharding_mode != "none":
             self.binder.use_intents(self.options.sharding_name, clock)
@@ -151,11 +131,34 @@ class SchedulerCache:
         self.synced: set[type] = set()
         # why the cluster state of a vital kind grows old; nothing is decided on it
         self.unwatched: dict[type, str] = {}
-        self._terms = EvictionTerms()
         self.refused: dict[tuple[str, str], str] = {}  # (kind, key) -> why an object cannot be used
         self.gone_queues: list[str] = []
         self.questions: list[Question] = []
         self.on_events: Callable[[Iterable[Inbound]], None] | None = None  # somebody records what arrives
+        self.receivers: dict[type, Callable[[Any], None]] = {}  # of the messages that only a policy reads, by class
+        self.policies = [self.cluster_state.add_part(policy(self)) for policy in policies]
+        # These run for every event, so the policies that do not define them are left out.
+        self._on_arrival = [each.arrived for each in self.policies if type(each).arrived is not Policy.arrived]
+        self.hold_reasons = [
+            each.hold_reason for each in self.policies if type(each).hold_reason is not Policy.hold_reason
+        ]
+        for part in (
+            self.derived.workloads, self.derived.unused_groups, self.placeholders, self.successors,
+            self.withheld, self.status_writer, self.gate_removals, self.binder.refusing, self.evictor,
+            self.evictor.ledger, self.evictor.overtaken,
+        ):  # fmt: skip
+            self.cluster_state.add_part(part)
+
+    def part[T](self, kind: type[T]) -> T:
+        """Return the instance of a policy, an allocator or a writer; see `ClusterState.part`."""
+        return self.cluster_state.part(kind)
+
+    def configure(self, configuration: Configuration) -> None:
+        """Pass a new scheduler configuration to the resources and the policies."""
+        for kind in self.cluster_state.held.kinds:
+            kind.configure(configuration)
+        for policy in self.policies:
+            policy.configure(configuration)
 
     # ------------------------------------------------------------------ in
 
@@ -187,10 +190,10 @@ class SchedulerCache:
                 self._refuse_unread(message)  # type: ignore[arg-type]
             elif kind is Measured:
                 loads.take(self, message.loads)  # type: ignore[union-attr]
-            elif kind is Autoscalers or kind is ScaleUpAnswer:
-                self.autoscaler.take(message)  # type: ignore[arg-type]
             elif kind is Question:
                 self.questions.append(message)  # type: ignore[arg-type]
+            elif kind in self.receivers:
+                self.receivers[kind](message)
         self.derived.settle()
         if changed:
             self.cluster_state.changes += 1
@@ -205,7 +208,7 @@ class SchedulerCache:
             kind, key = KINDS[type(obj)].kind, key_of(obj)
             if (subject := self._subject_of(type(obj), key, obj.metadata.uid)) is not None:
                 self.cluster_state.object_faults.add(subject, error)
-            if self.judge(kind, key, flaw := f"could not be processed: {error!r}"):
+            if self.record_flaw(kind, key, flaw := f"could not be processed: {error!r}"):
                 log.exception("%s %s could not be processed", kind, key)
                 self._tell(_reference_to(obj), printable(flaw))
 
@@ -222,20 +225,12 @@ class SchedulerCache:
 
     def _read(self, obj: Any) -> None:
         flaw = self._handlers[type(obj)].upsert(self, obj) or ""
-        annotations: Any = getattr(obj.metadata, "annotations", None)  # some kinds are read without them
-        if isinstance(annotations, dict) and (self.dependencies.waiting or AFTER in annotations):
-            self.dependencies.arrived(obj)
-        if isinstance(annotations, dict) and REPLACED_JOB in annotations:
-            self.replacements.arrived(obj)
-        if self.time_limits.times and type(obj) is Pod:
-            self.time_limits.arrived(obj)
-        has_terms = isinstance(annotations, dict) and not TERMS.isdisjoint(annotations)
-        if has_terms and (news := self._terms.news(obj.metadata.uid, annotations, self.clock())):
-            self._tell(_reference_to(obj), news)
+        for arrived in self._on_arrival:
+            arrived(obj)
         if not flaw and not self.refused:  # the usual case: there is nothing to say, and nothing to take back
             return
         resource = KINDS[type(obj)]
-        if self.judge(resource.kind, key_of(obj), flaw) and type(obj) is not Pod:  # a pod has it in its condition
+        if self.record_flaw(resource.kind, key_of(obj), flaw) and type(obj) is not Pod:  # a pod has it in its condition
             self._tell(_reference_to(obj), flaw)
 
     def read_job_again(self, job: Job) -> None:
@@ -257,7 +252,7 @@ class SchedulerCache:
             flaw = queues.read_limits(self, queue)
             self.groups.queue_came(queue)
             if not queue.fault:
-                self.judge(queues.kind_of(queue.name), queue.name, flaw)
+                self.record_flaw(queues.kind_of(queue.name), queue.name, flaw)
 
     def read_node_again(self, node: Node) -> None:
         """Take in a node's object once more."""
@@ -267,18 +262,17 @@ class SchedulerCache:
     def _refuse_unread(self, message: Unreadable) -> None:
         """Record that the I/O side could not read an object. An earlier version that could be read stays in force."""
         resource = KINDS[message.kind]
-        if self.judge(resource.kind, message.key, message.reason):
+        if self.record_flaw(resource.kind, message.key, message.reason):
             namespace, _, name = message.key.rpartition("/")
             self._tell(Reference(resource.kind, namespace, name, message.uid, resource.api_version), message.reason)
 
     def _delete(self, message: Deleted) -> None:
         self.refused.pop((KINDS[message.kind].kind, message.key), None)
-        self._terms.forget(message.uid)
         subject = self._subject_of(message.kind, message.key, message.uid)
         try:
             try:
-                if self.dependencies.waiting:
-                    self.dependencies.leaves(message)
+                for policy in self.policies:
+                    policy.leaves(message)
             finally:  # or a pod would hold its node for ever
                 self._handlers[message.kind].delete(self, message.key, message.uid)
         except Exception as error:
@@ -306,7 +300,7 @@ class SchedulerCache:
         self.cluster_state.held.settle()
         if self.binder.intents is not None:
             self.binder.intents.advance()
-        self.binder.volume_binds.advance()
+        self.binder.held_binds.advance()
         self.binder.node_locks.advance()
         self.binder.stalled.advance(self.steady())
         self.evictor.partings.advance()
@@ -333,10 +327,10 @@ class SchedulerCache:
         self.outbox.detach(self.link)
         return self.link
 
-    def come_true(self) -> None:
+    def apply_in_simulation(self) -> None:
         """What a session decided needs nobody else: controllers of volumes and of pods answer at once."""
         self.cluster_state.held.simulate()
-        self.binder.volume_binds.come_true()
+        self.binder.held_binds.apply_in_simulation()
         self.finish()
 
     def finish(self) -> None:
@@ -347,25 +341,29 @@ class SchedulerCache:
     # ------------------------------------------------------------------ sessions
 
     def begin_session(self) -> None:
-        """Bring what queues reserve for their jobs up to date for the jobs that changed; drop the rows of deleted
-        nodes, old entries of the change logs, and pod counters that are no longer read."""
-        cluster_state = self.cluster_state
+        """Bring the cluster state up to date for a session. Each step reads what the earlier ones have changed."""
         free_unused_columns(self)
+        self._settle_jobs_and_queues()
+        for policy in self.policies:
+            policy.begin_session()
+        self.successors.come()  # placeholders for lost pods, in the queues that the policies have decided on
+        self._settle_tables()
+        for policy in self.policies:
+            policy.nodes_settled()
+        self._update_sums()
+
+    def _settle_jobs_and_queues(self) -> None:
+        """Derive the jobs and queues that no single event defines. Rollouts and stages change what gangs need."""
         self.rollouts.refresh()
         self.placeholders.expire()
         self.derived.settle()
         if self.namespace_queues.objects:
             self.namespace_queues.refresh()
-        if self.dependencies.waiting:
-            self.dependencies.refresh()
-        if self.replacements.unsettled:
-            self.replacements.refresh()
-        self.queue_access.refresh()
-        self.time_limits.refresh()
-        self.class_quotas.refresh()
         self.lingering.expire(self.steady())
-        self.stranded.advance()
-        self.successors.come()
+
+    def _settle_tables(self) -> None:
+        """Drop unused rows, log entries and counters, and charge pods again. Types divide the final charges."""
+        cluster_state = self.cluster_state
         compact_if_due(cluster_state)
         cluster_state.room_log.trim(LOGGED)
         cluster_state.node_log.trim(LOGGED)
@@ -373,8 +371,10 @@ class SchedulerCache:
         cluster_state.counters.sweep()
         cluster_state.held.begin_session()
         cluster_state.gpu_types.settle()
-        if self.autoscaler.is_on:
-            self.autoscaler.refresh()
+
+    def _update_sums(self) -> None:
+        """Recompute what the changed jobs reserve in their queues. It comes last, since every step may change jobs."""
+        cluster_state = self.cluster_state
         if cluster_state.object_faults.stopped:
             cluster_state.object_faults.stop_queued_jobs()
         cluster_state.review()
@@ -404,7 +404,7 @@ class SchedulerCache:
 
     # ------------------------------------------------------------------ bad input
 
-    def judge(self, kind: str, key: str, flaw: str) -> bool:
+    def record_flaw(self, kind: str, key: str, flaw: str) -> bool:
         """Keep what is wrong with an object for `explain` and the metric, or forget it where nothing is. True if it
         is new; then the log says it, too."""
         name = (kind, key)
@@ -426,7 +426,11 @@ class SchedulerCache:
                 self._upsert(job.obj)
             elif queue is not None and kind == queues.kind_of(key) and not queue.fault:
                 with self.cluster_state.object_faults.isolate(queue):
-                    self.judge(kind, key, queues.read_limits(self, queue))
+                    self.record_flaw(kind, key, queues.read_limits(self, queue))
+
+    def warn_about(self, obj: Any, flaw: str) -> None:
+        """Send a warning event about an invalid field of an API object."""
+        self._tell(_reference_to(obj), flaw)
 
     def _tell(self, about: Reference, flaw: str) -> None:
         self.outbox.send(Event(about=about, type="Warning", reason=REASON_INVALID, message=flaw))

@@ -12,8 +12,6 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 from mypy_extensions import mypyc_attr
 
-from vcsched.cache.health.tracker import NodeHealth
-from vcsched.cache.held.numa import NumaNodes
 from vcsched.cache.sums.tables import JobTable, NodeTable
 from vcsched.cache.topology.domains import Domains
 from vcsched.columns.change_log import ChangeLog
@@ -32,11 +30,9 @@ from vcsched.queues.user_caps import UserCaps
 
 if TYPE_CHECKING:
     from vcsched.cache.affinity.counters import PodCounters
-    from vcsched.cache.devices.devices import Devices
-    from vcsched.cache.gpu_types.charges import GpuTypes
+    from vcsched.cache.cluster_view import HealthView
     from vcsched.cache.held.resources import HeldResources
-    from vcsched.cache.sharing.ledger import SharedDevices
-    from vcsched.cache.volumes.storage import Storage
+    from vcsched.cache.held.types import ResourceTypes
     from vcsched.kube.objects import Namespace, PodDisruptionBudget, PriorityClass, ResourceQuota, VolcanoJob
     from vcsched.model.amounts.charge import DividedCharge
     from vcsched.model.job import Job
@@ -71,11 +67,9 @@ class ClusterState:
     """Everything the scheduler knows. `nodes` is the node table, `node_at[row]` the node of a row."""
 
     counters: PodCounters
-    storage: Storage
-    devices: Devices
-    gpu_types: GpuTypes
-    shared: SharedDevices
+    gpu_types: ResourceTypes
     held: HeldResources
+    health: HealthView  # set by the policy that tracks it
 
     def __init__(self) -> None:
         self.space: Space = Space()
@@ -143,11 +137,21 @@ class ClusterState:
         self.interactive_pods = self.spare_pods = 0  # how many exist; see `model.work_kinds`
         self.uses_caches = True  # tests turn it off to check that no cache changes a decision
 
-        self.numa: NumaNodes = NumaNodes(self)
-        self.health = NodeHealth(self)
+        self._parts: dict[type, Any] = {}
         self.domains = Domains(self)
         self.label_columns: dict[str, InternColumn[str | None]] = {}
         self.attribute_columns: dict[Callable[[Node], Any], InternColumn[Any]] = {}
+
+    def add_part[T](self, part: T) -> T:
+        """Register the one instance of a class, such as a policy or an allocator, and return it."""
+        self._parts[type(part)] = part
+        return part
+
+    def part[T](self, kind: type[T]) -> T:
+        """Return the registered instance of a class. The caller has to import that class, so the import rules see who
+        uses which part."""
+        found: T = self._parts[kind]
+        return found
 
     @property
     def is_loading(self) -> bool:

@@ -11,22 +11,18 @@ from vcsched.cache.sums.tables import Cluster
 if TYPE_CHECKING:
     from vcsched.cache.affinity.partitions import Topology
     from vcsched.cache.affinity.terms import Relations
-    from vcsched.cache.devices.devices import Devices
-    from vcsched.cache.sharing.ledger import SharedDevices
-    from vcsched.cache.volumes.storage import Storage
     from vcsched.columns.change_log import ChangeLog
     from vcsched.columns.rowlog import RowLog
     from vcsched.kube.objects import PodDisruptionBudget, PriorityClass, ResourceQuota
     from vcsched.model.amounts.charge import DividedCharge
     from vcsched.model.form import Form
+    from vcsched.model.health import Exposure
     from vcsched.model.job import Job
     from vcsched.model.lengths import Lengths
     from vcsched.model.load import NodeLoad
     from vcsched.model.node import Node
     from vcsched.model.object_faults import ObjectFaults
     from vcsched.model.queue import Queue
-    from vcsched.model.rules.numa import Cpus, Given
-    from vcsched.model.rules.pinned_cpus import Wanted
     from vcsched.model.rules.pod_affinity import PodAffinityRule
     from vcsched.model.task import Nomination, Task
 
@@ -46,19 +42,6 @@ class PodCounts(Protocol):
 
     def use_default_spread(self) -> None:
         """Pods without spread constraints are to be counted, too."""
-
-
-class PinnedCpus(Protocol):
-    """The CPUs of nodes whose kubelets pin them."""
-
-    def known(self, number: float) -> Cpus | None:
-        """What a number of `nodes.numa` says; None: nothing is known about the node."""
-
-    def given(self, number: float, wanted: Wanted) -> Given:
-        """The CPUs that a pod would get on nodes with this number."""
-
-    def could_give(self, number: float, wanted: Wanted) -> bool:
-        """Whether evictions could free CPUs for a pod on nodes with this number."""
 
 
 class PassedOverJobs(Protocol):
@@ -81,6 +64,19 @@ class HealthView(Protocol):
     def starts(self) -> Collection[float]:
         """The unix times at which a maintenance starts."""
 
+    @property
+    def is_active(self) -> bool:
+        """Whether any pod is kept from any node, or avoids one."""
+
+    def exposure(self, task: Task) -> Exposure:
+        """Return which faults and maintenance affect a pod. The result is part of the pod's shape."""
+
+    def runs_into(self, task: Task) -> float:
+        """Return `Exposure.runs_into` of a pod that starts now."""
+
+    def version(self) -> object:
+        """Return a value that changes when `runs_into` may differ for a pod that has not changed."""
+
     def needed_s(self, task: Task) -> float:
         """How long a pod's node must stay up; the lead time of a maintenance if its run time is unknown."""
 
@@ -93,20 +89,9 @@ class ClusterView(Cluster, Protocol):
     @property
     def object_faults(self) -> ObjectFaults: ...
     @property
-    def numa(self) -> PinnedCpus: ...
-    @property
     def health(self) -> HealthView: ...
-    @property
-    def storage(self) -> Storage:
-        """Claims and volumes."""
-
-    @property
-    def devices(self) -> Devices:
-        """Device classes, resource slices and resource claims."""
-
-    @property
-    def shared(self) -> SharedDevices:
-        """The cards of shared devices, and their use."""
+    def part[T](self, kind: type[T]) -> T:
+        """Return the instance of a class from `vcsched.resources` or `vcsched.policies`, such as `Storage`."""
 
     @property
     def divided_charges(self) -> Mapping[object, DividedCharge]:

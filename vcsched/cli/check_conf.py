@@ -11,12 +11,12 @@ from typing import Any
 import click
 import yaml
 
+from vcsched.answers.trials.conf_check import Report, arguments_of, check
 from vcsched.cli.client.asking import OUTPUT
 from vcsched.cli.shipped import ConfigurationPath
 from vcsched.cli.text.user_files import read_configuration
 from vcsched.conf import compat
 from vcsched.conf.findings import Finding
-from vcsched.daemon.trials.conf_check import Report, arguments_of, check
 from vcsched.framework.registry import PluginLoadError, Registry
 from vcsched.kube.printable import printable
 from vcsched.reading import name_of

@@ -15,6 +15,13 @@ from contextlib import AsyncExitStack, suppress
 from functools import partial
 from typing import TYPE_CHECKING
 
+from vcsched.answers.questions.answers import answers
+from vcsched.answers.questions.containers import with_containers
+from vcsched.answers.questions.deadlines import with_deadlines
+from vcsched.answers.questions.dumps import Dumps
+from vcsched.answers.questions.failure_policy import Ask, with_warnings
+from vcsched.answers.questions.questions import Questions
+from vcsched.answers.questions.vcjobs import with_vcjobs
 from vcsched.daemon import signals
 from vcsched.daemon.http import access
 from vcsched.daemon.http.asker import Asker
@@ -29,13 +36,6 @@ from vcsched.daemon.options.flags import doubts
 from vcsched.daemon.options.member import member_of
 from vcsched.daemon.options.settings import gates_of
 from vcsched.daemon.own_pod import TerminationMessage
-from vcsched.daemon.questions.answers import answers
-from vcsched.daemon.questions.containers import with_containers
-from vcsched.daemon.questions.deadlines import with_deadlines
-from vcsched.daemon.questions.dumps import Dumps
-from vcsched.daemon.questions.failure_policy import Ask, with_warnings
-from vcsched.daemon.questions.questions import Questions
-from vcsched.daemon.questions.vcjobs import with_vcjobs
 from vcsched.daemon.session_thread import FATAL, SchedulingThread
 from vcsched.framework.registry import PluginLoadError
 from vcsched.kube.http.errors import ApiError, LoginError

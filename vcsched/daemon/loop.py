@@ -11,9 +11,9 @@ import time
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
+from vcsched.answers.questions.questions import Questions
 from vcsched.daemon.gcpolicy import GcPolicy
 from vcsched.daemon.huge_pages import ask_for_huge_pages, use_huge_pages
-from vcsched.daemon.questions.questions import Questions
 from vcsched.daemon.task_counts import TaskCounts
 from vcsched.kube.link import Question
 from vcsched.kube.objects import KINDS
@@ -189,10 +189,10 @@ class Loop:
         metrics.set_evictions_paused(bool(cache.evictor.pause))
         cache.binder.times.clear()
         now = cache.clock()
-        for took_s, created in cache.binder.volume_binds.times:
+        for took_s, created in cache.binder.held_binds.times:
             metrics.observe_stage("PreBind", took_s)
             metrics.observe_task("PreBound", max(0.0, now - created))
-        cache.binder.volume_binds.times.clear()
+        cache.binder.held_binds.times.clear()
         metrics.observe_tasks("Watched", cache.cluster_state.arrived, now)
         cache.cluster_state.arrived.clear()
         for job in cache.gone_jobs:

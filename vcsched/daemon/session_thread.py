@@ -16,19 +16,19 @@ from collections.abc import Sequence
 from functools import partial
 from typing import TYPE_CHECKING
 
-from vcsched.cache.cache import SchedulerCache
+from vcsched.answers.minutes import Minutes
+from vcsched.answers.questions.questions import Questions
 from vcsched.conf.findings import ConfigurationError
 from vcsched.daemon.at_once import AtOnce
 from vcsched.daemon.first_lists import wait_for_first_lists
 from vcsched.daemon.loads.poller import LoadPoller
 from vcsched.daemon.loop import Loop
-from vcsched.daemon.minutes import Minutes
 from vcsched.daemon.options.settings import allowed, cache_options_of, for_server, io_settings_of, kinds_of, sampling_of
 from vcsched.daemon.own_pod import own_pod
-from vcsched.daemon.questions.questions import Questions
 from vcsched.daemon.reload import InForce
 from vcsched.daemon.standby import Standby
 from vcsched.daemon.watchdog import Watchdog, progress_of
+from vcsched.features import new_cache
 from vcsched.framework.registry import Registry
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.keys import REASON_CONFIGURATION_REFUSED
@@ -102,7 +102,7 @@ class SchedulingThread:
         self.metrics.memory.helpers.append(self.io.pid)
         self.link: Link = self.io.link
         described.register(options.workload_kinds)
-        self.cache = SchedulerCache(self.link, cache_options_of(options, member))
+        self.cache = new_cache(self.link, cache_options_of(options, member))
         self._loads = LoadPoller(self.link, self.io.read)
 
     # ------------------------------------------------------------------ any thread

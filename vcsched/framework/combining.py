@@ -184,7 +184,7 @@ class Vote[T](Point[Callable[[T], int]]):
         self._unblocking: set[str] = set()  # names of plugins
         self._on_shortage: set[str] = set()
         self._limits: set[str] = set()
-        self._urging: set[str] = set()
+        self._overruling: set[str] = set()
 
     @override
     def add(
@@ -195,15 +195,15 @@ class Vote[T](Point[Callable[[T], int]]):
         unblocks: bool = False,
         on_shortage: bool = False,
         is_limit: bool = False,
-        urges: bool = False,
+        overrules_shortage: bool = False,
     ) -> None:
         """Register a function that votes PERMIT, ABSTAIN or REJECT. Set `unblocks` if the plugin itself unblocks a job
         when it starts to permit it. Set `on_shortage` if it rejects for lack of resources that evictions could free,
-        `is_limit` if no earlier tier may overrule its rejection, and `urges` if its permit overrules a shortage in any
-        tier."""
+        `is_limit` if no earlier tier may overrule its rejection, and `overrules_shortage` if its permit counts despite
+        a shortage in any tier."""
         super().add(plugin, function)
-        if urges:
-            self._urging.add(plugin.name)
+        if overrules_shortage:
+            self._overruling.add(plugin.name)
         if is_limit:
             self._limits.add(plugin.name)
         if on_shortage:
@@ -224,9 +224,9 @@ class Vote[T](Point[Callable[[T], int]]):
             each.plugin not in self._on_shortage and each.function(subject) < ABSTAIN for each in self.registered
         )
 
-    def is_urged(self, subject: T) -> bool:
-        """Return whether a plugin that is registered with `urges` permits the subject."""
-        return any(each.plugin in self._urging and each.function(subject) >= PERMIT for each in self.registered)
+    def overrules_shortage(self, subject: T) -> bool:
+        """Return whether a plugin that is registered with `overrules_shortage` permits the subject."""
+        return any(each.plugin in self._overruling and each.function(subject) >= PERMIT for each in self.registered)
 
     def within_limits(self, subject: T) -> bool:
         """Return whether no plugin that is registered with `is_limit` rejects the subject."""
@@ -287,7 +287,7 @@ class FirstLimit(FirstFailure):
         return super().__call__(*args)
 
 
-class FirstFlaw[T](Point[Callable[[T], Any]]):
+class FirstObjection[T](Point[Callable[[T], Any]]):
     """An extension point that returns the first answer about a job or task that is not None. Unlike `FirstFailure` it
     takes one argument, because passing `*args` costs more than most plugin functions."""
 
@@ -314,3 +314,19 @@ class Each(Point[Callable[..., Any]]):
 
     def __call__(self, *args: Any) -> list[Any]:
         return [function(*args) for function in self.functions]
+
+
+class AnyTest[T](Point[Callable[[T], bool]]):
+    """An extension point that is True if any function says so. A plugin may register several functions."""
+
+    @override
+    def add(self, plugin: Named, function: Callable[[T], bool]) -> None:
+        if (opening := self._opening(plugin)) is not None:
+            self.registered.append(Registered(opening.plugin, opening.tier, function))
+            self.functions.append(function)
+
+    def __call__(self, subject: T) -> bool:
+        for function in self.functions:  # noqa: SIM110 (asked for every pod: a loop costs half of any())
+            if function(subject):
+                return True
+        return False

@@ -16,35 +16,7 @@ plugins. A registration is ignored if the plugin's switch for that point is off.
     Each         every plugin is called
     Filters, Scores   cached columns, combined by `search`
 
-| point | plugin function | combined | switch |
-|---|---|---|---|
-| job_order, sub_job_order, task_order, queue_order, cluster_order | (a, b) -> int | Order | per point |
-| victim_queue_order | (left, right, preemptor: Queue) -> int | Order | none |
-| job_valid | Job -> Invalid or None | FirstFailure | none |
-| job_enqueueable | Job -> vote | Vote | enableJobEnqueued |
-| job_enqueued | Job -> None | Each | enableJobEnqueued |
-| limited | (Job, Needs) -> Why or None | FirstLimit | none |
-| job_ready / sub_job_ready | Job / SubJob -> bool | All | per point |
-| job_pipelined / sub_job_pipelined | Job / SubJob -> vote | Vote | per point |
-| job_starving | Job -> bool | TierAll | enableJobStarving |
-| overused | Queue -> bool | Any | enabledOverused |
-| allocatable, simulate_allocatable | (Queue, Task) -> bool | All | enabledAllocatable |
-| preemptive | (Queue, tasks) -> bool | All | enablePreemptive |
-| preemptable, reclaimable | (Task, candidates) -> (victims, vote) | Victims | per point |
-| unified_evictable | (EvictionContext, candidates) -> (victims, vote) | Victims | none |
-| victim_tasks | tasks -> victims | Union | enabledVictim |
-| pre_predicate | Task -> Fit or None | FirstFailure | enablePredicate |
-| predicate | see `Filters.add` | Filters | enablePredicate |
-| node_order, batch_node_order | see `Scores.add` | Scores | enableNodeOrder |
-| node_map, node_reduce | (Task, Node) -> float; (Task, scores) -> None | map, reduce, sum | enableNodeOrder |
-| best_node | (Task, {score: nodes}) -> Node or None | FirstAnswer | enableBestNode |
-| hyper_node_order | (SubJob, {name: nodes}) -> {name: float} | Each, summed | enabledHyperNodeOrder |
-| gradient_for_[sub_]job | (job, hypernode, purpose) -> hypernode lists | First | enabledHyperNodeGradient |
-| simulate_[add, remove]_task | (state, preemptor, task, node) -> Fit or None | FirstFailure | either of two |
-| simulate_predicate | (Ask of the preemptor, node) -> Fit or None | FirstFailure | enablePredicate |
-| target_job | jobs -> Job or None | First | enableTargetJob |
-| reserved_nodes | () -> None, once all plugins are open and before the first action | Each | enableReservedNodes |
-| binding | (Task) -> annotations for the bind, or None | Each, merged | none |
+docs/reference/extension-points.md has the function of each point.
 """
 
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -54,13 +26,14 @@ from mypy_extensions import mypyc_attr
 from vcsched.framework.combining import (
     All,
     AnyOf,
+    AnyTest,
     CurrentPlugin,
     Each,
     First,
     FirstAnswer,
     FirstFailure,
-    FirstFlaw,
     FirstLimit,
+    FirstObjection,
     TierAll,
     Vote,
 )
@@ -96,13 +69,13 @@ class Points:
         self.task_order: Order[Task] = Order(turn, "enableTaskOrder")
         self.cluster_order: Order[Any] = Order(turn, "enabledClusterOrder")
         self.victim_queue_order = VictimQueueOrder(turn)
-        self.job_valid: FirstFlaw[Job] = FirstFlaw(turn)
+        self.job_valid: FirstObjection[Job] = FirstObjection(turn)
         self.job_enqueueable: Vote[Job] = Vote(turn, "enableJobEnqueued")
         self.job_enqueued = Each(turn, "enableJobEnqueued")
         self.limited = FirstLimit(turn)
         self.overused = AnyOf(turn, "enabledOverused")
         self.allocatable = All(turn, "enabledAllocatable")
-        self.pre_predicate: FirstFlaw[Task] = FirstFlaw(turn, "enablePredicate")
+        self.pre_predicate: FirstObjection[Task] = FirstObjection(turn, "enablePredicate")
         self.predicate = Filters(turn, "enablePredicate")
         self.node_order = Scores(turn, "enableNodeOrder", batch=False)
         self.batch_node_order = Scores(turn, "enableNodeOrder", batch=True)
@@ -129,3 +102,16 @@ class Points:
         self.target_job = First(turn, "enableTargetJob")
         self.reserved_nodes = Each(turn, "enableReservedNodes")
         self.binding = Each(turn)
+        self.keeps_minimum: AnyTest[Job] = AnyTest(turn)
+        self.behind_cap: AnyTest[Job] = AnyTest(turn)
+        self.within_limits = All(turn)
+        self.limited_by_node: AnyTest[Task] = AnyTest(turn)
+        self.one_per_node: AnyTest[Task] = AnyTest(turn)
+        self.has_budget: AnyTest[Task] = AnyTest(turn)
+        self.cools_down: AnyTest[Task] = AnyTest(turn)
+        self.queue_weights = First(turn)
+        self.preferred_nodes = First(turn)
+        self.demand_dropped = Each(turn)
+        self.before_preemption = Each(turn)
+        self.preemptor_changed = Each(turn)
+        self.after_actions = Each(turn)

@@ -28,6 +28,7 @@ Builder = Callable[[Arguments], object]
 
 _PLUGINS = "vcsched.plugins"  # the package, and the group of entry points
 _ACTIONS = "vcsched.actions"
+_USED_BY_ACTIONS = frozenset({"eviction", "placement"})  # packages in that of the actions
 _CUSTOM = "vcsched_custom_"
 
 
@@ -71,7 +72,7 @@ class Registry:
 
     def action_names(self) -> frozenset[str]:
         """Return the names of all actions that the configuration may list in `actions`."""
-        return _modules_of(_ACTIONS)
+        return _modules_of(_ACTIONS) - _USED_BY_ACTIONS
 
     def build_plugin(self, name: str, arguments: Arguments) -> Plugin:
         """Create a plugin by name. Raise KeyError for an unknown name; errors of the plugin's code propagate."""

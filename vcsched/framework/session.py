@@ -6,7 +6,7 @@ events are applied during a session, so no snapshot is needed (docs/design.md#on
 
 import random
 import time
-from collections.abc import Callable, Container, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from math import inf
 from typing import TYPE_CHECKING
 
@@ -24,6 +24,7 @@ from vcsched.framework.plugin import Plugin
 from vcsched.framework.points import Points
 from vcsched.framework.refusals import Refusals
 from vcsched.framework.search_budget import SearchBudget
+from vcsched.framework.services import NO_SCALING, NodeScaling, Reservations
 from vcsched.framework.statement import Ledgers, Statement, dismiss_expected, settle
 from vcsched.framework.unaccepted_victims import UnacceptedVictims
 from vcsched.kube.link import Event
@@ -31,15 +32,15 @@ from vcsched.kube.printable import printable
 from vcsched.model.amounts.reserve import admission_minimum
 from vcsched.model.hypernode import ROOT
 from vcsched.model.object_faults import FAULTS, Isolation
+from vcsched.policies.autoscaler.autoscaler import Autoscaler
 from vcsched.queues.shares import NoShares, Shares
 
 if TYPE_CHECKING:
-    from vcsched.autoscaling.scale_ups import ScaleUps
     from vcsched.cache.cache import SchedulerCache
     from vcsched.cache.cluster_view import ClusterView
     from vcsched.cache.sums.tables import JobSums, NodeSums
     from vcsched.columns.space import Space
-    from vcsched.columns.table import BoolArray, FloatArray, IntArray
+    from vcsched.columns.table import FloatArray, IntArray
     from vcsched.conf.compat import Compatibility
     from vcsched.conf.configuration import Configuration
     from vcsched.conf.eviction_policy import EvictionPolicy
@@ -56,7 +57,6 @@ if TYPE_CHECKING:
     from vcsched.queues.limits import Limits
     from vcsched.queues.table import QueueSums
     from vcsched.reporting.reporter import Reporter
-    from vcsched.search.rules import Ask
     from vcsched.search.search import NodeSearch
     from vcsched.shares.admitted import AdmittedJobs
     from vcsched.shares.usable import Usable
@@ -87,7 +87,7 @@ class Session(Points):
     ) -> None:
         compat: Compatibility = configuration.compatibility
         super().__init__(victim_restart=compat.victim_restart)
-        self.cache = cache
+        self._cache = cache
         self.configuration = configuration
         self.options = cache.options
         self.compat = compat
@@ -136,26 +136,9 @@ class Session(Points):
         self.node_requests = reporter.node_requests
         self.review = reporter.review
         self.limited.over_capabilities = self.diagnoser.over_capabilities
-        self.reserved_in: Callable[[Container[str], Task], tuple[dict[int, float], str]] | None = None
-        self.scale_ups: ScaleUps | None = None  # set on a cluster with an autoscaler
-        self.keeps_minimum: Callable[[Job], bool] | None = None  # a plugin's exception to `pass_over`
+        self.reservations: Reservations = Reservations()  # the plugin `reservation` replaces them
+        self.scale_ups: NodeScaling = NO_SCALING  # replaced on a cluster with an autoscaler
         self.open_trials = 0  # while there is one, the queues' limits are judged apart from the nodes
-        self.within_pod_limit: Callable[[Queue, Task], bool] | None = None  # set while some queue limits its pods
-        self.is_capped: Callable[[Job], bool] = self.limits.holds_back  # a plugin adds what it keeps for other jobs
-        self.limited_by_node: list[Callable[[Task], bool]] = []  # whether its queue is at a limit on some nodes
-        self.is_one_per_node: Callable[[Task], bool] | None = None  # whether a node takes only one such pod
-        self.drop_demand: Callable[[Job], None] | None = None  # for a job that counted as demand and cannot start
-        self.has_budget: Callable[[Task], bool] | None = None  # whether a disruption budget limits a pod's eviction
-        self.cools_down: Callable[[Task], bool] | None = None  # whether a cooldown time forbids it now
-        self.set_preemptor: Callable[[Job | None], None] | None = None  # called around a job's search for victims
-        self.before_preemption: Callable[[], None] | None = None  # called while no dry run is in effect
-        self.after_actions: Callable[[Session], None] | None = None  # called before their holds are undone
-        self.reserved_against: Callable[[Ask, IntArray], BoolArray] | None = None  # rows that no eviction opens
-        self.moved_jobs: set[Job | None] = set()  # placed again by a reprieve: single nodes ignore their reservations
-        self.end_used_reservations: Callable[[], None] | None = None  # called before an action looks for victims
-        self.leaves_reserved: Callable[[Queue, Task], bool] | None = None  # what reservations need of its limits
-        self.preferred_nodes: BoolArray | None = None  # by row: where evictions are tried first
-        self.queue_weights: FloatArray | None = None  # by row: what a plugin sets in the place of `spec.weight`
         self.config_maps = cache.config_maps
         self.plugin_state = cache.plugin_state
         self._plugins = plugins
@@ -168,8 +151,8 @@ class Session(Points):
     def open(self) -> None:
         """Open the plugins in tier order. A plugin that fails is left out of this session, with a message."""
         start = time.perf_counter()
-        self.cache.begin_session()
-        self.cache.withheld.begin()
+        self._cache.begin_session()
+        self._cache.withheld.begin()
         self.total = self.cluster_state.total("alloc")
         news, left_out, self.faults.left_out = self.touched, self.faults.left_out, set()
         for opening, plugin in self._plugins:
@@ -198,10 +181,9 @@ class Session(Points):
 
     def close(self) -> None:
         """Close the plugins in reverse order, write statuses, and undo everything that was not committed."""
-        cache = self.cache
+        cache = self._cache
         try:
-            if self.after_actions is not None:
-                self.after_actions(self)
+            self.after_actions(self)
         except FAULTS as error:
             self.faults.caught(error, "no partially bound gang is released in this session")
         unbound = self._reporter.report_holds(self)
@@ -224,7 +206,7 @@ class Session(Points):
                 self.cluster_state.changes += 1
             self.cluster_state.looked_at()
             self.cluster_state.departed.clear()
-            self.cache.flush()
+            self._cache.flush()
             self.search_budget.end(cache.steady())
 
     def let_go(self) -> None:
@@ -273,7 +255,7 @@ class Session(Points):
             conditions.append(self.blocked_jobs.anything())  # Volcano tries it in each session
         elif luck:
             conditions.append(self.blocked_jobs.later())
-        elif not self.cache.options.is_silent and any(task.attempt is not None for task in job.pending.values()):
+        elif not self._cache.options.is_silent and any(task.attempt is not None for task in job.pending.values()):
             # Autoscalers are told which pods would fit, and any change may end that.
             conditions.append(self.blocked_jobs.shared(self.blocked_jobs.later_if_changed()))
         self.blocked_jobs.block(job, action, conditions, may_be_bad_luck=luck)
@@ -286,7 +268,7 @@ class Session(Points):
         if job.phase != "Inqueue" or self.compat.stuck_holds_room:
             return
         is_passed_over = job.key in self.cluster_state.passed_over
-        if self.keeps_minimum is not None and self.keeps_minimum(job):
+        if self.keeps_minimum(job):
             if is_passed_over:
                 self.accounting.keep_minimum(job)
         elif not is_passed_over:
@@ -348,7 +330,19 @@ class Session(Points):
 
     def awaits_nodes(self, job: Job) -> bool:
         """Return whether a job must wait for an autoscaler to add nodes, instead of evicting pods."""
-        return self.scale_ups is not None and not self.scale_ups.may_evict(job)
+        return not self.scale_ups.may_evict(job)
+
+    def is_capped(self, job: Job) -> bool:
+        """Return whether a job exceeds a narrow limit such as its user's cap, alone or beside an earlier job."""
+        return self.limits.holds_back(job) or self.behind_cap(job)
+
+    def expects_pods(self, job: Job | None) -> bool:
+        """Return whether a job has placeholders for lost pods that its controller is about to recreate."""
+        return job in self._cache.successors.expected
+
+    def part[T](self, kind: type[T]) -> T:
+        """Return the instance of a policy, an allocator or a writer; see `ClusterState.part`."""
+        return self.cluster_state.part(kind)
 
     def queue_less(self, a: Queue, b: Queue) -> bool:
         return orders.queue_less(self, a, b)
@@ -361,9 +355,9 @@ class Session(Points):
         bound whole."""
         assert task.node is not None
         if task.is_placeholder:
-            self.cache.placeholders.bind(task)
+            self._cache.placeholders.bind(task)
             return
-        self.cache.binder.bind(task, task.node, self._annotations(task) if self.binding.registered else None)
+        self._cache.binder.bind(task, task.node, self._annotations(task) if self.binding.registered else None)
 
     def _annotations(self, task: Task) -> dict[str, str] | None:
         annotations: dict[str, str] | None = None
@@ -392,7 +386,7 @@ class Session(Points):
     @property
     def attainable(self) -> FloatArray:
         """The cluster's total resources by column, with infinity for the resources that an autoscaler can add."""
-        return self.cache.autoscaler.unbounded(self.total)
+        return self._cache.part(Autoscaler).unbounded(self.total)
 
     @property
     def total_used(self) -> FloatArray:
@@ -410,13 +404,13 @@ class Session(Points):
     def event(self, job: Job, kind: object, reason: object, message: object) -> None:
         """Record an event on the job's PodGroup, or on a pod if it has none. The arguments are converted to text, so an
         exception can be the message."""
-        self.cache.outbox.send(
+        self._cache.outbox.send(
             Event(about=reference_of(job), type=str(kind), reason=str(reason), message=printable(str(message)))
         )
 
     def report_holds(self, source: Callable[[], list[Hold]]) -> None:
         """Register `source`, which lists a plugin's holds to explain why jobs wait. It may run after the session."""
-        self.cache.withheld.report(source)
+        self._cache.withheld.report(source)
 
     def reconsider(self, job: Job) -> None:
         """Unblock a job and invalidate what is cached about it. Call this when a plugin's answers about it change."""

@@ -7,6 +7,9 @@ so several open statements can be undone in any order.
 
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from vcsched.cache.gangs.successors import Successors
+from vcsched.cache.stages.placeholders import Placeholders
+from vcsched.cache.writes.evictor import Evictor
 from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.columns.journal import ALLOCATE, COMMITTED, EVICT, OPEN, PIPELINE, UNDONE, Op, Refused
 from vcsched.model.object_faults import FAULTS
@@ -71,7 +74,7 @@ class Statement:
         """Place a pending task on idle resources. Returns "", or the reason why a ledger refused, in which case nothing
         has changed. The task is only pipelined while it needs a part of a limit that victims may still keep."""
         ssn = self._ssn
-        if ssn.cache.evictor.unanswered and ssn.unaccepted_victims.delay(task, node):
+        if ssn.part(Evictor).unanswered and ssn.unaccepted_victims.delay(task, node):
             return self.pipeline(task, node, after_eviction=nominated_node_name(task) == node.name)
         return self._do(Op(ALLOCATE, task, node), ALLOCATED)
 
@@ -196,7 +199,7 @@ class Statement:
         While evictions are paused, a statement with one is undone instead, since its placements may depend on it.
         """
         ssn = self._ssn
-        if ssn.cache.evictor.pause and self.has_evictions:
+        if ssn.part(Evictor).pause and self.has_evictions:
             self.rollback()
         lost: dict[str, str] | None = None
         is_lasting = False
@@ -214,9 +217,9 @@ class Statement:
             elif op.kind == EVICT:
                 lost = self._work_lost() if lost is None else lost
                 if task.is_placeholder:
-                    ssn.cache.placeholders.evict(task)
+                    ssn.part(Placeholders).evict(task)
                 else:
-                    ssn.cache.evictor.evict(task, op.reason, self.beneficiary, lost.get(task.job_key, ""))
+                    ssn.part(Evictor).evict(task, op.reason, self.beneficiary, lost.get(task.job_key, ""))
                 if op.node is not None:
                     ssn.cluster_state.freed_log.rows.append(op.node.row)
         if is_lasting:  # otherwise every session repeats it, and would retry all that failed
@@ -259,7 +262,7 @@ def _leave_ledgers(ssn: Session, op: Op) -> None:
 def dismiss_expected(ssn: Session) -> None:
     """Remove the placeholders for replacement pods, and undo what was held for their gangs. Jobs that were refused
     because of them are retried in the next session."""
-    expected = ssn.cache.successors.expected
+    expected = ssn.part(Successors).expected
     if not expected:
         return
     for op in reversed(ssn.journal):
@@ -271,7 +274,7 @@ def dismiss_expected(ssn: Session) -> None:
         ssn.placed.pop(job.key, None)
         ssn.blocked_jobs.lift(job)  # of what was refused to them
     ssn.cluster_state.changes += 1
-    ssn.cache.successors.leave()
+    ssn.part(Successors).leave()
 
 
 def is_undone_at_close(op: Op) -> bool:

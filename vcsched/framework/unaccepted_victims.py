@@ -7,6 +7,8 @@ that fits a limit only without such victims is pipelined instead of bound, like 
 
 from typing import TYPE_CHECKING
 
+from vcsched.cache.writes.evictor import Evictor
+
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
@@ -53,7 +55,7 @@ class UnacceptedVictims:
         victims = [each for other, tasks in self._by_job.items() if other.queue is job.queue for each in tasks]
         self._count(victims, 1.0)
         try:
-            return bool(victims) and any(is_limited(task) for is_limited in ssn.limited_by_node)
+            return bool(victims) and ssn.limited_by_node(task)
         finally:
             self._count(victims, -1.0)
 
@@ -63,7 +65,7 @@ class UnacceptedVictims:
                 ledger.count(victim, sign)
 
     def _update(self) -> None:
-        evictor = self._ssn.cache.evictor
+        evictor = self._ssn.part(Evictor)
         if self._evictions != evictor.sent:
             self._evictions, self._by_job, self._held = evictor.sent, {}, {}
             for victim in evictor.unaccepted_victims():

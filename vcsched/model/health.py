@@ -1,4 +1,4 @@
-"""The health of a node that Kubernetes has in service, and what of it matters to a pod. `cache.health` derives both."""
+"""The health of a node that is in service, and how it affects a pod. `policies.node_health` derives both."""
 
 from math import inf
 from typing import Final, NamedTuple

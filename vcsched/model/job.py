@@ -83,7 +83,6 @@ class Job:
         "gated_count",
         "has_crashed",
         "invalid",
-        "is_over_class_quota",
         "is_over_protected_share",
         "is_recovering",
         "is_superseded",
@@ -153,7 +152,6 @@ class Job:
         self.queue_name = ""  # the named queue or, with a denial, the one that its started pods count against
         self.priority = 0
         self.priority_class = ""
-        self.is_over_class_quota = False  # then `priority` is that of its pods; see `cache.class_quotas`
         self.is_over_protected_share = False  # its next pods alone are; see `plugins._automatic.protected_share`
         self.preemptable = False
         self.waiting_time: float | None = None  # seconds

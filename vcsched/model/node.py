@@ -20,7 +20,7 @@ class Node:
         self.name = obj.metadata.name
         self.obj = obj
         self.row = row
-        self.health = HEALTHY  # as of the last session; see `cache.health`
+        self.health = HEALTHY  # as of the last session; see `policies.node_health`
         self.tasks: dict[str, Task] = {}
 
     @property

@@ -185,14 +185,14 @@ class Task:
         self.is_placeholder = False  # for a pod that an operator creates later; see `cache.stages`
         self.is_stray = False  # it only names a node that is not known: it is bound, but is charged nothing
         self.lingers = False  # terminating for too long: it counts as occupying its node
-        self.limit_s: float | None = None  # how long its queue lets it run from its start; see `cache.time_limits`
+        self.limit_s: float | None = None  # how long its queue lets it run from its start; see `policies.time_limits`
         self.hidden = False  # evicted in this session: out of the view of ports, affinity, spread, pod count
         self.after_eviction = False  # pipelined onto room that evictions make
         self.hypernode = ""
         self.attempt: Attempt | None = None
         self.job: Job | None = None
         self.job_key = ""  # "" for a pod of another scheduler, which only uses room on its node
-        self.queue_name = ""  # in which it was bound or last accepted; see `cache.queue_access`
+        self.queue_name = ""  # in which it was bound or last accepted; see `policies.queue_access`
         self.queue_sent: str | None = None  # in a write of its condition that is on its way or was refused
         self.subjob: SubJob | None = None
         self.tallies: tuple[Counts, ...] = ()
@@ -210,11 +210,13 @@ class Task:
         self.write = 0  # number of the bind or eviction in flight
         self.assumed = False  # status is ours, not yet the API server's
         self.held: tuple[HeldResource, ...] = ()  # the kinds of things that it holds besides plain amounts
-        self.cpus: Chosen | None = None  # that the kubelet will pin for it on its node; `cache.held.numa` chooses them
-        self.cards: CardAssignment | None = None  # its parts of shared devices; `cache.sharing` follows them
-        self.volume_claims: tuple[Claim, ...] = ()  # of its volumes; `cache.volumes` finds them
+        self.cpus: Chosen | None = (
+            None  # that the kubelet will pin for it on its node; `resources.numa.nodes` chooses them
+        )
+        self.cards: CardAssignment | None = None  # its parts of shared devices; `resources.shared_gpus` follows them
+        self.volume_claims: tuple[Claim, ...] = ()  # of its volumes; `resources.volumes` finds them
         self.disks: tuple[tuple[str, str], ...] = ()  # that it names itself, as `Claim.handle`
-        self.devices: PodClaims | None = None  # its resource claims; `cache.devices` finds them
+        self.devices: PodClaims | None = None  # its resource claims; `resources.devices` finds them
         self.marked: WrittenCondition | None = None  # what the pod was last told about its waiting
         self.show(pod)
 

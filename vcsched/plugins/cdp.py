@@ -7,7 +7,7 @@ running pods only. It also applies to the gang actions (`gangVictimScope`).
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any, override
 
-from vcsched.eviction.victims.candidates import add_protection
+from vcsched.actions.eviction.victims.candidates import add_protection
 from vcsched.framework.plugin import PERMIT, Plugin
 from vcsched.kube.keys import COOLDOWN_TIME
 from vcsched.model.gotext import parse_duration
@@ -34,7 +34,7 @@ class Cooldown(Plugin):
     @override
     def open(self, ssn: Session) -> None:
         self._ssn, self._queues, now = ssn, ssn.queues, ssn.now
-        ssn.cools_down = lambda task: (cooldown_end(task, self._queues) or now) > now
+        ssn.cools_down.add(self, lambda task: (cooldown_end(task, self._queues) or now) > now)
         add_protection(ssn, self, self.cooled_down)
 
     def cooled_down(self, evictor: Any, candidates: Sequence[Task]) -> tuple[Sequence[Task], int]:

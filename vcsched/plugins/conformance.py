@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any, override
 
-from vcsched.eviction.victims.candidates import is_critical
+from vcsched.actions.eviction.victims.candidates import is_critical
 from vcsched.framework.plugin import PERMIT, Plugin
 from vcsched.framework.rule_points import VictimPolicyTraits
 from vcsched.model.protection import is_waived

@@ -9,8 +9,8 @@ recorded condition consider only the number of pods.
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, override
 
+from vcsched.actions.eviction.release.partial_gangs import PartialGangs
 from vcsched.columns.sparse import shrink
-from vcsched.eviction.release.partial_gangs import PartialGangs
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin
 from vcsched.framework.rule_points import VictimPolicyTraits
 from vcsched.kube.keys import (
@@ -87,7 +87,7 @@ class Gang(Plugin):
                 ssn.plugin_state[self.name] = PartialGangs()
             partial_gangs: PartialGangs = ssn.plugin_state[self.name]
             partial_gangs.limit_s = self._complete_within_s
-            ssn.after_actions = partial_gangs.release_due
+            ssn.after_actions.add(self, partial_gangs.release_due)
 
     @override
     def close(self, ssn: Session) -> None:

@@ -12,7 +12,7 @@ from itertools import islice
 from math import ceil
 from typing import TYPE_CHECKING, Any, NamedTuple, override
 
-from vcsched.eviction.victims.candidates import add_protection
+from vcsched.actions.eviction.victims.candidates import add_protection
 from vcsched.framework.plugin import EVICT, PERMIT, Ledger, Op, Plugin
 from vcsched.kube.objects import PodDisruptionBudget
 from vcsched.model import readiness
@@ -142,7 +142,7 @@ class Pdb(Plugin):
     def open(self, ssn: Session) -> None:
         self._strict = ssn.compat.pdb_strict
         self._budgets.begin(ssn)
-        ssn.has_budget = lambda task: bool(self._budgets.of(task))
+        ssn.has_budget.add(self, lambda task: bool(self._budgets.of(task)))
         add_protection(ssn, self, self.vote)
         if self._strict:
             ssn.victim_tasks.add(self, self.within_budgets)

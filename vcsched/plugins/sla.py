@@ -43,7 +43,7 @@ class Sla(Plugin):
         ssn.job_order.add(self, self.earlier_deadline_first, key=self.order_key, lasts=True)
         ssn.job_enqueueable.add(self, self.vote)
         ssn.job_pipelined.add(self, self.vote)
-        ssn.keeps_minimum = self.keeps_minimum
+        ssn.keeps_minimum.add(self, self.keeps_minimum)
 
     @override
     def close(self, ssn: Session) -> None:

@@ -4,6 +4,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.model.waiting import messages
 from vcsched.model.work_kinds import INTERACTIVE
+from vcsched.policies.node_health.tracker import NodeHealth
 
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
@@ -45,7 +46,7 @@ def _maintenance(state: ClusterState, rows: IntArray, task: Task) -> Why:
     times = node.health.maintenance.words()
     if node.health.is_in_maintenance:
         return messages.IN_MAINTENANCE(nodes=nodes, times=times)
-    if state.health.length_s(task) is not None:
+    if state.part(NodeHealth).length_s(task) is not None:
         return messages.MAINTENANCE_TOO_SOON(nodes=nodes, times=times)
     message = messages.MAINTENANCE_NO_SESSIONS if task.work_kind == INTERACTIVE else messages.MAINTENANCE_NO_END
     return message(nodes=nodes, times=times)

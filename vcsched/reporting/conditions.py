@@ -7,7 +7,7 @@ writers are sent as the watch last showed them, because a write in flight may be
 
 from typing import TYPE_CHECKING
 
-from vcsched.cache.writes.status_writer import joined
+from vcsched.cache.writes.status_writer import StatusWriter, joined
 from vcsched.framework.conditions import Listed
 from vcsched.kube.keys import DISRUPTION_TARGET, REASON_PREEMPTION, REASON_SCHEDULED, REASON_UNSCHEDULABLE
 from vcsched.kube.link import Condition
@@ -42,14 +42,14 @@ def write_status(ssn: Session, job: Job, phase: str, found: Listed, why: Diagnos
         return False
     conditions = _merged(shown.conditions, ours)
     status = PodGroupStatus(phase=phase, conditions=conditions, running=running, succeeded=succeeded, failed=failed)
-    ssn.cache.status_writer.job_status(job, status, ours)
+    ssn.part(StatusWriter).job_status(job, status, ours)
     return True
 
 
 def write_group_conditions(ssn: Session, job: Job, why: Diagnosis, *, told: bool) -> None:
     """Set conditions on a job's `scheduling.k8s.io` PodGroups: scheduled, unschedulable or preempted (spec 10 §5)."""
     assert job.derived is not None
-    writer, counts = ssn.cache.status_writer, job.counts
+    writer, counts = ssn.part(StatusWriter), job.counts
     if job.obj is not None and counts[BOUND] + counts[RUNNING] + counts[SUCCEEDED] >= max(1, job.min_available):
         writer.group_condition(job.derived, Condition("", "True", REASON_SCHEDULED, job.derived.note))
     elif told:

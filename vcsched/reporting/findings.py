@@ -3,6 +3,7 @@
 from collections.abc import Hashable
 from typing import TYPE_CHECKING, Final
 
+from vcsched.policies.node_health.tracker import NodeHealth
 from vcsched.queues.demand import needed_tasks
 from vcsched.reporting.misfits import misfit, too_few_nodes
 from vcsched.reporting.shortages import shortage
@@ -55,7 +56,7 @@ class Findings:
         if job.fit_errors or not job.is_all_pending():
             return None
         minimum = (*(job.min_resources or {}).items(), *(job.min_types or {})) if job.pending_phase else ()
-        tasks, health = needed_tasks(job), self._supply.state.health
+        tasks, health = needed_tasks(job), self._supply.state.part(NodeHealth)
         forms = tuple([(task.form, task.request) for task in tasks])
         lengths = tuple([(health.runs_into(task), health.length_s(task)) for task in tasks]) if health.starts else ()
         nodes = self._supply.usable.groups_of(job), self._supply.gpu_rule(job)

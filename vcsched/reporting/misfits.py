@@ -2,13 +2,13 @@
 
 from typing import TYPE_CHECKING, Final
 
-from vcsched.cache.autoscaling.autoscaler import REMOVAL_TAINTS
 from vcsched.kube.keys import PODS, TAINT_CONTROL_PLANE
 from vcsched.model.amounts.resources import dearest_first, human, in_order
 from vcsched.model.outages import CORDONED, NOT_READY
 from vcsched.model.rules.taints import UNSCHEDULABLE
 from vcsched.model.status import HOLDING
 from vcsched.model.waiting import messages
+from vcsched.policies.autoscaler.autoscaler import REMOVAL_TAINTS
 from vcsched.reporting.filters import refused_by_filters
 from vcsched.search.slots import slots_in
 from vcsched.shares.reach import is_of_outage

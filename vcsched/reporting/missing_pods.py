@@ -14,6 +14,7 @@ from vcsched.model.waiting import codes, messages
 from vcsched.model.waiting.notes import Why
 from vcsched.model.waiting.recovery import RELEASED
 from vcsched.model.waiting.words import named
+from vcsched.policies.node_health.stranded import StrandedPods
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -24,8 +25,8 @@ def incomplete(cache: SchedulerCache, job: Job) -> Why | None:
     """Return why a gang has too few pods in total, in a role, or in a sub-group; None if it has enough."""
     pods, minimum = readiness.valid(job.counts), job.min_available
     if pods < minimum:
-        if stranded := cache.stranded.of(job):
-            return cache.stranded.why(stranded[0])
+        if stranded := cache.part(StrandedPods).of(job):
+            return cache.part(StrandedPods).why(stranded[0])
         if evicted := after_eviction(cache, job):
             return evicted
         if job.counts[RELEASING]:
@@ -34,7 +35,9 @@ def incomplete(cache: SchedulerCache, job: Job) -> Why | None:
             return messages.PODS_FAILED(failed=job.counts[FAILED], pods=pods, minimum=minimum)
         if obstacle := _full_quota(cache, job):
             return messages.PODS_OVER_QUOTA(pods=pods, minimum=minimum, obstacle=obstacle)
-        return messages.PODS_MISSING(pods=pods, minimum=needed_pods(cache, job), part="the gang", advice=_advice(job))
+        return messages.PODS_MISSING(
+            pods=pods, minimum=needed_pods(cache.cluster_state, job), part="the gang", advice=_advice(job)
+        )
     if job.invalid is None:
         return None
     for role, minimum in job.role_minimum.items():

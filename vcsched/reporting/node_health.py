@@ -3,12 +3,13 @@
 import logging
 from typing import TYPE_CHECKING
 
-from vcsched.cache.health.lost_devices import losses_of, warning
 from vcsched.cache.writes.status_writer import reference_of
 from vcsched.kube.keys import REASON_DEVICE_LOST, REASON_NODE_RETURNED, REASON_NODE_SET_ASIDE, REASON_NODE_TRIED_LAST
 from vcsched.kube.link import Event, Reference
 from vcsched.model.health import PODS_FAIL
 from vcsched.model.outages import closure_of, outage_of
+from vcsched.policies.node_health.lost_devices import losses_of, warning
+from vcsched.policies.node_health.tracker import NodeHealth
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -26,7 +27,7 @@ class HealthReporter:
         self._reported: dict[str, set[str]] = {}
 
     def refresh(self, metrics: Metrics) -> None:
-        cache, health = self._cache, self._cache.cluster_state.health
+        cache, health = self._cache, self._cache.part(NodeHealth)
         for name in health.unread:
             with cache.cluster_state.object_faults.isolate(cache.cluster_state.nodes_by_name.get(name)):
                 self._report_losses(name)

@@ -14,6 +14,7 @@ from vcsched.model import readiness
 from vcsched.model.amounts.resources import human
 from vcsched.model.waiting import messages
 from vcsched.model.waiting.notes import Why
+from vcsched.policies.autoscaler.autoscaler import Autoscaler
 from vcsched.queues.demand import total_of
 from vcsched.queues.limits import Capability
 
@@ -42,7 +43,7 @@ class Cap:
     def promised(self, ssn: Session, task: Task) -> FloatArray:
         """Return, by resource, the capability that `task` must leave to reserved gangs and to gangs that lost pods."""
         amounts = np.zeros(len(self.most))
-        for column, amount in () if ssn.reserved_in is None else ssn.reserved_in(self.limit, task)[0].items():
+        for column, amount in ssn.reservations.reserved_in(self.limit, task)[0].items():
             amounts[column] += amount
         for column, amount in lost_in(ssn, self.limit).items():
             amounts[column] += amount
@@ -56,7 +57,7 @@ def lost_in(ssn: Session, capability: Capability) -> dict[int, float]:
     for job in ssn.cluster_state.replacing:
         if job.partially_bound and capability.covers(job) and (job.scale_up is None or job.scale_up.has_started):
             rank = next(reversed(job.tasks.values()), None)
-            if rank is not None and ssn.cache.autoscaler.adds_nodes_for(rank):
+            if rank is not None and ssn.part(Autoscaler).adds_nodes_for(rank):
                 lost += [rank.request] * job.missing_pods()
     return total_of(lost)
 
@@ -88,7 +89,7 @@ class NodeRequests:
         if self._of_job:
             for key in (*state.departed, *ssn.touched):
                 self.withdraw(key)
-        for job in ssn.touched.values() if ssn.scale_ups is not None else ():
+        for job in ssn.touched.values() if ssn.scale_ups.is_on else ():
             if job.scale_up is not None and job.scale_up.granted and ssn.limits.over(job):
                 with ssn.isolate(job):
                     self.ask(ssn, job, [task for task in job.scale_up.granted if task.uid in job.pending])
@@ -101,7 +102,7 @@ class NodeRequests:
         self.withdraw(job.key)
         tasks = [task for task in (job.pending.values() if only is None else only) if not task.gated]
         lefts = [cap.left() for cap in caps]
-        if tasks and ssn.scale_ups is not None and not job.partially_bound:
+        if tasks and ssn.scale_ups.is_on and not job.partially_bound:
             lefts = [each - cap.promised(ssn, tasks[0]) for cap, each in zip(caps, lefts, strict=True)]
         left: list[float] = np.min(lefts, axis=0).tolist()
         asked, count, short = [0.0] * len(left), 0, -1
@@ -127,8 +128,8 @@ class NodeRequests:
         full.denied[job.key] = None
         name, owner = ssn.space.names[short], full.limit.title(full.limit.queue)
         why = messages.NO_NEW_NODES(queue=owner, resource=name, limit=human(name, full.most[short]))
-        if ssn.scale_ups is not None and ssn.reserved_in is not None and not job.partially_bound:
-            reserved, gang = ssn.reserved_in(full.limit, tasks[0])
+        if ssn.scale_ups.is_on and ssn.reservations.exist and not job.partially_bound:
+            reserved, gang = ssn.reservations.reserved_in(full.limit, tasks[0])
             why.holder = gang if reserved.get(short) else ""
         return Denied({task.uid for task in tasks[count:]}, why)
 

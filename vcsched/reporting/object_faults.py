@@ -13,6 +13,7 @@ from vcsched.model.node import Node
 from vcsched.model.object_faults import RETRY_S
 from vcsched.model.queue import Queue
 from vcsched.model.waiting import messages
+from vcsched.policies.node_health.tracker import NodeHealth
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -65,7 +66,7 @@ def _touch(cache: SchedulerCache, subject: Job | Queue | Node) -> None:
     if isinstance(subject, Job):
         cache.accounting.touch(subject)
     elif isinstance(subject, Node):
-        cache.cluster_state.health.node_changed(subject)
+        cache.part(NodeHealth).node_changed(subject)
 
 
 def _event(subject: Job | Queue | Node, error: str) -> Event:

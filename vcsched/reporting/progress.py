@@ -50,7 +50,7 @@ def _leaving(cache: SchedulerCache, node: Node) -> int:
 
 def awaited_by_placed(cache: SchedulerCache, job: Job) -> Why | None:
     """Return what a job that has its nodes still waits for: volumes, devices, cards or later pods. None if nothing."""
-    if told := cache.binder.volume_binds.told(job.key) or cache.binder.node_locks.told(job.key):
+    if told := cache.binder.held_binds.told(job.key) or cache.binder.node_locks.told(job.key):
         return Why(codes.VOLUMES, told)
     if warning := cache.placeholders.warning(job):
         return Why(codes.LATER_STAGE, warning)

@@ -135,11 +135,11 @@ class ProtectedBorrowers:
     def _protection(self, task: Task) -> str:
         if task.namespace == SYSTEM_NAMESPACE:
             return f"namespace {SYSTEM_NAMESPACE}"
-        if self._cools_down is not None and self._cools_down(task):
+        if self._cools_down(task):
             return "a cooldown time"
         if task.is_sheltered:
             return "the rule that spares notebooks"
         if task.is_exposed:
             return ""
-        has_budget = self._has_budget is not None and self._has_budget(task)
+        has_budget = self._has_budget(task)
         return stated_protection(task, by_group=self._by_group) or ("a PodDisruptionBudget" if has_budget else "")

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
+from vcsched.cache.writes.status_writer import StatusWriter
 from vcsched.columns.change_log import Cursor
 from vcsched.columns.space import MEMORY
 from vcsched.columns.tree_sums import TreeSums
@@ -21,6 +22,7 @@ from vcsched.model.amounts.gpu_types import is_typed
 from vcsched.model.amounts.quantity_text import Unit, render
 from vcsched.model.queue import ROOT, lineage
 from vcsched.model.rules.devices import amounts as device_amounts
+from vcsched.resources.shared_gpus.ledger import SharedDevices
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Mapping
@@ -56,10 +58,10 @@ class QueueStatuses:
 
     def write(self, ssn: Session) -> None:
         """Write `status.allocated` of each queue whose usage or object changed, unless the status is up to date."""
-        if ssn.cache.options.is_silent:
+        if ssn.options.is_silent:
             return
         moved = [status for row in self._changed(ssn) if (status := self._at[row]) is not None]
-        if ssn.cache.options.is_part:
+        if ssn.options.is_part:
             return
         touched = [status for queue in ssn.cluster_state.touched_queues.values() if (status := self._at[queue.row])]
         for status in moved:
@@ -122,13 +124,13 @@ class QueueStatuses:
             return  # another writer may format the same amounts differently
         status.written, status.has_moved, status.rests_until = news, False, ssn.steady + REST_S
         self._resting.append(status)
-        ssn.cache.status_writer.queue_status(queue, news)
+        ssn.part(StatusWriter).queue_status(queue, news)
 
 
 def charged_devices(cluster_state: ClusterState, queue: Queue) -> dict[str, int]:
     """Return, by resource, how much more of shared cards a queue and its descendants got than they are charged for."""
     found: dict[str, int] = {}
-    for other, sums in cluster_state.shared.beyond_requests().items():
+    for other, sums in cluster_state.part(SharedDevices).beyond_requests().items():
         if queue.row in _way(cluster_state.queues, other):
             for name, amount in sums.items():
                 found[name] = found.get(name, 0) + amount

@@ -11,9 +11,7 @@ free resources and holds are judged again from the current state, for the whole 
 from math import inf
 from typing import TYPE_CHECKING, Final
 
-from vcsched.cache.devices.reporting import about_devices
 from vcsched.cache.gangs.job_states import awaits_resume
-from vcsched.cache.volumes.reporting import about_claims, about_their_nodes
 from vcsched.conf.duration import wait_text
 from vcsched.model.amounts.resources import dearest_first
 from vcsched.model.job_names import kind_and_name
@@ -22,6 +20,7 @@ from vcsched.model.waiting.diagnosis import Diagnosis
 from vcsched.model.waiting.notes import Why
 from vcsched.model.waiting.texts import first_unfit
 from vcsched.model.waiting.words import counted
+from vcsched.policies.autoscaler.autoscaler import Autoscaler
 from vcsched.reporting import preconditions, progress
 from vcsched.reporting.capability import over_capabilities, would_get_a_raise
 from vcsched.reporting.closed_nodes import closed_nodes, would_suffice
@@ -33,6 +32,10 @@ from vcsched.reporting.missing_pods import incomplete
 from vcsched.reporting.scale_ups import NODES_MAY_HELP, omit_absent_nodes, with_scale_up
 from vcsched.reporting.supply import JobDemand, Supply
 from vcsched.reporting.type_limits import type_limits
+from vcsched.resources.devices.devices import Devices
+from vcsched.resources.devices.reporting import about_devices
+from vcsched.resources.shared_gpus.ledger import SharedDevices
+from vcsched.resources.volumes.reporting import about_claims, about_their_nodes
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -66,7 +69,7 @@ class Diagnoser:
         found, cache = self.on_present_nodes(job, is_brief=is_brief), self._cache
         if job.scale_up is not None:
             found = with_scale_up(found, cache, job, job.scale_up)
-        if cache.autoscaler.is_on:
+        if cache.part(Autoscaler).is_on:
             omit_absent_nodes(found, cache, job)
         return found
 
@@ -152,7 +155,7 @@ class Diagnoser:
         placeholders = self._cache.placeholders
         if placeholders.awaited(job)[0] and (obstacle := placeholders.obstacle(job)):
             return messages.LATER_PODS_UNFIT(obstacle=obstacle)
-        problem = "" if task is None else self._state.shared.problem(task.form)
+        problem = "" if task is None else self._state.part(SharedDevices).problem(task.form)
         if problem and (fit is None or not fit.is_for_room):
             return Why(codes.UNFIT, problem)
         return None if fit is None else fit.unmet
@@ -224,7 +227,7 @@ class Diagnoser:
             return
         if (is_of_filter or excluded is not None) and (claims := about_claims(self._state, task)):
             found.notes.append(messages.CLAIMS(claims=claims, nodes=about_their_nodes(self._state, task)))
-        if first.stage != codes.UNMET and (devices := about_devices(self._state.devices, task)):
+        if first.stage != codes.UNMET and (devices := about_devices(self._state.part(Devices), task)):
             found.notes.append(Why("", devices))
 
     def _pauses(self, job: Job) -> list[Why]:

@@ -8,6 +8,7 @@ from vcsched.reporting.session_holds import report_placements
 from vcsched.reporting.statuses import write_statuses
 
 if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
     from vcsched.framework.session import Session
     from vcsched.model.task import Task
     from vcsched.reporting.notices import Reminders
@@ -18,17 +19,20 @@ if TYPE_CHECKING:
 class Reporter:
     """Reports the results of sessions under one configuration. `reminders` and `queue_statuses` survive a reload."""
 
-    def __init__(self, diagnoser: Diagnoser, reminders: Reminders, queue_statuses: QueueStatuses) -> None:
+    def __init__(
+        self, cache: SchedulerCache, diagnoser: Diagnoser, reminders: Reminders, queue_statuses: QueueStatuses
+    ) -> None:
+        self._cache = cache
         self.diagnoser, self.reminders, self._queue_statuses = diagnoser, reminders, queue_statuses
         self.node_requests, self.review = NodeRequests(), Review()
 
     def report_holds(self, ssn: Session) -> list[Task]:
         """Record the session's unbound placements as holds, and return their tasks. Call before they are undone."""
-        return report_placements(ssn)
+        return report_placements(self._cache, ssn)
 
     def write(self, ssn: Session, unbound: list[Task]) -> None:
         """Write the statuses of the jobs and queues that changed. `unbound` is the result of `report_holds`."""
         ssn.admitted_jobs.update(ssn)
-        ssn.cache.withheld.publish(unbound)
+        self._cache.withheld.publish(unbound)
         write_statuses(ssn)
         self._queue_statuses.write(ssn)

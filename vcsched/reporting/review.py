@@ -11,6 +11,7 @@ from itertools import chain, islice
 from math import inf
 from typing import TYPE_CHECKING, Final
 
+from vcsched.cache.sums.withheld import Withheld
 from vcsched.model.object_faults import FAULTS
 from vcsched.model.waiting import codes
 from vcsched.reporting.notices import HOLDS_S, has_lasted
@@ -136,4 +137,4 @@ class Review:
 
 
 def _holds(ssn: Session) -> list[object]:
-    return [(hold.job.key if hold.job else "", hold.purpose, hold.rows) for hold in ssn.cache.withheld.table().holds]
+    return [(hold.job.key if hold.job else "", hold.purpose, hold.rows) for hold in ssn.part(Withheld).table().holds]

@@ -6,6 +6,7 @@ from vcsched.model.scale_up import Phase
 from vcsched.model.waiting import codes, messages
 from vcsched.model.waiting.diagnosis import Diagnosis
 from vcsched.model.waiting.words import counted, time_text
+from vcsched.policies.autoscaler.autoscaler import Autoscaler
 from vcsched.reporting.holders import with_holder
 
 if TYPE_CHECKING:
@@ -26,7 +27,7 @@ def with_scale_up(found: Diagnosis, cache: SchedulerCache, job: Job, state: Scal
     now, steady = cache.clock(), cache.steady()
     if state.denial is not None and found.causes and steady >= state.paused_until:
         denial = with_holder(cache, job, state.denial)
-        if denial is not state.denial and found.code == codes.NO_ROOM and cache.autoscaler.may_buy_for(job):
+        if denial is not state.denial and found.code == codes.NO_ROOM and cache.part(Autoscaler).may_buy_for(job):
             return Diagnosis([denial])  # free nodes would not start it
         found.causes.append(denial)
     if found.code not in NODES_MAY_HELP or not (state.awaits or state.cause):
@@ -52,7 +53,7 @@ def omit_absent_nodes(found: Diagnosis, cache: SchedulerCache, job: Job) -> None
     requesting new nodes. A mismatch that may be the user's mistake remains as a note."""
     unfit = next((cause for cause in found.causes if cause.stage == codes.UNFIT), None)
     is_limited = any(cause.stage in (codes.LIMIT, codes.QUOTA) for cause in found.causes)
-    if unfit is not None and is_limited and cache.autoscaler.may_buy_for(job):
+    if unfit is not None and is_limited and cache.part(Autoscaler).may_buy_for(job):
         found.causes.remove(unfit)
         if unfit.message is messages.NO_MATCH or unfit.message not in _OF_ABSENT_NODES:
             wording = None if unfit.message is None else messages.WITHOUT_VERDICT.get(unfit.message)

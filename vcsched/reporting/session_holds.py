@@ -26,17 +26,16 @@ class _Place(NamedTuple):
     is_pipelined: bool
 
 
-def report_placements(ssn: Session) -> list[Task]:
+def report_placements(cache: SchedulerCache, ssn: Session) -> list[Task]:
     """Record a session's unbound placements as holds, and return their tasks. Call this after the actions have run, and
     before the open statements are undone."""
-    cache = ssn.cache
     places = [
         _Place(op.task, op.node, op.kind == PIPELINE)
         for op in ssn.journal
         if op.node is not None
         and ((op.kind == ALLOCATE and op.state == OPEN) or (op.kind == PIPELINE and op.state != UNDONE))
     ]
-    binds = cache.binder.volume_binds.tasks() + cache.placeholders.held()
+    binds = cache.binder.held_binds.tasks() + cache.placeholders.held()
     places += [_Place(task, task.node, False) for task in binds if task.node is not None]
     by_job: dict[Job, list[_Place]] = {}
     for place in places:
@@ -68,7 +67,7 @@ def _awaited(cache: SchedulerCache, job: Job, places: list[_Place], *, is_replac
     now, steady = cache.clock(), cache.steady()
     if is_replacing:
         return "replacement pods", now + cache.cluster_state.replacing.get(job, inf) - steady
-    if (deadline := cache.binder.volume_binds.deadline(job.key)) is not None:
+    if (deadline := cache.binder.held_binds.deadline(job.key)) is not None:
         kinds = ["volumes"] if any(place.task.volume_claims for place in places) else []
         kinds += ["devices"] if not kinds or any(place.task.devices is not None for place in places) else []
         return " or ".join(kinds), now + deadline - steady

@@ -6,8 +6,9 @@ Only jobs that changed are examined, and only new information is written: an idl
 from itertools import islice
 from typing import TYPE_CHECKING
 
+from vcsched.cache.derived.unused_groups import UnusedGroups
 from vcsched.cache.gangs.job_states import STOPPED, has_ended_owner, state_of
-from vcsched.cache.writes.status_writer import joined
+from vcsched.cache.writes.status_writer import StatusWriter, joined
 from vcsched.framework.conditions import Listed
 from vcsched.kube.keys import REASON_SCHEDULABLE, REASON_SCHEDULED, REASON_UNSCHEDULABLE
 from vcsched.model import readiness
@@ -15,6 +16,7 @@ from vcsched.model.status import ALLOCATED, BINDING, PENDING, PIPELINED
 from vcsched.model.waiting import codes, texts
 from vcsched.model.waiting.diagnosis import Diagnosis
 from vcsched.model.waiting.notes import PodReport, Why
+from vcsched.policies.autoscaler.autoscaler import Autoscaler
 from vcsched.reporting.borrowers import Borrowers
 from vcsched.reporting.conditions import says_scheduled, write_group_conditions, write_status
 from vcsched.reporting.notices import is_doubtful, is_due
@@ -33,7 +35,7 @@ _MOST_RETRIED = 1_000  # jobs of one queue whose pods start to ask for nodes in 
 
 def write_statuses(ssn: Session) -> None:
     """Write the phases, conditions and events of the jobs that changed in this session."""
-    if ssn.cache.options.is_silent:
+    if ssn.options.is_silent:
         _update_silently(ssn)
         return
     ssn.refusals.conclude()
@@ -47,10 +49,10 @@ def write_statuses(ssn: Session) -> None:
             note(ssn, job)
     for cap in ssn.node_requests.caps_that_changed(ssn):
         _rebalance(ssn, cap)
-    ssn.cache.derived.unused_groups.write()
-    if ssn.cache.options.is_live:
+    ssn.part(UnusedGroups).write()
+    if ssn.options.is_live:
         ssn.review.advance(ssn)
-        ssn.cache.autoscaler.request_pods.advance()
+        ssn.part(Autoscaler).request_pods.advance()
 
 
 def _rebalance(ssn: Session, cap: Cap) -> None:
@@ -68,7 +70,7 @@ def _rebalance(ssn: Session, cap: Cap) -> None:
 def _mark_again(ssn: Session, key: str) -> None:
     job = ssn.jobs[key]
     with ssn.isolate(job):
-        if ssn.scale_ups is not None:
+        if ssn.scale_ups.is_on:
             _write_job(ssn, job)
         else:
             _mark_pods(ssn, job, ssn.diagnoser.diagnose(job))
@@ -86,7 +88,7 @@ def _update_silently(ssn: Session) -> None:
                 for task in job.tasks.values():
                     said = texts.task_reason(task, job, whole=False)
                     if said.nominated:
-                        ssn.cache.status_writer.mark(task, said.reason, said.message, said.nominated)
+                        ssn.part(StatusWriter).mark(task, said.reason, said.message, said.nominated)
 
 
 def _write_job(ssn: Session, job: Job) -> None:
@@ -99,12 +101,11 @@ def _write_job(ssn: Session, job: Job) -> None:
         phase = _settle_phase(ssn, job, found)
     if job.refusal is not None and job.refusal.stage == codes.WAITS:
         job.refusal = None  # of an earlier session
-    if ssn.scale_ups is not None:
-        ssn.scale_ups.judge(job)
+    ssn.scale_ups.judge(job)
     counts, whole = job.counts, ssn.compat.whole_texts
     unready = not job.is_ready() and phase != "Completed"
     waiting = counts[PENDING] or counts[PIPELINED] or counts[ALLOCATED]
-    is_pending = bool(waiting) or (unready and (whole or state_of(ssn.cache, job) not in STOPPED))
+    is_pending = bool(waiting) or (unready and (whole or state_of(ssn.cluster_state, job) not in STOPPED))
     why = ssn.diagnoser.diagnose(job) if is_pending else _NOTHING
     if why.code == codes.WAITS and job.blocked is None:
         job.refusal = why.causes[0]  # for `explain`: the statements that this follows from end with the session
@@ -113,7 +114,7 @@ def _write_job(ssn: Session, job: Job) -> None:
     written = False
     has_object = job.obj is not None and job.derived is None
     if job.derived is not None:
-        ssn.cache.derived.unused_groups.gang_changed(job)
+        ssn.part(UnusedGroups).gang_changed(job)
     if job.derived is not None and job.derived.groups:
         write_group_conditions(ssn, job, why, told=told and unready)
     elif has_object:
@@ -147,7 +148,7 @@ def _is_left_over(ssn: Session, job: Job) -> bool:
     """Return whether a PodGroup has no unfinished pods and its owner has ended, so missing pods will never come."""
     if job.obj is None or job.derived is not None or len(job.tasks) > readiness.completed(job.counts):
         return False
-    return has_ended_owner(ssn.cache, job.obj.metadata)
+    return has_ended_owner(ssn.cluster_state, job.obj.metadata)
 
 
 def _record_events(ssn: Session, job: Job, why: Diagnosis) -> None:
@@ -173,7 +174,7 @@ def _mark_pods(ssn: Session, job: Job, why: Diagnosis) -> None:
     Autoscalers add nodes for all `Unschedulable` pods. So every pod of a gang that lacks nodes gets that reason, even a
     pod that would fit, but no more pods get it than their queue's capability allows.
     """
-    writer, whole = ssn.cache.status_writer, ssn.compat.whole_texts
+    writer, whole = ssn.part(StatusWriter), ssn.compat.whole_texts
     told, nodes_help = PodReport(why.brief, why.key, why.sentence), why.nodes_help
     settled = job.verdict is not None and job.verdict.obstacle == told.obstacle
     denied = ssn.node_requests.ask(ssn, job) if nodes_help and not whole else None

@@ -5,7 +5,6 @@ from weakref import WeakSet
 
 import numpy as np
 
-from vcsched.cache.gpu_types.templates import constraints_in
 from vcsched.columns.space import PODS
 from vcsched.columns.table import FloatArray
 from vcsched.kube.keys import GPU_NODES
@@ -13,6 +12,7 @@ from vcsched.model import readiness
 from vcsched.model.amounts.gpu_types import is_gpu
 from vcsched.model.rules.node_affinity import NodeRule, evaluate, readers
 from vcsched.queues.demand import Needs, needed_tasks, needs_of
+from vcsched.resources.gpu_types.templates import constraints_in
 from vcsched.search.slots import slots_in
 
 if TYPE_CHECKING:

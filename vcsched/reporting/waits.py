@@ -24,7 +24,7 @@ def note(ssn: Session, job: Job) -> None:
         or job.awaited is not None
         or job.phase == "Completed"
         or stage in ("", codes.GATED)
-        or not counts_as_waiting(ssn.cache, job)
+        or not counts_as_waiting(ssn.cluster_state, job)
     ):
         waiting.over(job.key)
         return

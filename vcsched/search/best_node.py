@@ -37,7 +37,7 @@ class Sources(NamedTuple):
     scores: Footprint
 
 
-class Judge(Protocol):
+class Evaluator(Protocol):
     """Evaluates filters and scores for `TopRows` on a cache miss."""
 
     def kind(self, row: int) -> tuple[Any, ...]:
@@ -112,7 +112,7 @@ class TopRows:
         self,
         cluster: Cluster,
         rows: Iterable[int],
-        judge: Judge,
+        judge: Evaluator,
         ask: Ask,
         refused: memoryview[bool] | None = None,  # by row: refused even when the node is empty
     ) -> bool:
@@ -179,7 +179,7 @@ class TopRows:
         self._fixed = cells_of(table, fixed)
         self._seen = table.cells.idle
 
-    def _find_kind(self, row: int, judge: Judge) -> int:
+    def _find_kind(self, row: int, judge: Evaluator) -> int:
         what = (*judge.kind(row), *[column[row] for column in self._fixed])
         number = self._kinds[row] = self._kind_of.setdefault(what, len(self._kind_of))
         return number

@@ -136,9 +136,9 @@ def at(ask: Ask, state: ShapeState, row: int, *, room: bool, skip_pods: bool) ->
     if room and not state.future_ok[row]:
         return [(UNSCHEDULABLE, f"{INSUFFICIENT}{_short(state.cluster_state, state, row)}")]
     filters = state.filters
-    state.room.judge(ask, row)
+    state.room.evaluate(ask, row)
     if state.live.of_job:
-        state.live.judge(ask, state.cluster_state, row)
+        state.live.evaluate(ask, state.cluster_state, row)
     if not any(column.code_cells[row] for column in filters):
         return []
     for columns in _by_plugin(filters):

@@ -86,7 +86,7 @@ class FilterColumn:
         self.vector(ask, Nodes(cluster_state, rows, len(rows)), verdict)
         self.codes[rows], self.reasons[rows] = verdict.codes, verdict.reasons
 
-    def judge(self, ask: Ask, one: OneNode) -> None:
+    def evaluate(self, ask: Ask, one: OneNode) -> None:
         """Recompute one row."""
         self.code_cells[one.row], self.reason_cells[one.row] = self.at(ask, one)
 

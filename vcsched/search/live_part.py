@@ -39,12 +39,12 @@ class LivePart:
         self.refused = refused
         return True
 
-    def judge(self, ask: Ask, cluster_state: ClusterState, row: int) -> bool:
+    def evaluate(self, ask: Ask, cluster_state: ClusterState, row: int) -> bool:
         """Recompute the job filters for one row, and return whether any filter of this part refuses it."""
         if self.refused is None:
             return False
         for column in self.of_job:
-            column.judge(ask, OneNode(cluster_state, row))
+            column.evaluate(ask, OneNode(cluster_state, row))
             column.version = None  # the other rows may hold the results for another job
         refused = self.refused[row] = any(column.code_cells[row] for column in self.filters)
         return refused

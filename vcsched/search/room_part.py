@@ -43,7 +43,7 @@ class RoomPart:
         """The number of cached results."""
         return len(self._verdicts.answers) + len(self._values.answers)
 
-    def judge_all(self, ask: Ask, distinct: DistinctNodes, *, by_sample: bool) -> bool:
+    def evaluate_all(self, ask: Ask, distinct: DistinctNodes, *, by_sample: bool) -> bool:
         """Recompute the filters for all nodes. Returns True if the columns are left by sample, which requires
         `by_sample` and that no filter needs rows."""
         n = self._cluster_state.nodes.n
@@ -70,7 +70,7 @@ class RoomPart:
         for score in self.scores:
             score.compute_some(ask, nodes, self._cluster_state.nodes.n)
 
-    def judge_some(self, ask: Ask, rows: IntArray) -> BoolArray:
+    def evaluate_some(self, ask: Ask, rows: IntArray) -> BoolArray:
         """Recompute the filters for these rows and return which are refused. The columns must be by row."""
         refused = np.zeros(len(rows), dtype=np.bool_)
         for column in self.filters:
@@ -97,7 +97,7 @@ class RoomPart:
         for score in self.scores:
             score.lay_out(of)
 
-    def judge(self, ask: Ask, row: int) -> None:
+    def evaluate(self, ask: Ask, row: int) -> None:
         """Recompute the filters for one row. The columns must be by row."""
         for column, (code, reason) in zip(self._plain_filters, self._found(ask, row), strict=True):
             column.code_cells[row] = code
@@ -105,7 +105,7 @@ class RoomPart:
         if self._odd_filters:
             one = OneNode(self._cluster_state, row)
             for column in self._odd_filters:
-                column.judge(ask, one)
+                column.evaluate(ask, one)
 
     def score(self, ask: Ask, row: int) -> None:
         """Recompute the scores for one row. The columns must be by row."""

@@ -110,14 +110,14 @@ class ShapeState:
     def refresh_rows(self, ask: Ask, rows: list[int], *, scored: bool) -> None:
         """Bring some rows up to date, including their total scores if `scored`. Requires `is_near`."""
         for row in rows if self._room_at != self.cluster_state.room_log.position else ():
-            takes = self._judge_room(ask, row)
+            takes = self._evaluate_room(ask, row)
             if scored:
                 self._score_room(ask, row, takes)
         if len(rows) > FEW_LIVE and self.live.is_vectorised:
             self.changed += self.live.refresh(ask, self.cluster_state)
             return
         for row in rows:
-            self.live.judge(ask, self.cluster_state, row)
+            self.live.evaluate(ask, self.cluster_state, row)
 
     def pick(self, ask: Ask, chance: Callable[[int], int]) -> int:
         """Return the best row whose idle resources fit the task, updating only `tops`. This is the fast path of a
@@ -141,7 +141,7 @@ class ShapeState:
                 return -1
             self._top_at = end
         best = self.tops.pick(chance)
-        return -1 if best >= 0 and self.live.filters and self.live.judge(ask, cluster_state, best) else best
+        return -1 if best >= 0 and self.live.filters and self.live.evaluate(ask, cluster_state, best) else best
 
     def best(self, ask: Ask, chance: Callable[[int], int]) -> int:
         """Return the best row whose idle resources fit the task, or -1. The columns must be up to date, and
@@ -186,7 +186,7 @@ class ShapeState:
     def _ask_room(self, ask: Ask) -> None:
         """Recompute the rules that read free resources, for all rows. The node part must be up to date."""
         cluster_state, distinct = self.cluster_state, DistinctNodes(self.cluster_state)
-        self._of = distinct.of if self.room.judge_all(ask, distinct, by_sample=self.node.is_flat) else None
+        self._of = distinct.of if self.room.evaluate_all(ask, distinct, by_sample=self.node.is_flat) else None
         self._room_at, self._node_changed = cluster_state.room_log.position, self.node.changed
         self.changed += 1
         if self._of is not None:
@@ -211,7 +211,7 @@ class ShapeState:
         self.changed += 1
         unscored = self._totals.unscored
         for row in changed:
-            takes = self._judge_room(ask, row)
+            takes = self._evaluate_room(ask, row)
             if takes or unscored is None:
                 self._score_room(ask, row, takes)
             else:
@@ -227,16 +227,16 @@ class ShapeState:
         self._room_at = self.cluster_state.room_log.position
         self.changed += 1
         self._to_rows()
-        refused = self.room.judge_some(ask, rows) | self.node.refused[rows]
-        self.summary.judge_some(self.cluster_state.nodes, rows, refused)
+        refused = self.room.evaluate_some(ask, rows) | self.node.refused[rows]
+        self.summary.evaluate_some(self.cluster_state.nodes, rows, refused)
         self._totals.forget(rows)
 
-    def _judge_room(self, ask: Ask, row: int) -> bool:
+    def _evaluate_room(self, ask: Ask, row: int) -> bool:
         """Recompute the filters and resource fit of one row, and return whether it takes the task now."""
         self._to_rows()
-        self.room.judge(ask, row)
+        self.room.evaluate(ask, row)
         refused = self.node.refused_cells[row] or any(column.code_cells[row] for column in self.room.filters)
-        return self.summary.judge(self.cluster_state.nodes, row, refused) and not refused
+        return self.summary.evaluate(self.cluster_state.nodes, row, refused) and not refused
 
     def _score_room(self, ask: Ask, row: int, takes: bool) -> None:
         """Recompute the scores of one row and update `tops`. `takes` is the result of `_judge_room`."""
@@ -253,7 +253,7 @@ class ShapeState:
 
     def value(self, ask: Ask, row: int) -> float:
         """Recompute a row and return its total score, or NEVER if it does not take the task now."""
-        self._score_room(ask, row, self._judge_room(ask, row))
+        self._score_room(ask, row, self._evaluate_room(ask, row))
         return self.tops.cells[row]
 
     def _fold(self) -> None:

@@ -57,7 +57,7 @@ class Summary:
         """bool[n]: the rows of `taking` whose idle resources fit the request already."""
         return self.idle_ok & self.taking
 
-    def judge(self, table: NodeSums, row: int, refused: bool) -> bool:
+    def evaluate(self, table: NodeSums, row: int, refused: bool) -> bool:
         """Recompute one row, and return whether the request fits both what is idle and what will be."""
         idle_ok = future_ok = bool(table.cells.alive[row])
         idle, future = table.cells.idle, table.cells.future
@@ -71,7 +71,7 @@ class Summary:
         self._refused_cells[row] = refused
         return idle_ok and future_ok
 
-    def judge_some(self, table: NodeSums, rows: IntArray, refused: BoolArray) -> None:
+    def evaluate_some(self, table: NodeSums, rows: IntArray, refused: BoolArray) -> None:
         """Recompute these rows with numpy. `refused` is the filters' result for each of them."""
         idle_ok, future_ok = self._fitting(table, rows)
         self.idle_ok[rows], self.future_ok[rows], self.refused[rows] = idle_ok, future_ok, refused

@@ -8,6 +8,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from vcsched.cache.gangs.job_states import PENDING, awaits_resume, owner_of, state_of
+from vcsched.cache.sums.withheld import Withheld
 from vcsched.model import readiness
 from vcsched.model.waiting.hold import Hold
 
@@ -63,7 +64,7 @@ class AdmittedJobs:
                 ssn.pass_over(ssn.jobs[key])
                 if not holds_minimum(ssn, ssn.jobs[key]):
                     self.holding.pop(key, None)
-        ssn.cache.withheld.report(partial(self._holds, ssn.now - ssn.steady))
+        ssn.part(Withheld).report(partial(self._holds, ssn.now - ssn.steady))
 
     def needing_quota(self, ssn: Session) -> list[Job]:
         """Return the jobs that reserve their minimum, and the admitted deferred Jobs whose pods are not overdue. These
@@ -92,7 +93,7 @@ def holds_minimum(ssn: Session, job: Job) -> bool:
 
 def _is_about_to_resume(ssn: Session, job: Job) -> bool:
     is_expected = job.phase == "Inqueue" and job.key not in ssn.cluster_state.passed_over
-    return is_expected and awaits_resume(job) and state_of(ssn.cache, job) == PENDING
+    return is_expected and awaits_resume(job) and state_of(ssn.cluster_state, job) == PENDING
 
 
 def lacks_pods(job: Job) -> bool:
@@ -102,5 +103,5 @@ def lacks_pods(job: Job) -> bool:
 
 def copies_of_minimum(ssn: Session, job: Job) -> int:
     """Return how often a job needs its minimum. The PodGroup of a deferred Job may state only one of its pods."""
-    owner = owner_of(ssn.cache, job) if awaits_resume(job) and job.min_available == 1 else None
+    owner = owner_of(ssn.cluster_state, job) if awaits_resume(job) and job.min_available == 1 else None
     return owner.size if owner and owner.summary and owner.summary.is_whole_gang else 1

@@ -31,7 +31,7 @@ class ChargeFilter:
         self._ssn = ssn
         if ssn.cluster_state.held.varies:
             ssn.predicate.add(plugin, vector=self.refuse, reads="job", applies=self.applies, version=self.version)
-            ssn.limited_by_node.append(lambda task: not self._allows(ssn.search.ask(task), task.request.most))
+            ssn.limited_by_node.add(plugin, lambda task: not self._allows(ssn.search.ask(task), task.request.most))
 
     def applies(self, ask: Ask) -> bool:
         return ask.request.most is not None

@@ -18,6 +18,7 @@ from vcsched.framework.rule_points import Limit
 from vcsched.model.amounts.limits import Excess
 from vcsched.model.waiting.blocked import RetryHint
 from vcsched.model.waiting.notes import Why
+from vcsched.policies.autoscaler.autoscaler import Autoscaler
 from vcsched.queues.demand import needs_of
 from vcsched.queues.reasons import dearest, guaranteed_away
 from vcsched.shares.reserved_idle import ReservedIdle
@@ -27,6 +28,7 @@ if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
 
     from vcsched.columns.table import Cells
+    from vcsched.framework.plugin import Plugin
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
@@ -73,13 +75,13 @@ class Guarantees:
         row."""
         self._levels, self._paths, self._most = levels, paths, most
 
-    def begin(self, ssn: Session) -> None:
+    def begin(self, plugin: Plugin, ssn: Session) -> None:
         """Start a session. The total includes dedicated nodes, because a guarantee may be meant for use there."""
         self._ssn, self._reserved, self._usages = ssn, ReservedIdle(ssn), {}
         if self.columns:
-            ssn.set_preemptor = self.set_preemptor
+            ssn.preemptor_changed.add(plugin, self.set_preemptor)
             total = np.array(left_by_others(ssn)) + ssn.usable.unusable - ssn.usable.out_of_service
-            self._total = ssn.cache.autoscaler.unbounded(total, but=ssn.cache.autoscaler.exhausted).tolist()
+            self._total = ssn.part(Autoscaler).unbounded(total, but=ssn.part(Autoscaler).exhausted).tolist()
 
     def set_preemptor(self, job: Job | None) -> None:
         """Record how much of the guarantees is lent out when a job starts its victim search. None ends the search."""

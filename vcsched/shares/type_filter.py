@@ -4,10 +4,10 @@ from typing import TYPE_CHECKING, Any, Final
 
 import numpy as np
 
-from vcsched.cache.gpu_types.scopes import TypeRules
 from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.framework.plugin import UNSCHEDULABLE
 from vcsched.queues.demand import by_column, request_of, stand_in
+from vcsched.resources.gpu_types.scopes import TypeRules
 from vcsched.shares.reach import filters_of
 
 if TYPE_CHECKING:
@@ -65,7 +65,7 @@ def refuse_types(
 
     ssn.predicate.add(plugin, vector=refuse, reads="job", applies=applies, version=refused)
     ssn.refusals.node_limits.append(refuse)
-    ssn.limited_by_node.append(lambda task: bool(refused(ssn.search.ask(task))))
+    ssn.limited_by_node.add(plugin, lambda task: bool(refused(ssn.search.ask(task))))
 
 
 def has_types(ask: Ask) -> bool:
@@ -114,8 +114,8 @@ class TypeFilter:
                 held = ssn.job_table.cells.charged[column][ask.job.row]
                 is_allowed = bool(held + amount <= self._limits[column, ask.queue.row])
             else:
-                probe, leaves = self._probe(task, column, amount), ssn.leaves_reserved
-                is_allowed = self._allows(ask.queue, probe) and (leaves is None or leaves(ask.queue, probe))
+                probe = self._probe(task, column, amount)
+                is_allowed = self._allows(ask.queue, probe) and ssn.reservations.leave_room_for(ask.queue, probe)
             if not is_allowed:
                 found.append(names[column])
         return tuple(found)

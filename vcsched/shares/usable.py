@@ -20,6 +20,7 @@ from vcsched.model.form import Form
 from vcsched.model.queue import ROOT
 from vcsched.model.status import SUCCEEDED
 from vcsched.model.task import Request
+from vcsched.policies.node_health.tracker import NodeHealth
 from vcsched.queues.demand import by_column, minimum_of
 from vcsched.shares.capped_demand import CappedDemand
 from vcsched.shares.node_groups import Groups, allowed_groups, capacity_of_groups, shared_groups
@@ -254,7 +255,7 @@ class Usable:
 
     def _runs_into(self, job: Job) -> dict[Form, float]:
         """Return, by form, the start of the last maintenance that a job's pending pods may run into, if any."""
-        health = self._cluster_state.health
+        health = self._cluster_state.part(NodeHealth)
         return {task.form: health.runs_into(task) for task in job.pending.values()} if health.starts else {}
 
     def is_held_back(self, job: Job) -> bool:

@@ -5,9 +5,10 @@ from typing import Any
 
 import pytest
 
-from tests.cache.volumes.plain import Storage
+from tests.cache.volumes.plain import Storage as PlainStorage
 from tests.harness import SessionWorld
 from vcsched.kube import keys
+from vcsched.resources.volumes.storage import Storage
 from vcsched.simulator.fragments import number
 
 Obj = dict[str, Any]
@@ -46,7 +47,7 @@ class Situation:
             if draw.random() < 0.7
         ]
         self.pod = world.pod("web", cpu=1, claims=names)
-        self.plain = Storage(volumes, classes, [driver], capacities)
+        self.plain = PlainStorage(volumes, classes, [driver], capacities)
         world.sync()
         world.upsert([driver, *capacities])
 
@@ -110,7 +111,7 @@ def _takes_the_same(situation: Situation, obj: Obj, node: Any) -> None:
     world = situation.world
     waiting = [c for c in situation.claims if not c["spec"].get("volumeName") and not c["metadata"].get("annotations")]
     matched, _ = situation.plain.match(waiting, obj)
-    storage, task = world.cache.cluster_state.storage, world.task("web")
+    storage, task = world.cache.part(Storage), world.task("web")
     free = {name: pool.free() for name, pool in storage.pools.items()}
     storage.choices.choose(task, node)
     taken = {claim.name: claim.choice.volume for claim in task.volume_claims if claim.choice is not None}

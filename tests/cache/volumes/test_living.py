@@ -4,6 +4,7 @@ import pytest
 
 from tests.cache.volumes.living import StorageLife
 from tests.generators.effort import SEED
+from vcsched.resources.volumes.storage import Storage
 
 
 @pytest.mark.seeded
@@ -19,7 +20,7 @@ def test_what_is_chosen_is_written_or_free_again(number: int) -> None:
         life.store()
     life.play()
 
-    storage = life.cache.cluster_state.storage
+    storage = life.cache.part(Storage)
     waiting = [
         task.key
         for task in life.cache.cluster_state.tasks.values()

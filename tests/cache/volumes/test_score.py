@@ -3,17 +3,17 @@
 import pytest
 
 from tests.harness import SessionWorld
-from vcsched.cache.cache import SchedulerCache
 from vcsched.cache.options import CacheOptions
 from vcsched.daemon.options.flags import parse_options
 from vcsched.daemon.options.settings import cache_options_of, for_server, gates_of
+from vcsched.features import new_cache
 from vcsched.plugins.predicates.volume_score import DEFAULT, Point, score_of
 
 
 def world_that_scores() -> SessionWorld:
     """Two nodes; the second has more storage left."""
     world = SessionWorld()
-    world.cache = SchedulerCache(options=CacheOptions(scores_capacity=True), clock=lambda: 0.0, steady=lambda: 0.0)
+    world.cache = new_cache(options=CacheOptions(scores_capacity=True), clock=lambda: 0.0, steady=lambda: 0.0)
     world.nodes(2, cpu=4, labels={"host": ["x", "y"]})
     world.storage_class("counted", provisioner="counts.example.com")
     world.sync()

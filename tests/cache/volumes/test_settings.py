@@ -5,10 +5,10 @@ from collections.abc import Callable
 import pytest
 
 from tests.harness import SessionWorld
-from vcsched.cache.cache import SchedulerCache
 from vcsched.cache.options import CacheOptions
 from vcsched.conf.loader import BUILT_IN
 from vcsched.conf.reader import parse
+from vcsched.features import new_cache
 from vcsched.kube import keys
 from vcsched.simulator.volumes import PROVISIONER
 
@@ -62,7 +62,7 @@ def test_an_argument_leaves_a_rule_out_from_the_next_load_on(
 def test_volumes_of_provisioners_that_are_to_be_ignored_do_not_count() -> None:
     world = SessionWorld()
     options = CacheOptions(ignored_provisioners=(PROVISIONER,))
-    world.cache = SchedulerCache(options=options, clock=lambda: world.now, steady=lambda: world.now)
+    world.cache = new_cache(options=options, clock=lambda: world.now, steady=lambda: world.now)
     world.nodes(1, cpu=1)
     _beyond_the_limit(world)
     world.gang("web", pods=1, cpu=1, claims=["data"])

@@ -15,6 +15,7 @@ from tests.cache.volumes.test_limits import attachment, limit
 from tests.cache.volumes.test_waiting import StorageWorld
 from vcsched.kube import keys
 from vcsched.kube.link import Bind, KeepVolume, SelectNode, Wrote
+from vcsched.resources.volumes.storage import Storage
 
 Obj = dict[str, Any]
 
@@ -142,7 +143,9 @@ class Story:
         """After each event."""
         cluster_state = self.world.cache.cluster_state
         chosen = [
-            c.choice.volume for c in cluster_state.storage.claims.values() if c.choice is not None and c.choice.volume
+            c.choice.volume
+            for c in cluster_state.part(Storage).claims.values()
+            if c.choice is not None and c.choice.volume
         ]
         assert len(chosen) == len(set(chosen)), "a volume was chosen for two claims"
         binds = [message for message in self.world.writes if type(message) is Bind]

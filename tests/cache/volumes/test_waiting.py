@@ -69,7 +69,7 @@ def test_a_new_volume_is_made_where_the_pod_goes_and_the_bind_waits_for_it(world
     world.bind_claim("data")
 
     assert world.binds() == {"default/web-0": "n-0"}
-    (times,) = world.cache.binder.volume_binds.times  # for the metrics of PreBind and PreBound
+    (times,) = world.cache.binder.held_binds.times  # for the metrics of PreBind and PreBound
     assert times[0] >= 0
 
 

@@ -19,16 +19,16 @@ from tests.workloads.operators import made, template
 from tests.workloads.test_operator_podgroups import podgroup_for
 from tests.workloads.test_stages import staged
 from vcsched import formats
-from vcsched.cache.dumper.dump import dump_json
+from vcsched.answers.questions.schema import ANSWERS
+from vcsched.answers.recorder import Recorder
 from vcsched.cli.client import asking
 from vcsched.cli.replay.command import replay
 from vcsched.cli.replay.course import Course
 from vcsched.cli.replay.sources import read
 from vcsched.cli.replay.sources.errors import SourceError
 from vcsched.conf.reader import parse
-from vcsched.daemon.questions.schema import ANSWERS
-from vcsched.daemon.recorder import Recorder
 from vcsched.kube import keys
+from vcsched.reporting.dump.dump import dump_json
 from vcsched.simulator.devices import DRIVER
 
 SAMPLES = Path(__file__).parent / "formats"

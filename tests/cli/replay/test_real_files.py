@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
+from vcsched.answers.recorder import Recorder
 from vcsched.cli.replay import replay
 from vcsched.cli.replay.course import Course
 from vcsched.cli.replay.sources import read
@@ -15,7 +16,6 @@ from vcsched.cli.replay.sources.errors import SourceError
 from vcsched.cli.replay.sources.values import Values
 from vcsched.conf.loader import BUILT_IN
 from vcsched.conf.reader import parse
-from vcsched.daemon.recorder import Recorder
 from vcsched.kube.keys import GPU_PRODUCT, NVIDIA_GPU
 from vcsched.kube.objects import Node
 from vcsched.model.amounts.requests import pod_request

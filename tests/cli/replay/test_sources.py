@@ -6,13 +6,13 @@ from pathlib import Path
 import pytest
 
 from tests.harness import SessionWorld
-from vcsched.cache.dumper.dump import dump_json
+from vcsched.answers.recorder import Recorder
 from vcsched.cli.replay.sources import read
 from vcsched.cli.replay.sources.errors import SourceError
 from vcsched.cli.replay.workload import Workload
-from vcsched.daemon.recorder import Recorder
 from vcsched.kube.link import Deleted
 from vcsched.kube.objects import Node, Pod, Queue
+from vcsched.reporting.dump.dump import dump_json
 
 SWF = """\
 ; MaxNodes: 4

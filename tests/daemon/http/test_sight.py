@@ -10,13 +10,13 @@ from typing import Any
 import pytest
 
 from tests.harness import SessionWorld
+from vcsched.answers.minutes import _eviction
+from vcsched.answers.questions.answers import answers
+from vcsched.answers.trials.branch import Branch
 from vcsched.daemon.http.page.routes import api_routes
 from vcsched.daemon.http.questions import question_routes
 from vcsched.daemon.http.server import Asked
 from vcsched.daemon.http.sight import Sights
-from vcsched.daemon.minutes import _eviction
-from vcsched.daemon.questions.answers import answers
-from vcsched.daemon.trials.branch import Branch
 from vcsched.kube.http.errors import ApiError
 
 LISTABLE = {"of research": ["research", "new"], "of sales": ["sales"], "of nobody": [], "of all": None}

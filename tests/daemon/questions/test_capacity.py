@@ -5,10 +5,10 @@ from functools import partial
 import pytest
 
 from tests.plugins.test_reservation import cluster, end
-from vcsched.daemon.questions.capacity import capacity
-from vcsched.daemon.questions.node_map import nodes
-from vcsched.daemon.trials.branch import Branch
-from vcsched.daemon.trials.listing import listing
+from vcsched.answers.questions.capacity import capacity
+from vcsched.answers.questions.node_map import nodes
+from vcsched.answers.trials.branch import Branch
+from vcsched.answers.trials.listing import listing
 
 
 def test_the_idle_part_of_a_reserved_node_is_held_until_its_gang_starts():

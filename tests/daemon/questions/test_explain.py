@@ -6,10 +6,10 @@ import msgspec
 import pytest
 
 from tests.harness import SessionWorld
+from vcsched.answers.questions.explain import explain
+from vcsched.answers.questions.questions import Failed
+from vcsched.answers.questions.waiting import waiting as everything
 from vcsched.cli.explain import node, pod, podgroup, queue, waiting
-from vcsched.daemon.questions.explain import explain
-from vcsched.daemon.questions.questions import Failed
-from vcsched.daemon.questions.waiting import waiting as everything
 from vcsched.simulator.minting import owner_reference
 
 

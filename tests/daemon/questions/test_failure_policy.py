@@ -4,8 +4,8 @@ import json
 
 import pytest
 
-from vcsched.daemon.questions.failure_policy import warnings
-from vcsched.daemon.questions.schema import AboutPodGroup, Gang
+from vcsched.answers.questions.failure_policy import warnings
+from vcsched.answers.questions.schema import AboutPodGroup, Gang
 from vcsched.kube.http.errors import ApiError
 
 IGNORES = {"rules": [{"action": "Ignore", "onPodConditions": [{"type": "DisruptionTarget"}]}]}

@@ -6,9 +6,9 @@ import pytest
 from tests.daemon.trials.test_helps import helps
 from tests.daemon.trials.test_when import ask
 from tests.scheduling.mixed import GPU, H100, T4, Mixed
+from vcsched.answers.questions.board import overview
+from vcsched.answers.questions.queues import queues
 from vcsched.cli.queues import lines
-from vcsched.daemon.questions.board import overview
-from vcsched.daemon.questions.queues import queues
 
 pytestmark = pytest.mark.parametrize("plugin", ["proportion", "capacity"])
 

@@ -11,12 +11,12 @@ from tests.daemon.questions.test_states import explained
 from tests.daemon.trials.test_helps import helps
 from tests.workloads.conftest import WorkloadWorld
 from tests.workloads.operators import everything, indexed, made
+from vcsched.answers.questions.explain import explain
+from vcsched.answers.trials.branch import Branch
+from vcsched.answers.trials.listing import listing
+from vcsched.answers.trials.when import when
 from vcsched.cli.explain import node
 from vcsched.cli.when import _lines
-from vcsched.daemon.questions.explain import explain
-from vcsched.daemon.trials.branch import Branch
-from vcsched.daemon.trials.listing import listing
-from vcsched.daemon.trials.when import when
 from vcsched.kube import keys
 from vcsched.kube.generated_groups import generated_name
 from vcsched.kube.link import Evict, Wrote

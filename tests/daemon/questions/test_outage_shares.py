@@ -1,7 +1,7 @@
 """What `queues` shows while a node is dead."""
 
 from tests.scheduling.mixed import DEAD, H100, T4, Mixed
-from vcsched.daemon.questions.queues import queues
+from vcsched.answers.questions.queues import queues
 
 
 def test_the_loss_of_one_type_makes_no_borrower_of_the_team_that_owns_another():

@@ -6,17 +6,17 @@ from dataclasses import replace
 import msgspec
 import pytest
 
+from vcsched.answers.questions import board, node_map
+from vcsched.answers.questions.capacity import capacity
+from vcsched.answers.questions.explain import explain, explain_all
+from vcsched.answers.questions.queues import queues
+from vcsched.answers.questions.waiting import namespaces
 from vcsched.cli import nodes as nodes_command
 from vcsched.cli import queues as queues_command
 from vcsched.cli.explain import node, pod, podgroup, queue, waiting
 from vcsched.daemon.http.questions import question_routes
 from vcsched.daemon.http.server import Asked
 from vcsched.daemon.http.sight import AllBut, Sight
-from vcsched.daemon.questions import board, node_map
-from vcsched.daemon.questions.capacity import capacity
-from vcsched.daemon.questions.explain import explain, explain_all
-from vcsched.daemon.questions.queues import queues
-from vcsched.daemon.questions.waiting import namespaces
 from vcsched.kube.keys import GPU_PRODUCT
 from vcsched.simulator.devices import DRIVER
 

@@ -5,10 +5,10 @@ import pytest
 from click.testing import CliRunner
 
 from tests.actions.test_protection_limit import Teams
+from vcsched.answers.questions.queue import queue
+from vcsched.answers.questions.queues import queues
 from vcsched.cli import queues as command
 from vcsched.cli.explain.queue import lines
-from vcsched.daemon.questions.queue import queue
-from vcsched.daemon.questions.queues import queues
 from vcsched.kube.keys import MIN_RUNTIME, PROTECTION_LIMIT
 
 

@@ -2,9 +2,9 @@
 
 import pytest
 
+from tests.actions.eviction.test_restarts import cluster as with_two_queues
 from tests.actions.playing import LiveWorld
 from tests.daemon.questions.test_explain import ask
-from tests.eviction.test_restarts import cluster as with_two_queues
 from tests.scheduling.test_making_room import overtaken
 from vcsched.kube.keys import COOLDOWN_TIME, PREEMPTABLE
 from vcsched.simulator.storage.registry import stamp_of

@@ -5,9 +5,9 @@ import pytest
 
 from tests.harness import SessionWorld
 from tests.scheduling.mixed import GPU, Mixed
+from vcsched.answers.questions.queue import queue
+from vcsched.answers.questions.queues import queues
 from vcsched.cli.queues import lines
-from vcsched.daemon.questions.queue import queue
-from vcsched.daemon.questions.queues import queues
 
 TREE = """
 actions: "enqueue, allocate"
@@ -88,7 +88,7 @@ def test_a_share_that_is_used_up_to_a_rounding_error_has_no_remark(world: Sessio
     world.nodes(1, cpu=4)
     world.running("all", on="n-0", cpu=4)
     world.session()
-    monkeypatch.setattr("vcsched.daemon.questions.queues.deserved_of", lambda *_: 4000.0000001)
+    monkeypatch.setattr("vcsched.answers.questions.queues.deserved_of", lambda *_: 4000.0000001)
 
     table = list(lines(msgspec.to_builtins(queues(world.cache, world.scheduler, {}))))
 

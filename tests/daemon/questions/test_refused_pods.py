@@ -9,15 +9,15 @@ from tests.actions.situations import SHIPPED
 from tests.daemon.questions.test_missing_pods import ask
 from tests.workloads.conftest import WorkloadWorld
 from tests.workloads.operators import made, template
+from vcsched.answers.questions import board
+from vcsched.answers.questions.explain import explain
+from vcsched.answers.questions.refused_pods import with_refused_pods
+from vcsched.answers.questions.waiting import waiting
+from vcsched.answers.trials.listing import listing
+from vcsched.answers.trials.when import when
 from vcsched.cli import jobs
 from vcsched.cli.explain import podgroup
 from vcsched.cli.when import _lines
-from vcsched.daemon.questions import board
-from vcsched.daemon.questions.explain import explain
-from vcsched.daemon.questions.refused_pods import with_refused_pods
-from vcsched.daemon.questions.waiting import waiting
-from vcsched.daemon.trials.listing import listing
-from vcsched.daemon.trials.when import when
 
 pytestmark = pytest.mark.slow
 

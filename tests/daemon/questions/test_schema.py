@@ -6,9 +6,9 @@ import msgspec
 import pytest
 
 from tests.harness import SessionWorld
-from vcsched.daemon.questions.answers import answers
-from vcsched.daemon.questions.schema import ANSWERS
-from vcsched.daemon.trials.branch import Branch
+from vcsched.answers.questions.answers import answers
+from vcsched.answers.questions.schema import ANSWERS
+from vcsched.answers.trials.branch import Branch
 
 POD = "{apiVersion: v1, kind: Pod, metadata: {name: p}, spec: {schedulerName: volcano, containers: [{name: main}]}}"
 ASKED: dict[str, tuple[str, dict[str, str]]] = {

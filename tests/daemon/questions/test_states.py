@@ -12,16 +12,16 @@ from tests.workloads.conftest import WorkloadWorld
 from tests.workloads.endings import conditions
 from tests.workloads.operators import everything, indexed, job_set, made
 from tests.workloads.test_captured import Replay
+from vcsched.answers.questions import board
+from vcsched.answers.questions.containers import with_containers
+from vcsched.answers.questions.explain import explain
+from vcsched.answers.questions.queues import queues
+from vcsched.answers.trials.branch import Branch
+from vcsched.answers.trials.listing import listing
+from vcsched.answers.trials.when import when
 from vcsched.cli import jobs
 from vcsched.cli.explain import podgroup
 from vcsched.cli.when import _lines
-from vcsched.daemon.questions import board
-from vcsched.daemon.questions.containers import with_containers
-from vcsched.daemon.questions.explain import explain
-from vcsched.daemon.questions.queues import queues
-from vcsched.daemon.trials.branch import Branch
-from vcsched.daemon.trials.listing import listing
-from vcsched.daemon.trials.when import when
 from vcsched.kube import keys
 from vcsched.simulator.minting import owner_reference
 from vcsched.simulator.storage.registry import stamp_of

@@ -5,7 +5,7 @@ import asyncio
 import msgspec
 import pytest
 
-from vcsched.daemon.questions.vcjobs import with_vcjobs
+from vcsched.answers.questions.vcjobs import with_vcjobs
 
 
 def vcjob(name, phase):

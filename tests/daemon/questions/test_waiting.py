@@ -6,9 +6,9 @@ import pytest
 from tests.daemon.http.test_sight import Caller
 from tests.daemon.questions.test_explain import ask
 from tests.harness import SessionWorld
+from vcsched.answers.questions.waiting import waiting
 from vcsched.cli.explain import podgroup
 from vcsched.cli.explain.waiting import lines
-from vcsched.daemon.questions.waiting import waiting
 from vcsched.kube.keys import HUB_USER
 
 

@@ -5,9 +5,9 @@ from functools import partial
 import pytest
 
 from tests.harness import SessionWorld
+from vcsched.answers.trials.ahead import ahead
+from vcsched.answers.trials.branch import Branch
 from vcsched.cli.explain import words
-from vcsched.daemon.trials.ahead import ahead
-from vcsched.daemon.trials.branch import Branch
 
 pytestmark = pytest.mark.slow
 

@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from vcsched.daemon.trials.branch import Branch, TookTooLongError, UnusableError, stop_after
+from vcsched.answers.trials.branch import Branch, TookTooLongError, UnusableError, stop_after
 
 ENOUGH_S = 60.0
 

@@ -10,11 +10,11 @@ from tests.daemon.trials import test_when
 from tests.daemon.trials.test_helps import helps
 from tests.topology import racks
 from tests.topology.racks import RACK, WHOLE_NODE
+from vcsched.answers.questions.node_map import nodes
+from vcsched.answers.trials import plan
+from vcsched.answers.trials.branch import Branch
 from vcsched.cli.explain import podgroup
 from vcsched.cli.plan import job_lines
-from vcsched.daemon.questions.node_map import nodes
-from vcsched.daemon.trials import plan
-from vcsched.daemon.trials.branch import Branch
 from vcsched.simulator.world import World
 
 pytestmark = pytest.mark.slow

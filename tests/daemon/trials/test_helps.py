@@ -9,15 +9,15 @@ import pytest
 from tests.harness import SessionWorld
 from tests.scheduling.mixed import DEAD, GPU, GUIDE, Mixed
 from tests.topology import racks
+from vcsched.answers.trials.branch import Branch
+from vcsched.answers.trials.outcome import what_helps
 from vcsched.cli.explain import words
-from vcsched.daemon.trials.branch import Branch
-from vcsched.daemon.trials.outcome import what_helps
 
 pytestmark = pytest.mark.slow
 
 
 def helps(world: SessionWorld, key: str) -> list[str]:
-    with patch.multiple("vcsched.daemon.trials.outcome", ALL_S=120.0, TRIAL_S=30.0):  # the machine may be busy
+    with patch.multiple("vcsched.answers.trials.outcome", ALL_S=120.0, TRIAL_S=30.0):  # the machine may be busy
         helps = Branch(partial(what_helps, world.cache, world.scheduler, {"key": f"default/{key}"})).answer(120.0)
     assert helps["untried"] == 0
     return [each["change"] for each in helps["found"]]

@@ -9,16 +9,16 @@ import pytest
 from tests.actions.test_protection_limit import Teams
 from tests.daemon.trials.test_when import ask
 from tests.harness import SessionWorld
+from vcsched.answers.questions.podgroup import podgroup
+from vcsched.answers.questions.waiting import waiting
+from vcsched.answers.trials.branch import Branch
+from vcsched.answers.trials.estimates import Estimates
+from vcsched.answers.trials.listing import listing
+from vcsched.answers.trials.outcome import what_helps
 from vcsched.cli import jobs
 from vcsched.cli.explain import waiting as waiting_text
 from vcsched.cli.explain import words
 from vcsched.cli.when import _lines
-from vcsched.daemon.questions.podgroup import podgroup
-from vcsched.daemon.questions.waiting import waiting
-from vcsched.daemon.trials.branch import Branch
-from vcsched.daemon.trials.estimates import Estimates
-from vcsched.daemon.trials.listing import listing
-from vcsched.daemon.trials.outcome import what_helps
 from vcsched.kube.keys import MIN_RUNTIME
 
 pytestmark = pytest.mark.slow

@@ -12,10 +12,10 @@ import threading
 import pytest
 
 from tests.harness import SessionWorld
+from vcsched.answers.questions.answers import TRIED, answers
+from vcsched.answers.trials import branch
+from vcsched.answers.trials.branch import Branch, TookTooLongError
 from vcsched.conf.loader import BUILT_IN
-from vcsched.daemon.questions.answers import TRIED, answers
-from vcsched.daemon.trials import branch
-from vcsched.daemon.trials.branch import Branch, TookTooLongError
 
 pytestmark = pytest.mark.slow
 

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.scheduling.mixed import H100, T4, Mixed
-from vcsched.daemon.trials.never import never
+from vcsched.answers.trials.never import never
 
 
 @pytest.mark.limit(parent=False)

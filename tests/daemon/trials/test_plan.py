@@ -6,8 +6,8 @@ from typing import Any
 import pytest
 
 from tests.harness import SessionWorld
-from vcsched.daemon.trials.branch import Branch, UnusableError
-from vcsched.daemon.trials.plan import plan
+from vcsched.answers.trials.branch import Branch, UnusableError
+from vcsched.answers.trials.plan import plan
 
 pytestmark = pytest.mark.slow
 
@@ -119,7 +119,7 @@ def test_what_there_is_no_time_for_is_told_as_far_as_it_got(
 ) -> None:
     world.nodes(1, cpu=4000)
     world.session()
-    monkeypatch.setattr("vcsched.daemon.trials.plan.TRIAL_S", 0.01)
+    monkeypatch.setattr("vcsched.answers.trials.plan.TRIAL_S", 0.01)
 
     solver, ring = ask(world, manifest=f"{JOB % 1}\n---\n{GANG}".replace("parallelism: 2", "parallelism: 3000"))
 

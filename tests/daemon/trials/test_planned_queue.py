@@ -7,8 +7,8 @@ import pytest
 
 from tests.workloads.conftest import WorkloadWorld
 from tests.workloads.operators import QUEUE, indexed, made
-from vcsched.daemon.trials.branch import Branch
-from vcsched.daemon.trials.plan import plan
+from vcsched.answers.trials.branch import Branch
+from vcsched.answers.trials.plan import plan
 
 PLACES = ["pods", "annotations", "labels", "namespace", "default"]
 

@@ -13,16 +13,16 @@ from tests.harness import SessionWorld
 from tests.scheduling.mixed import GUIDE, Mixed
 from tests.workloads.conftest import WorkloadWorld
 from tests.workloads.operators import everything, indexed, made, template
+from vcsched.answers.questions.deadlines import deadlines
+from vcsched.answers.questions.maintenance import maintenance
+from vcsched.answers.trials.branch import Branch, TookTooLongError
+from vcsched.answers.trials.estimates import Estimates
+from vcsched.answers.trials.listing import listing
+from vcsched.answers.trials.run_times import RunTimes
+from vcsched.answers.trials.simulated_cluster import SimulatedCluster
+from vcsched.answers.trials.when import Future, when
 from vcsched.cli import jobs
 from vcsched.cli.when import _lines
-from vcsched.daemon.questions.deadlines import deadlines
-from vcsched.daemon.questions.maintenance import maintenance
-from vcsched.daemon.trials.branch import Branch, TookTooLongError
-from vcsched.daemon.trials.estimates import Estimates
-from vcsched.daemon.trials.listing import listing
-from vcsched.daemon.trials.run_times import RunTimes
-from vcsched.daemon.trials.simulated_cluster import SimulatedCluster
-from vcsched.daemon.trials.when import Future, when
 from vcsched.kube.keys import MIN_RUNTIME, PREEMPTABLE
 
 pytestmark = pytest.mark.slow
@@ -31,7 +31,7 @@ pytestmark = pytest.mark.slow
 @pytest.fixture(autouse=True)
 def ample_time(monkeypatch: pytest.MonkeyPatch) -> None:
     """A simulation has a low priority and a limit on the wall clock, which a busy machine would reach."""
-    monkeypatch.setattr("vcsched.daemon.trials.when.COURSE_S", 120.0)
+    monkeypatch.setattr("vcsched.answers.trials.when.COURSE_S", 120.0)
 
 
 def ask(world: SessionWorld, key: str) -> Any:
@@ -234,7 +234,7 @@ def test_many_pods_that_end_close_together_share_a_session(
     world.gang("wide", pods=40, cpu=1, min_resources=None)
     world.session()
     assert ask(world, "wide")["seconds"] == pytest.approx(40, rel=0.05)
-    monkeypatch.setattr("vcsched.daemon.trials.when.MANY_PODS", 60)
+    monkeypatch.setattr("vcsched.answers.trials.when.MANY_PODS", 60)
 
     sessions = Branch(lambda: list(Future(SimulatedCluster(world.cache, world.scheduler), 1.0, {}).sessions())).answer(
         60.0
@@ -256,7 +256,7 @@ def test_shared_sessions_do_not_add_up_to_a_later_start(
         ends[ends.index(min(ends))] += length
     world.gang("last", cpu=1, min_resources=None)
     world.session()
-    monkeypatch.setattr("vcsched.daemon.trials.when.MANY_PODS", 10)
+    monkeypatch.setattr("vcsched.answers.trials.when.MANY_PODS", 10)
 
     assert ask(world, "last")["seconds"] == pytest.approx(min(ends), rel=0.05)
 
@@ -265,7 +265,7 @@ def test_a_simulation_that_runs_out_of_time_says_so(world: SessionWorld, monkeyp
     full(world, a=100)
     world.gang("waits", cpu=1, min_resources=None)
     world.session()
-    monkeypatch.setattr("vcsched.daemon.trials.when.COURSE_S", 0.0)
+    monkeypatch.setattr("vcsched.answers.trials.when.COURSE_S", 0.0)
     monkeypatch.setattr(SimulatedCluster, "session", lambda _: signal.pause())
 
     (line,) = _lines(ask(world, "waits"), wide=False)
@@ -317,7 +317,7 @@ def behind_an_array(at_once, pods, succeeded):
 def test_the_later_tasks_of_an_array_go_before_a_job_that_needs_more_than_one_of_them_frees(
     monkeypatch, many_pods, at_once, pods, succeeded, seconds
 ):
-    monkeypatch.setattr("vcsched.daemon.trials.when.MANY_PODS", many_pods)
+    monkeypatch.setattr("vcsched.answers.trials.when.MANY_PODS", many_pods)
 
     answer = ask(behind_an_array(at_once, pods, succeeded), "later")
 
@@ -335,8 +335,8 @@ def test_the_range_is_open_if_there_is_no_time_to_end_the_tasks_of_an_array_one_
             OnlyOnce.has_run = True
             return found
 
-    monkeypatch.setattr("vcsched.daemon.trials.when.MANY_PODS", 1)
-    monkeypatch.setattr("vcsched.daemon.trials.when.Branch", OnlyOnce)
+    monkeypatch.setattr("vcsched.answers.trials.when.MANY_PODS", 1)
+    monkeypatch.setattr("vcsched.answers.trials.when.Branch", OnlyOnce)
 
     answer = ask(behind_an_array(2, 2, 0), "later") | {"reliable": True}
 

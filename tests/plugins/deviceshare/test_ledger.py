@@ -8,9 +8,9 @@ from functools import partial
 import pytest
 
 from tests.plugins.deviceshare.worlds import PLUGINS, CardWorld, configuration, vgpu
+from vcsched.answers.trials.branch import Branch
+from vcsched.answers.trials.plan import plan
 from vcsched.conf.reader import parse
-from vcsched.daemon.trials.branch import Branch
-from vcsched.daemon.trials.plan import plan
 from vcsched.kube import keys
 from vcsched.kube.link import Bind, LockNode, Wrote
 

@@ -4,8 +4,8 @@ import pytest
 
 from tests.harness import SessionWorld
 from tests.plugins.deviceshare.worlds import PLUGINS, CardWorld, vgpu
+from vcsched.answers.questions.node import node as about_node
 from vcsched.conf.arguments import Arguments
-from vcsched.daemon.questions.node import node as about_node
 from vcsched.kube import keys
 from vcsched.kube.link import Bind, QueueStatus
 from vcsched.plugins.deviceshare import DeviceShare

@@ -10,11 +10,11 @@ import pytest
 
 from tests.harness import SessionWorld, wire
 from tests.plugins.configuring import conf, entry, warnings_in
+from vcsched.answers.questions.podgroup import podgroup
+from vcsched.answers.questions.queues import queues
 from vcsched.cli import queues as queues_command
 from vcsched.cli.explain import words
 from vcsched.conf.reader import parse
-from vcsched.daemon.questions.podgroup import podgroup
-from vcsched.daemon.questions.queues import queues
 from vcsched.kube.keys import FAIRSHARE_WEIGHT
 from vcsched.kube.link import ReadConfigMap, WriteConfigMap, Wrote
 from vcsched.plugins.fairshare.ledger import UsageLedger

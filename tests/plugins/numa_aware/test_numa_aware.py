@@ -6,8 +6,8 @@ import msgspec
 import pytest
 
 from tests.plugins.numa_aware.worlds import CONF, SINGLE, NumaWorld
+from vcsched.answers.questions.explain import explain
 from vcsched.cli.explain import podgroup
-from vcsched.daemon.questions.explain import explain
 from vcsched.kube import keys
 from vcsched.kube.link import Bind
 

@@ -6,6 +6,7 @@ from tests.harness import SessionWorld
 from vcsched.kube import keys
 from vcsched.kube.link import Bind
 from vcsched.model.rules.numa import write_set
+from vcsched.resources.numa.nodes import NumaNodes
 from vcsched.simulator.gangs import Gang
 
 CONF = """
@@ -39,7 +40,7 @@ class NumaWorld(SessionWorld):
     def free(self, node: str) -> str:
         """The CPUs of a node that are free for further pods."""
         cluster_state = self.cache.cluster_state
-        known = cluster_state.numa.known(cluster_state.nodes.numa[cluster_state.nodes_by_name[node].row])
+        known = cluster_state.part(NumaNodes).known(cluster_state.nodes.numa[cluster_state.nodes_by_name[node].row])
         return write_set(known.free) if known is not None and known.free is not None else "nothing is known"
 
     def confirm(self) -> None:

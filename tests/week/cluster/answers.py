@@ -24,8 +24,8 @@ class Answers:
         `brief`. A part that is not built from a message is named by its code, and its only fact is its `text`.
         `podNote` is the note that only pods get, without facts.
         """
-        from vcsched.daemon.questions import podgroup
-        from vcsched.daemon.questions.job import job
+        from vcsched.answers.questions import podgroup
+        from vcsched.answers.questions.job import job
         from vcsched.model.waiting.messages import NO_NEW_NODES
 
         with _recorded(podgroup, "obstacle") as diagnoses:
@@ -37,8 +37,8 @@ class Answers:
 
     def ahead(self, keys):
         """Return the field `ahead` of `explain` for each of these jobs that has one."""
-        from vcsched.daemon.questions.names import owned_by
-        from vcsched.daemon.trials.ahead import ahead
+        from vcsched.answers.questions.names import owned_by
+        from vcsched.answers.trials.ahead import ahead
 
         def ask(cache, scheduler):
             jobs = {key: job for key in keys if (job := owned_by(cache.cluster_state, key, "job"))}

@@ -7,19 +7,19 @@ import msgspec
 
 from tests.week.clock import stamp
 from tests.week.fork import in_a_fork
-from vcsched.cache.cache import SchedulerCache
+from vcsched.answers.questions.capacity import capacity
+from vcsched.answers.questions.explain import explain
+from vcsched.answers.questions.vcjobs import pending_manifests
+from vcsched.answers.trials import outcome
+from vcsched.answers.trials.estimates import Estimates
+from vcsched.answers.trials.listing import listing
+from vcsched.answers.trials.plan import plan
 from vcsched.cli import shipped
 from vcsched.cli import when as when_command
 from vcsched.conf.reader import parse
 from vcsched.daemon.options import settings
 from vcsched.daemon.options.flags import parse_options
-from vcsched.daemon.questions.capacity import capacity
-from vcsched.daemon.questions.explain import explain
-from vcsched.daemon.questions.vcjobs import pending_manifests
-from vcsched.daemon.trials import outcome
-from vcsched.daemon.trials.estimates import Estimates
-from vcsched.daemon.trials.listing import listing
-from vcsched.daemon.trials.plan import plan
+from vcsched.features import new_cache
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.link import Event, Wrote
 from vcsched.kube.objects import Pod, PodGroup, Workload
@@ -57,7 +57,7 @@ class Replica:
         cache_options = settings.for_server(settings.cache_options_of(options), gates)
         self._clock, self._loop, self._client = clock, loop, client
         self.on_event = lambda event: None
-        self._cache = SchedulerCache(options=cache_options, clock=clock, steady=clock)
+        self._cache = new_cache(options=cache_options, clock=clock, steady=clock)
         self._scheduler = Scheduler(self._cache, parse(CONFIGURATIONS.get(conf, conf)), seed=seed)
         ungrouped = UngroupedPods(self._cache.link.put)
         ungrouped.has_controller = True

@@ -240,7 +240,7 @@ def test_a_gang_asks_with_its_own_pods_if_request_pods_are_forbidden(cluster_wit
 
 
 def test_a_job_that_needs_too_many_request_pods_gets_none_and_stops_no_other(cluster_with, monkeypatch):
-    monkeypatch.setattr("vcsched.cache.autoscaling.request_pods.MOST", 4)
+    monkeypatch.setattr("vcsched.policies.autoscaler.request_pods.MOST", 4)
     cluster = cluster_with(*zonal(a=8))
     large = cluster.submit("large", "a", size=5, gpus=8, one_zone=True)
 

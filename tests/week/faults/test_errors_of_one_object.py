@@ -13,17 +13,17 @@ from tests.week.clock import HOUR, MINUTE
 from tests.week.company.cluster import CompanyCluster
 from tests.week.company.scenario import gpus
 from tests.week.faults.injection import InjectedError, Outcome, harm_of, name_of, steps_of
-from vcsched.cache.devices.inventory import Inventory
-from vcsched.cache.health.stranded import StrandedPods
 from vcsched.cache.held.resources import HeldResources
-from vcsched.cache.time_limits import limits as time_limits
 from vcsched.controllers.stop import StopController
 from vcsched.kube import keys
 from vcsched.kube.link import Event
 from vcsched.model.object_faults import RETRY_S
 from vcsched.plugins.capacity.plugin import Capacity
+from vcsched.policies.node_health.stranded import StrandedPods
+from vcsched.policies.time_limits import limits as time_limits
 from vcsched.queues.limits import Limits
 from vcsched.queues.user_caps import UserCaps
+from vcsched.resources.devices.inventory import Inventory
 from vcsched.shares import node_groups
 
 pytestmark = [pytest.mark.slow, pytest.mark.inside]
@@ -120,8 +120,9 @@ def test_an_error_in_any_step_stops_only_its_object(caplog):
 
     assert {names: harm for names, harm in harms.items() if harm} == {}
     callers = {caller.partition(":")[2] for caller, _ in harms}
-    assert callers >= {"TimeLimits.refresh", "Dependencies.refresh", "Gang.open", "UserCaps.follow", "write_statuses"}
-    assert callers >= {"HeldResources.recharge", "VolumeBinds._advance", "Inventory._read_node", "Limits._read"}
+    assert callers >= {"TimeLimits.begin_session", "Dependencies.begin_session", "Gang.open", "UserCaps.follow"}
+    assert "write_statuses" in callers
+    assert callers >= {"HeldResources.recharge", "HeldBinds._advance", "Inventory._read_node", "Limits._read"}
 
 
 @contextmanager

@@ -31,7 +31,7 @@ class Itself(NamedTuple):
     hard: tuple[bool, ...]  # per hard spread constraint: it adds to the count of its domain
 
 
-class Wishes:
+class AffinityTerms:
     """The terms and constraints of a form with certain labels; `numbers` has the number of the needs for each
     `Itself`."""
 
@@ -69,7 +69,7 @@ class PodNeeds:
         self._rule_of = rule_of
         self._workloads = workloads
         self._numbers = numbers
-        self._wishes: dict[tuple[object, ...], Wishes] = {}
+        self._wishes: dict[tuple[object, ...], AffinityTerms] = {}
         self._number_of: dict[Needs, int] = {}
         self._needs: dict[int, Needs] = {}
 
@@ -113,12 +113,12 @@ class PodNeeds:
         self.forget_wishes()
         return True
 
-    def _wishes_of(self, form: Form, labels: Labels, default: LabelRule, keys: tuple[str, ...]) -> Wishes:
+    def _wishes_of(self, form: Form, labels: Labels, default: LabelRule, keys: tuple[str, ...]) -> AffinityTerms:
         name = (form, default, *[labels.get(key) for key in keys])
         wishes = self._wishes.get(name)
         if wishes is None:
             spread = spread_of(form.spec, form.namespace, labels, default)
-            wishes = self._wishes[name] = Wishes(self._rule_of(form), spread)
+            wishes = self._wishes[name] = AffinityTerms(self._rule_of(form), spread)
         return wishes
 
     def _number(self, needs: Needs) -> int:
@@ -128,7 +128,7 @@ class PodNeeds:
             self._needs[number] = needs
         return number
 
-    def _build(self, wishes: Wishes, itself: Itself) -> Needs:
+    def _build(self, wishes: AffinityTerms, itself: Itself) -> Needs:
         rule, spread = wishes.rule, wishes.spread
         all_soft = spread.needs_all_keys
         return Needs(

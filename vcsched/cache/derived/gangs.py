@@ -9,21 +9,22 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from vcsched.cache.derived import ray, stages, vcjobs
-from vcsched.cache.derived.membership import Member, Workloads, name_of, parent_of
-from vcsched.cache.derived.podgroup import Obstacle, completed, derive, is_of_operator, leaves, minimum_scale
+from vcsched.cache.derived import stages, vcjobs
 from vcsched.cache.derived.unused_groups import UnusedGroups
 from vcsched.cache.handlers import podgroups, pods
 from vcsched.kube import keys
 from vcsched.kube.generated_groups import generated_name
-from vcsched.kube.link import Event, Reference
+from vcsched.kube.link import Event
 from vcsched.kube.objects import KINDS, Object, Pod, PodGroup, Workload, key_of
 from vcsched.kube.printable import printable
 from vcsched.kube.workloads import kinds
 from vcsched.kube.workloads.admission import AdmissionRules
 from vcsched.model import podflags
 from vcsched.model.derived import Derived
-from vcsched.model.job_names import kind_of
+from vcsched.model.workloads import ray
+from vcsched.model.workloads.membership import Member, Workloads, name_of, parent_of
+from vcsched.model.workloads.naming import describe, reference_of
+from vcsched.model.workloads.podgroup import Obstacle, completed, derive, is_of_operator, leaves, minimum_scale
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -47,7 +48,6 @@ class DerivedGangs:
         self._readers: dict[Name, list[Job]] = {}  # the jobs whose pods looked a name up
         self._read: dict[Job, list[Name]] = {}  # the same by job
         self._changed: dict[Name, bool] = {}  # since `settle`: whether pods may be in other gangs now
-        self._deleted: set[Name] = set()  # owners that are kept until their pods are gone
         self._given: dict[Job, PodGroup | None] = {}  # the PodGroups that are completed, as the API server has them
         self._stale: dict[Job, None] = {}
         self._last: tuple[Pod, Member | None] | None = None  # a new pod is asked about twice
@@ -116,7 +116,7 @@ class DerivedGangs:
             self._readers[name].remove(job)
             if not self._readers[name]:
                 del self._readers[name]
-                if name in self._deleted:
+                if name in self.workloads.deleted:
                     self.delete(self.workloads.by_name[name].metadata.uid)
 
     # ---------------------------------------------------------------- generated PodGroups
@@ -178,7 +178,7 @@ class DerivedGangs:
         name = name_of(workload)
         old = self.workloads.by_name.get(name)
         self.workloads.add(workload)
-        self._deleted.discard(name)
+        self.workloads.deleted.discard(name)
         self._note(workload, regroups=old is None or _without_status(old) != _without_status(workload))
         meta, groups = workload.metadata, self._cache.groups
         if workload.is_stopped != (meta.uid in groups.stopped_owners) or _state(old) != _state(workload):
@@ -188,7 +188,7 @@ class DerivedGangs:
             groups.set_stopped(meta, [generated, *self._readers.get(name, ())], is_stopped=workload.is_stopped)
         is_group = kinds.BY_NAME[workload.source].family == kinds.GROUPS  # an owner may be another scheduler's
         if is_group and workload.note and (old is None or old.note != workload.note):
-            self._cache.outbox.send(Event(_about(workload), "Warning", keys.REASON_INVALID, workload.note))
+            self._cache.outbox.send(Event(reference_of(workload), "Warning", keys.REASON_INVALID, workload.note))
 
     def upsert_replicated(self, obj: Object) -> None:
         """Take in a ReplicaSet or StatefulSet, if it has an annotation that a gang inherits. Other kinds are
@@ -206,15 +206,11 @@ class DerivedGangs:
             return
         name = name_of(workload)
         if kinds.BY_NAME[workload.source].family == kinds.OWNERS and name in self._readers:
-            self._deleted.add(name)
+            self.workloads.deleted.add(name)
         else:
-            self._deleted.discard(name)
+            self.workloads.deleted.discard(name)
             self.workloads.remove(workload)
             self._note(workload, regroups=True)
-
-    def is_deleted(self, workload: Workload) -> bool:
-        """Return whether a known workload is being deleted, or is only kept for its pods."""
-        return workload.metadata.deletion_timestamp is not None or name_of(workload) in self._deleted
 
     def _note(self, workload: Workload, *, regroups: bool) -> None:
         self._last = None
@@ -332,32 +328,6 @@ def _is_of_owner(member: Member) -> bool:
 
 def _existing(job: Job) -> list[Task]:
     return [task for task in job.tasks.values() if not task.is_placeholder]
-
-
-def describe(derived: Derived, member: Member) -> None:
-    """Name a gang after the outermost object that stands for it alone: a RayJob, but not a CronJob or Workflow."""
-    origin = member.origin
-    source = kinds.BY_NAME.get(member.name[0])
-    derived.kind, derived.name = source.kind if source is not None else "Pods", member.name[2]
-    derived.names = (derived.name, *(each.metadata.name for each in member.chain))
-    if member.owner is not None:
-        derived.kind = kind_of(member.owner)
-    if origin is None:
-        return
-    shown = next((each for each in member.chain if each.source in kinds.WRAPPERS), origin)
-    shown = origin if origin.source == kinds.JOB.name else shown
-    derived.kind, derived.name = kinds.BY_NAME[shown.source].kind, shown.metadata.name
-    if origin.gangs > 1:
-        derived.name += f"-{member.key.rpartition(':')[2]}"
-        derived.names += (derived.name,)
-    derived.about, derived.labels = _about(shown), member.chain[-1].metadata.labels
-    derived.note = next((each.note for each in (origin, *member.chain) if each.note), "")
-    derived.needs_admission = origin.min_resources is not None
-
-
-def _about(workload: Workload) -> Reference:
-    meta = workload.metadata
-    return Reference(kinds.BY_NAME[workload.source].kind, meta.namespace, meta.name, meta.uid, workload.api_version)
 
 
 def _without_status(workload: Workload) -> Workload:

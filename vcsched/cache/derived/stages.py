@@ -3,21 +3,21 @@
 from collections import Counter
 from typing import TYPE_CHECKING
 
-from vcsched.cache.derived.minima import roles_of
-from vcsched.cache.derived.podgroup import follows_roles
 from vcsched.cache.stages.placeholders import live_pods
 from vcsched.cache.stages.templates import FromTemplates, number_of
 from vcsched.kube.workloads import kinds
 from vcsched.model.derived import Stages
 from vcsched.model.status import PENDING, SUCCEEDED
+from vcsched.model.workloads.minima import roles_of
+from vcsched.model.workloads.podgroup import follows_roles
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
-    from vcsched.cache.derived.membership import Member
     from vcsched.kube.objects import Workload
     from vcsched.kube.objects.workload import Role
     from vcsched.model.job import Job
     from vcsched.model.task import Task
+    from vcsched.model.workloads.membership import Member
 
 
 def follow(cache: SchedulerCache, job: Job, member: Member | None, tasks: list[Task]) -> None:

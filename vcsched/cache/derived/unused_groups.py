@@ -65,7 +65,7 @@ class UnusedGroups:
                 self._stale[key] = None
             elif (group := self._groups.get(key)) is not None:
                 phase = _phase(self._gangs.get(key, ()), group.status.phase)
-                if phase == "Pending" and has_ended_owner(self._cache, group.metadata):
+                if phase == "Pending" and has_ended_owner(self._cache.cluster_state, group.metadata):
                     phase = "Completed"  # a failed Job deletes its other pods, so its gang looks incomplete
                 if (queue := self._new_queue(key, group)) or phase != group.status.phase:
                     self._send(key, group, phase, queue)

@@ -5,13 +5,13 @@ from typing import TYPE_CHECKING
 import msgspec
 from msgspec.structs import replace
 
-from vcsched.cache.derived.minima import role_minima
-from vcsched.cache.derived.podgroup import Obstacle
 from vcsched.cache.derived.stages import await_roles
 from vcsched.kube import keys
 from vcsched.kube.objects import PodGroup, Workload
 from vcsched.kube.workloads import kinds, task_stages
 from vcsched.model.derived import Stages
+from vcsched.model.workloads.minima import role_minima
+from vcsched.model.workloads.podgroup import Obstacle
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache

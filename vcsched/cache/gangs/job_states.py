@@ -11,9 +11,10 @@ from vcsched.kube.workloads.status import CANCELLED, COMPLETED, FAILED, SUSPENDE
 from vcsched.model import podflags, readiness, status
 from vcsched.model.job_names import kind_and_name
 from vcsched.model.work_kinds import INTERACTIVE, SERVICE
+from vcsched.model.workloads.membership import Workloads
 
 if TYPE_CHECKING:
-    from vcsched.cache.cache import SchedulerCache
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.kube.objects import ObjectMeta, Workload
     from vcsched.kube.objects.workload import Summary
     from vcsched.model.job import Job
@@ -24,10 +25,10 @@ ENDED = (FAILED, COMPLETED, CANCELLED, TERMINATING)
 STOPPED = (SUSPENDED, *ENDED)
 
 
-def state_of(cache: SchedulerCache, job: Job) -> str:
+def state_of(cluster_state: ClusterState, job: Job) -> str:
     """Return the state of a job. The status of its workload takes precedence over that of its pods."""
-    owner, counts = owner_of(cache, job), job.counts
-    summary = summary_for(cache, owner)
+    owner, counts = owner_of(cluster_state, job), job.counts
+    summary = summary_for(cluster_state, owner)
     if summary is not None and summary.state:
         return summary.state
     if job.phase in (SUSPENDED, FAILED, CANCELLED):  # only `podless` gives these phases
@@ -36,7 +37,7 @@ def state_of(cache: SchedulerCache, job: Job) -> str:
         is_short = counts[status.RUNNING] + counts[status.SUCCEEDED] < job.min_available or not counts[status.RUNNING]
         return STARTING if is_short and unstarted_pods(job) else RUNNING
     has_live_pods = readiness.valid(counts) > counts[status.SUCCEEDED]
-    if not has_live_pods and _is_terminating(cache, job, owner):
+    if not has_live_pods and _is_terminating(cluster_state, job, owner):
         return TERMINATING
     is_over = bool(job.tasks) and not (has_live_pods or counts[status.RELEASING] or counts[status.UNKNOWN])
     if is_over and summary is None and _lacks_finished_pods(job):
@@ -48,33 +49,33 @@ def state_of(cache: SchedulerCache, job: Job) -> str:
     return COMPLETED if job.phase == "Completed" or (is_over and job.has_started()) else PENDING
 
 
-def counts_as_waiting(cache: SchedulerCache, job: Job) -> bool:
+def counts_as_waiting(cluster_state: ClusterState, job: Job) -> bool:
     """Return whether a job that lacks pods or nodes appears in the lists, counts and metrics of waiting jobs. A failing
     job does not, nor does a suspended or ended job without a pending pod."""
     if job.pending:
-        return not job.counts[status.FAILED] or state_of(cache, job) != FAILING
-    return state_of(cache, job) == PENDING
+        return not job.counts[status.FAILED] or state_of(cluster_state, job) != FAILING
+    return state_of(cluster_state, job) == PENDING
 
 
-def counts_as_running(cache: SchedulerCache, job: Job) -> bool:
+def counts_as_running(cluster_state: ClusterState, job: Job) -> bool:
     """Return whether a job is listed as running. An ended job is listed while it has pods on nodes."""
-    state = state_of(cache, job)
+    state = state_of(cluster_state, job)
     return readiness.holding(job.counts) > 0 if state in ENDED else state not in (PENDING, SUSPENDED)
 
 
-def needed_pods(cache: SchedulerCache, job: Job) -> int:
+def needed_pods(cluster_state: ClusterState, job: Job) -> int:
     """Return a job's minimum. While a Job has no pods, its generated PodGroup lacks that of the gang they will form."""
-    owner = None if job.tasks else owner_of(cache, job)
+    owner = None if job.tasks else owner_of(cluster_state, job)
     if owner is None or owner.source != kinds.JOB.name or job.name != generated_name(owner.metadata.uid):
         return job.min_available
     return owner.size if owner.summary is not None and owner.summary.is_whole_gang else job.min_available
 
 
-def owner_of(cache: SchedulerCache, job: Job) -> Workload | None:
+def owner_of(cluster_state: ClusterState, job: Job) -> Workload | None:
     """Return the controller of a job's PodGroup or, without one, of its pods, if that is watched."""
     if job.obj is not None:
-        return _controller(cache, job.obj.metadata)
-    return next((_controller(cache, task.pod.metadata) for task in job.tasks.values()), None)
+        return _controller(cluster_state, job.obj.metadata)
+    return next((_controller(cluster_state, task.pod.metadata) for task in job.tasks.values()), None)
 
 
 def awaits_resume(job: Job) -> bool:
@@ -82,19 +83,19 @@ def awaits_resume(job: Job) -> bool:
     return job.obj is not None and AUTO_RESUME in job.obj.metadata.labels and not job.tasks
 
 
-def summary_for(cache: SchedulerCache, owner: Workload | None) -> Summary | None:
+def summary_for(cluster_state: ClusterState, owner: Workload | None) -> Summary | None:
     """Return what an owner says about its state. A RayJob speaks for its RayCluster, and a TrainJob for its JobSet."""
     if owner is None:
         return None
-    outer = None if owner.source == kinds.JOB.name else _controller(cache, owner.metadata)
+    outer = None if owner.source == kinds.JOB.name else _controller(cluster_state, owner.metadata)
     if outer is not None and outer.source in kinds.WRAPPERS and outer.summary is not None and outer.summary.state:
         return outer.summary
     return owner.summary
 
 
-def has_ended_owner(cache: SchedulerCache, meta: ObjectMeta) -> bool:
+def has_ended_owner(cluster_state: ClusterState, meta: ObjectMeta) -> bool:
     """Return whether the controller of an object says that it has ended."""
-    summary = summary_for(cache, _controller(cache, meta))
+    summary = summary_for(cluster_state, _controller(cluster_state, meta))
     return summary is not None and summary.state in ENDED
 
 
@@ -109,17 +110,17 @@ def failed_pods(job: Job) -> list[Task]:
     return [task for task in job.tasks.values() if task.status == status.FAILED and not podflags.was_stopped(task.pod)]
 
 
-def _controller(cache: SchedulerCache, meta: ObjectMeta) -> Workload | None:
+def _controller(cluster_state: ClusterState, meta: ObjectMeta) -> Workload | None:
     uid = controller_uid(meta)
-    return cache.derived.workloads.owner(meta.namespace, uid) if uid else None
+    return cluster_state.part(Workloads).owner(meta.namespace, uid) if uid else None
 
 
-def _is_terminating(cache: SchedulerCache, job: Job, owner: Workload | None) -> bool:
+def _is_terminating(cluster_state: ClusterState, job: Job, owner: Workload | None) -> bool:
     """Return whether a job without live pods has terminating ones, and is not known to need others in their place."""
     leaving = [task for task in job.tasks.values() if task.pod.metadata.deletion_timestamp is not None]
     if not leaving:
         return False
-    if (job.obj is None and not job.bare) or (owner is not None and cache.derived.is_deleted(owner)):
+    if (job.obj is None and not job.bare) or (owner is not None and cluster_state.part(Workloads).is_deleted(owner)):
         return True
     if not controller_uid(leaving[0].pod.metadata) and kind_and_name(job)[0] == "Pod":
         return True

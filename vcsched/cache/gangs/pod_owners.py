@@ -3,19 +3,15 @@
 from typing import TYPE_CHECKING, Final
 
 from vcsched.kube.workloads import kinds
+from vcsched.kube.workloads.references import controller_ref
 from vcsched.model.gotext import parse_bool
+from vcsched.model.workloads.membership import Workloads
 
 if TYPE_CHECKING:
-    from vcsched.cache.cache import SchedulerCache
-    from vcsched.kube.objects import ObjectMeta
-    from vcsched.kube.objects.base import OwnerReference
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.model.task import Task
 
 _DEEPEST: Final = 8  # owners may form a cycle
-
-
-def controller_ref(meta: ObjectMeta) -> OwnerReference | None:
-    return next((owner for owner in meta.owner_references if owner.controller), None)
 
 
 def source_of(task: Task) -> kinds.Source | None:
@@ -24,11 +20,11 @@ def source_of(task: Task) -> kinds.Source | None:
     return None if owner is None else kinds.BY_KIND.get((owner.api_version, owner.kind))
 
 
-def stated(cache: SchedulerCache, task: Task, annotation: str, *, if_invalid: bool) -> bool | None:
+def stated(cluster_state: ClusterState, task: Task, annotation: str, *, if_invalid: bool) -> bool | None:
     """Return a boolean annotation of a pod, or else of its watched owners or its PodGroup; None if none has it."""
     places = [task.pod.metadata]
     while len(places) < _DEEPEST and (ref := controller_ref(places[-1])) is not None:
-        if (owner := cache.derived.workloads.owner(task.namespace, ref.uid)) is None:
+        if (owner := cluster_state.part(Workloads).owner(task.namespace, ref.uid)) is None:
             break
         places.append(owner.metadata)
     if task.job is not None and task.job.obj is not None:

@@ -127,7 +127,7 @@ class Successors:
         self._cache.derived.settle()
         for job in self._cache.cluster_state.jobs.values():
             with self._cache.cluster_state.object_faults.isolate(job):
-                self._cache.groups.history.restore(job, owner_of(self._cache, job))
+                self._cache.groups.history.restore(job, owner_of(self._cache.cluster_state, job))
         partially_bound = [job for job in self._cache.cluster_state.jobs.values() if job.is_partial_gang()]
         allowed = MOST_GONE_IN_ALL
         for job in sorted(partially_bound, key=_missing):  # if placeholders run out, the largest gaps get none
@@ -191,8 +191,22 @@ class Successors:
         """Return whether a gang is partially bound, or is recovering with no pod on a node and no stopped owner."""
         if readiness.holding(job.counts) or not job.is_recovering:
             return job.is_partial_gang()
-        owner = owner_of(self._cache, job)
-        return job.attached and (owner is None or not (owner.is_stopped or self._cache.derived.is_deleted(owner)))
+        owner = owner_of(self._cache.cluster_state, job)
+        return job.attached and (
+            owner is None or not (owner.is_stopped or self._cache.derived.workloads.is_deleted(owner))
+        )
+
+    def replacement_for(self, task: Task) -> Task:
+        """Return the task that a pod's controller would create in its place, for a dry run."""
+        return pods.build(self._cache, as_replacement(task.pod), ours=True)
+
+    def insert(self, replacement: Task) -> None:
+        """Add a task from `replacement_for` to the cluster state, as a pending pod."""
+        pods.insert(self._cache, replacement, PENDING)
+
+    def remove(self, replacement: Task) -> None:
+        """Undo `insert`."""
+        pods.remove(self._cache, replacement)
 
     def are_guessed(self, job: Job) -> bool:
         """Return whether a placeholder of the gang is a guess, and so may request more than the real pod will."""

@@ -5,11 +5,11 @@ A vcjob's annotations arrive on its PodGroup. Those of other owners are reported
 
 from typing import TYPE_CHECKING, Final
 
-from vcsched.cache.gangs.pod_owners import controller_ref
 from vcsched.kube.keys import REASON_NOT_READ
 from vcsched.kube.link import Event, Reference
 from vcsched.kube.objects import KINDS
 from vcsched.kube.printable import printable
+from vcsched.kube.workloads.references import controller_ref
 from vcsched.kube.workloads.unread import note_on_annotations
 
 if TYPE_CHECKING:

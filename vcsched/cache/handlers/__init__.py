@@ -15,12 +15,12 @@ from vcsched.cache.handlers import (
     nodes,
     podgroups,
     pods,
-    policies,
     queues,
     shards,
     vcjobs,
     workloads,
 )
+from vcsched.cache.handlers import small_objects as policies
 from vcsched.kube.objects import (
     HyperNode,
     Namespace,

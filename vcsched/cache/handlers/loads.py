@@ -17,4 +17,4 @@ def take(cache: SchedulerCache, reported: Mapping[str, NodeLoad]) -> None:
     flaw = ""
     if state.nodes_by_name and all(load_of(reported, node.obj) is None for node in state.nodes_by_name.values()):
         flaw = "reports the load of no node; the label instance or host name must be the node's name or address"
-    cache.judge("Source", "of metrics", flaw)
+    cache.record_flaw("Source", "of metrics", flaw)

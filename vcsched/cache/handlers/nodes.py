@@ -57,8 +57,6 @@ def upsert(cache: SchedulerCache, obj: NodeObject) -> str:
         new_resources = show_capacity(cache, node, capacity) or new_resources
     if is_new:
         pods.node_came_or_went(cache, node.tasks.values())
-    if cache.autoscaler.is_on:
-        cache.autoscaler.node_changed(node)
     if new_resources:
         cache.resources_came()
     return flaw or maintenance_flaw(obj.metadata.annotations)
@@ -80,7 +78,8 @@ def show_capacity(cache: SchedulerCache, node: Node, capacity: Capacity | None =
     cache.accounting.set_capacity(node, with_oversubscription | offered, plain | offered)
     for kind in state.held.kinds:
         kind.capacity_written(node)
-    state.health.node_changed(node)
+    for policy in cache.policies:
+        policy.node_changed(node)
     return are_new
 
 
@@ -107,8 +106,8 @@ def _remove(cache: SchedulerCache, node: Node) -> None:
     for kind in cluster_state.held.kinds:
         kind.node_gone(node)
     cluster_state.gpu_types.read_node(node, {})
-    cluster_state.health.node_changed(node, is_gone=True)
-    cache.autoscaler.node_gone(node)
+    for policy in cache.policies:
+        policy.node_changed(node, is_gone=True)
     cache.accounting.drop_node(node)
     cluster_state.node_at[node.row] = None
     del cluster_state.nodes_by_name[node.name]

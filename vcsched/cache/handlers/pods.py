@@ -58,8 +58,6 @@ def upsert(cache: SchedulerCache, pod: Pod) -> str:
     ours = pod.spec.scheduler_name in cache.options.scheduler_names
     if not ours:
         _follow_nomination(cache, pod)
-        if pod.spec.scheduler_name == cache.options.request_scheduler:
-            cache.autoscaler.request_pods.seen(pod)
     if not ours and not pod.spec.node_name:
         if known is not None:
             remove(cache, known)
@@ -105,8 +103,6 @@ def delete(cache: SchedulerCache, key: str, uid: str) -> None:
         remove(cache, known)
         if known.status != SUCCEEDED:
             cache.successors.lost(known)
-    else:
-        cache.autoscaler.request_pods.gone(uid)
 
 
 def _update(cache: SchedulerCache, task: Task, pod: Pod, ours: bool) -> None:
@@ -114,7 +110,8 @@ def _update(cache: SchedulerCache, task: Task, pod: Pod, ours: bool) -> None:
         pod = _still_stopped(task.pod, pod)
     old, status = task.pod, _status(cache, pod)
     if ours and status in TERMINATED and task.status not in TERMINATED:
-        cache.cluster_state.health.pod_ended(task, pod, cache.clock(), cache.steady())
+        for policy in cache.policies:
+            policy.pod_ended(task, pod)
     unconfirmed = _is_unconfirmed(task, pod, status)
     if unconfirmed:
         status = task.status
@@ -292,9 +289,9 @@ def build(cache: SchedulerCache, pod: Pod, ours: bool) -> Task:
     elif not job_key and ours and cache.options.bare_pods:
         job_key = f"{pod.metadata.namespace}/{podflags.bare_group_name(pod)}"
         flaw = flaw or podflags.bare_group_flaw(pod)
-    flaw = flaw or cache.groups.pod_queues.flaw(pod, job_key)
-    if cache.time_limits.times:
-        flaw = flaw or cache.time_limits.flaw(pod)
+    flaw = flaw or cache.groups.pod_queues.hold_reason(pod, job_key)
+    for hold_reason in cache.hold_reasons:
+        flaw = flaw or hold_reason(pod)
     task = Task(pod, request, cache.forms.form(read, request, extra))
     task.is_stray = is_stray
     task.priority = podflags.task_priority(pod)
@@ -371,8 +368,8 @@ def _unpark(cache: SchedulerCache, task: Task) -> None:
 
 def _forget_bind(cache: SchedulerCache, task: Task) -> None:
     """A bind that waits for volumes is not sent any more, and what was chosen for it is free again."""
-    if cache.binder.volume_binds or task.is_placeholder:
-        cache.binder.volume_binds.forget(task)
+    if cache.binder.held_binds or task.is_placeholder:
+        cache.binder.held_binds.forget(task)
 
 
 def _node(cache: SchedulerCache, task: Task, status: int) -> Node | None:
@@ -401,7 +398,7 @@ def _read_again(cache: SchedulerCache, task: Task) -> None:
     read = fresh.flaw, fresh.job_key, fresh.role, fresh.work_kind
     if read != (task.flaw, task.job_key, task.role, task.work_kind):
         _read_anew(cache, task, fresh, task.status, unconfirmed=task.assumed)
-        cache.judge("Pod", task.key, task.flaw)
+        cache.record_flaw("Pod", task.key, task.flaw)
     elif not is_same and (task.held or cache.cluster_state.held.of(fresh)):
         _read_anew(cache, task, fresh, task.status, unconfirmed=task.assumed)
     elif not is_same:

@@ -1,1 +1,1 @@
-"""What pods hold on their nodes besides plain amounts: one module for each kind, behind the interface in `kind`."""
+"""The interfaces through which the cache knows what pods hold on nodes. `vcsched.resources` implements them."""

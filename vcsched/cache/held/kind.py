@@ -12,6 +12,7 @@ if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
     from vcsched.cache.handlers import Handler
     from vcsched.cache.writes.pre_bind import PreBindStep
+    from vcsched.conf.configuration import Configuration
     from vcsched.kube.objects import Object, Pod
     from vcsched.model.amounts.charge import Charge
     from vcsched.model.amounts.resources import Amounts
@@ -33,6 +34,9 @@ class HeldResource:
     def __init__(self, cache: SchedulerCache) -> None:
         self.cache = cache
         self.state = cache.cluster_state
+
+    def configure(self, configuration: Configuration) -> None:
+        """Apply a new scheduler configuration."""
 
     # ------------------------------------------------------------------ how it moves with a task
 
@@ -56,6 +60,10 @@ class HeldResource:
         """Return the placeholders for lost pods, which are copies of a surviving one, with objects of their own instead
         of those that the survivor holds."""
         return pods
+
+    def for_later_pod(self, pod: Pod) -> Pod:
+        """Return the placeholder for a pod of a later stage, without the objects that may be created with that pod."""
+        return pod
 
     # ------------------------------------------------------------------ what it requires of a node
 
@@ -124,6 +132,10 @@ class HeldResource:
     def locks(self, task: Task) -> list[str]:
         """Return the node annotations that must be taken before the task is bound."""
         return []
+
+    def awaits_admissions(self, task: Task) -> bool:
+        """Return whether the task's bind must wait until the kubelet has admitted the node's earlier pods."""
+        return False
 
     # ------------------------------------------------------------------ nodes and time
 

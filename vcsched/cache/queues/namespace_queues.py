@@ -63,7 +63,7 @@ class NamespaceQueues:
             with state.object_faults.isolate(state.queues.get(key)):
                 obj, verdict = self.objects[key], self._verdicts[key]
                 flaw = queues.upsert(self._cache, self._as_queue(key, obj, verdict))
-                self._cache.judge("NamespaceQueue", key, verdict.message or flaw)
+                self._cache.record_flaw("NamespaceQueue", key, verdict.message or flaw)
                 state.queues[key].fault = verdict.message
                 self._report(key, obj, verdict)
         self._judged_for = state.global_version, self.has_tree

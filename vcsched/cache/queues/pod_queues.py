@@ -25,7 +25,7 @@ class PodQueues:
         self._state = cluster_state
         self.moved: dict[Job, None] = {}
 
-    def flaw(self, pod: Pod, job_key: str) -> str:
+    def hold_reason(self, pod: Pod, job_key: str) -> str:
         """Return why a pod may not start in the queue of the job with this key, or ""."""
         named = pod.metadata.annotations.get(QUEUE_NAME)
         if not named or pod.spec.node_name:
@@ -38,7 +38,9 @@ class PodQueues:
     def outdated(self) -> list[Task]:
         """Return the waiting pods of the moved jobs that must be read again."""
         jobs, self.moved = self.moved, {}
-        return [task for job in jobs for task in job.pending.values() if task.flaw or self.flaw(task.pod, job.key)]
+        return [
+            task for job in jobs for task in job.pending.values() if task.flaw or self.hold_reason(task.pod, job.key)
+        ]
 
 
 def overruled_queue(job: Job) -> list[str]:

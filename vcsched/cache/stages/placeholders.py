@@ -149,7 +149,7 @@ class Placeholders:
         """Return why the placeholders of a gang that has some can never fit, or ""."""
         return self._gangs[job].obstacle
 
-    def come_true(self) -> list[Task]:
+    def apply_in_simulation(self) -> list[Task]:
         """Turn the placeholders that have a node into pods, and return them. This is for trials."""
         tasks = self.held()
         for task in tasks:

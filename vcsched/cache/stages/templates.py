@@ -21,7 +21,6 @@ from vcsched.model.topology.ranks import rank_of
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
     from vcsched.kube.objects import Workload
-    from vcsched.kube.objects.pod import Volume
     from vcsched.kube.objects.workload import Role
     from vcsched.model.task import Task
 
@@ -111,20 +110,11 @@ class FromTemplates:
             annotations=pod.metadata.annotations | copied,
             owner_references=sibling.metadata.owner_references if source is kinds.VCJOB else (reference_to(origin),),
         )
-        spec = replace(pod.spec, volumes=self._existing_volumes(pod), scheduling_gates=(), node_name="")
+        spec = replace(pod.spec, scheduling_gates=(), node_name="")
         pod = replace(pod, metadata=meta, spec=spec, status=replace(pod.status, phase="Pending"))
+        for kind in self._cache.cluster_state.held.kinds:
+            pod = kind.for_later_pod(pod)
         return pod if slot.beyond is None else sequences.reduced(pod, dict(slot.beyond))
-
-    def _existing_volumes(self, pod: Pod) -> tuple[Volume, ...]:
-        """Return the volumes whose claims exist. The others may be created together with the pod."""
-        claims = self._cache.cluster_state.storage.claims
-        return tuple(
-            volume
-            for volume in pod.spec.volumes
-            if (source := volume.persistent_volume_claim) is not None
-            and (claim := claims.get(f"{self._sibling.namespace}/{source.claim_name}")) is not None
-            and claim.exists
-        )
 
 
 def _missing(role: Role, tasks: list[Task]) -> list[int]:

@@ -2,7 +2,7 @@
 
 A task's contribution to every sum is a function of (request, status, node, hidden). `place` takes the old contribution
 away and adds the new one, so undoing a move is the move back, in whatever order (docs/design.md#undo-journal).
-Everything a sum depends on is changed here and nowhere else; `cache.verify` recomputes it all from the objects.
+Everything a sum depends on is changed here and nowhere else; `support.verify` recomputes it all from the objects.
 """
 
 from collections.abc import Iterable, Mapping

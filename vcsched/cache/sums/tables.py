@@ -36,8 +36,8 @@ class NodeColumns[Amounts, Number, Flag]:
     view_pods: Number  # pods that count on the node
     view_nonzero_cpu: Number  # milli; containers without a request count with the scorers' default
     view_nonzero_memory: Number  # bytes; with the same default
-    numa: Number  # the id of the state of the node's CPUs, written by `cache.held.numa`; 0 if it is unknown
-    cards: Number  # the shared devices of the node and their use, as a number of `cache.sharing`; 0: none
+    numa: Number  # the id of the state of the node's CPUs, written by `resources.numa.nodes`; 0 if it is unknown
+    cards: Number  # the shared devices of the node and their use, as a number of `resources.shared_gpus`; 0: none
 
 
 class NodeSums(Sums, NodeColumns[FloatArray, FloatArray, BoolArray]):

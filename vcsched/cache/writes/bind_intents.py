@@ -68,7 +68,9 @@ class BindIntents:
         clock: Callable[[], float],
         release: Callable[[Task, Node, Bind], None],
         refuse: Callable[[Task, Bind, Wrote], None],
+        longest_wait_s: Callable[[Task], float],
     ) -> None:
+        self._longest_wait_s = longest_wait_s  # of a released bind, before it is sent
         self._shard = shard
         self._outbox = outbox
         self._cluster_state = cluster_state
@@ -155,10 +157,9 @@ class BindIntents:
         if node is None or not (waiting or withdrawn.intersection(before.pods)):
             return
         pods = {uid: intent for uid, intent in before.pods.items() if intent.until > now and uid not in withdrawn}
-        storage = self._cluster_state.storage
         for held in waiting:
-            volumes_s = storage.patience_s if held.message.gang in storage.choices.jobs else 0.0
-            pods[held.task.uid] = Intent(shard=self._shard, until=round(now + LASTS_S + volumes_s))
+            wait_s = self._longest_wait_s(held.task)
+            pods[held.task.uid] = Intent(shard=self._shard, until=round(now + LASTS_S + wait_s))
         value = msgspec.json.encode(Intents(version=1, serial=before.serial + 1, pods=pods)).decode()
         self._writing.add(name)
         number, meta = self._outbox.number(self._ended, (name, value, waiting, withdrawn)), node.obj.metadata

@@ -1,6 +1,6 @@
 """The binder: committed placements become Bind messages, and their results become task statuses.
 
-Where a pod or its gang lacks volumes, the message waits for them (`volume_binds`).
+If a pod or its gang lacks volumes or devices, the message waits for them (`held_binds`).
 
 A bound task has the assumed status Binding until the watch shows the pod on its node. If a bind fails for good, the
 task gets the status that its pod shows (usually Pending), and the reason is written on the pod (spec 02 §14). Other
@@ -13,10 +13,10 @@ import math
 from typing import TYPE_CHECKING
 
 from vcsched.cache.writes.bind_intents import BindIntents
+from vcsched.cache.writes.held_binds import HeldBinds
 from vcsched.cache.writes.node_locks import NodeLocks
 from vcsched.cache.writes.refusing import RefusingNodes, is_refusal
 from vcsched.cache.writes.stalled import StalledJobs
-from vcsched.cache.writes.volume_binds import PreBindFailure, VolumeBinds
 from vcsched.kube.generated_groups import is_generated
 from vcsched.kube.keys import GROUP_NAME, REASON_SCHEDULER_ERROR
 from vcsched.kube.link import Bind, Wrote
@@ -31,6 +31,7 @@ if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
     from vcsched.cache.sums.accounting import Accounting
     from vcsched.cache.writes.outbox import Outbox
+    from vcsched.cache.writes.pre_bind import PreBindFailure
     from vcsched.cache.writes.status_writer import StatusWriter
     from vcsched.model.job import Job
     from vcsched.model.node import Node
@@ -71,8 +72,8 @@ class Binder:
         self.failed = 0
         self.refusing = RefusingNodes()
         self.node_locks = NodeLocks(outbox, cluster_state, steady, self._ended, self.refusing)
-        self.volume_binds = VolumeBinds(
-            outbox, cluster_state, status_writer, steady, self._lacks_volumes, self.node_locks.send
+        self.held_binds = HeldBinds(
+            outbox, cluster_state, status_writer, steady, self._pre_bind_failed, self.node_locks.send
         )
         self.stalled = StalledJobs(cluster_state, accounting)
         self.times: list[tuple[float, float]] = []
@@ -81,7 +82,15 @@ class Binder:
 
     def use_intents(self, shard: str, clock: Callable[[], float]) -> None:
         """From now on, announce every bind on its node before it is sent."""
-        self.intents = BindIntents(shard, self._outbox, self._cluster_state, clock, self._send, self._not_announced)
+        self.intents = BindIntents(
+            shard,
+            self._outbox,
+            self._cluster_state,
+            clock,
+            self._send,
+            self._not_announced,
+            self.held_binds.longest_wait_s,
+        )
 
     def bind(self, task: Task, node: Node, annotations: dict[str, str] | None = None) -> None:
         """Make an Allocated task Binding and send its bind.
@@ -121,8 +130,8 @@ class Binder:
             log.log(_V4, "binding pod %s to node %s", task.key, node.name)
 
     def _send(self, task: Task, node: Node, message: Bind) -> None:
-        if self.volume_binds.takes(task):
-            self.volume_binds.hold(task, node, message)
+        if self.held_binds.takes(task):
+            self.held_binds.hold(task, node, message)
         elif task.held:
             self.node_locks.send(task, node, message)
         else:
@@ -168,7 +177,7 @@ class Binder:
         is_first = wrote.status > 0  # others of the gang are held back because of it, and have no status
         self._tell(task, why, f"failed to bind to node {node}: {wrote.reason}", is_first=is_first)
 
-    def _lacks_volumes(self, task: Task, failure: PreBindFailure | None) -> None:
+    def _pre_bind_failed(self, task: Task, failure: PreBindFailure | None) -> None:
         """The volumes of a pod do not come: it waits again, and its gang with it unless that is whole without it."""
         if task.status != BINDING:
             return
@@ -189,8 +198,8 @@ class Binder:
         self._tell(
             task, messages.PRE_BIND_FAILED(pod=task.key, subject=what, node=node, error=why), text, is_first=True
         )
-        if job is not None and failure.is_stall and self.volume_binds.are_checked:
-            self.stalled.add(job, task, self._steady())
+        if job is not None and failure.is_stalled is not None and self.held_binds.are_checked:
+            self.stalled.add(job, task, failure.is_stalled, self._steady(), self.held_binds.timeout_s)
 
     def _tell(self, task: Task, why: Why, text: str, *, is_first: bool) -> None:
         """The job waits for a while, and it and the pod say why; `text` is Volcano's."""

@@ -13,12 +13,11 @@ paused (`model.eviction_pause`). A feature that ends pods therefore commits a st
 import logging
 from typing import TYPE_CHECKING
 
-from vcsched.cache.gangs.pod_owners import controller_ref
 from vcsched.cache.writes.evictions import DELETED, Evicted, EvictionLedger
 from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.cache.writes.overtaken import OvertakenJobs
 from vcsched.cache.writes.partings import Partings
-from vcsched.cache.writes.status_writer import DASH, reference_of
+from vcsched.cache.writes.status_writer import reference_of
 from vcsched.kube.keys import (
     DISRUPTION_TARGET,
     EVICTED_FOR,
@@ -29,9 +28,11 @@ from vcsched.kube.keys import (
 )
 from vcsched.kube.link import Condition, Event, Evict, PodStatus, Reference, Wrote
 from vcsched.kube.objects.pod import DEFAULT_GRACE_S
+from vcsched.kube.workloads.references import controller_ref
 from vcsched.model.job_names import called, kind_and_name
 from vcsched.model.podflags import RELEASE
 from vcsched.model.status import RELEASING
+from vcsched.model.waiting.condition_text import DASH
 from vcsched.model.work import protection_limit_s
 
 if TYPE_CHECKING:

@@ -70,7 +70,7 @@ class NodeLocks:
     def send(self, task: Task, node: Node, message: Bind) -> None:
         """Send a bind, or queue it for its turn on its node."""
         keys = [key for kind in task.held for key in kind.locks(task)]
-        awaits = self._cluster_state.shared.awaits_admissions(task)
+        awaits = any(kind.awaits_admissions(task) for kind in task.held)
         if self.clock is None or not (keys or awaits):
             self._outbox.send(message)
             return

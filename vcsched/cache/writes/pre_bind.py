@@ -1,7 +1,7 @@
 """The interface of work that has to be done at the API server between the choice of a pod's node and its bind."""
 
-from collections.abc import Iterable
-from typing import TYPE_CHECKING, Final
+from collections.abc import Callable, Iterable
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from mypy_extensions import mypyc_attr
 
@@ -13,6 +13,17 @@ DONE: Final = ""
 WRITING: Final = "writing"
 NOT_YET: Final = "not yet"
 """The states of a step for one pod, besides an error text: done, waiting for a write of ours, waiting for others."""
+TIMED_OUT: Final = "timed out waiting for the condition"
+
+
+class PreBindFailure(NamedTuple):
+    """Why a held bind is taken back. `subject` is what it waited for. With `is_of_node`, the same node would fail
+    again. With `is_stalled`, the job pauses while that function is true for the pod."""
+
+    subject: str
+    error: str
+    is_of_node: bool = False
+    is_stalled: Callable[[Task], bool] | None = None
 
 
 @mypyc_attr(allow_interpreted_subclasses=True)
@@ -22,6 +33,10 @@ class PreBindStep:
 
     subject = ""
     """What the pods wait for, as a plural noun in messages."""
+
+    def timeout_s(self) -> float:
+        """Return how long the step may wait for other controllers. A bind gets the longest time of all steps."""
+        return 0.0
 
     def takes(self, task: Task) -> bool:
         """Return whether the step has work for any pod of the task's job."""
@@ -42,6 +57,10 @@ class PreBindStep:
     def awaited(self, task: Task) -> str:
         """Return what a pod waits for, such as `claim gpu-0`, or ""."""
         raise NotImplementedError
+
+    def failure(self, error: str) -> PreBindFailure:
+        """Return the failure for an error text from `state`, or for `TIMED_OUT`."""
+        return PreBindFailure(self.subject, error)
 
     def end(self, task: Task, *, has_failed: bool) -> None:
         """Forget a pod: its bind is sent, or it is gone, or its bind is taken back."""

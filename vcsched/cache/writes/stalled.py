@@ -10,6 +10,8 @@ from vcsched.model.status import BINDING
 from vcsched.model.waiting.pause import NO_PAUSE, Pause
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
     from vcsched.cache.cluster_state import ClusterState
     from vcsched.cache.sums.accounting import Accounting
     from vcsched.model.job import Job
@@ -21,8 +23,9 @@ PAUSE_TIMEOUTS: Final = 6  # the pause is so many times the timeout: an hour by 
 class _Stall:
     """The pods of a job that timed out, and how many pods the job had then."""
 
-    def __init__(self, pods: int) -> None:
+    def __init__(self, pods: int, is_stalled: Callable[[Task], bool]) -> None:
         self.pods = pods
+        self.is_stalled = is_stalled
         self.tasks: list[Task] = []
 
 
@@ -34,10 +37,10 @@ class StalledJobs:
         self._accounting = accounting
         self._jobs: dict[Job, _Stall] = {}
 
-    def add(self, job: Job, task: Task, now: float) -> None:
+    def add(self, job: Job, task: Task, is_stalled: Callable[[Task], bool], now: float, timeout_s: float) -> None:
         """Pause a job because the volumes of one of its pods have timed out."""
-        self._jobs.setdefault(job, _Stall(len(job.tasks))).tasks.append(task)
-        until = now + PAUSE_TIMEOUTS * self._cluster_state.storage.patience_s
+        self._jobs.setdefault(job, _Stall(len(job.tasks), is_stalled)).tasks.append(task)
+        until = now + PAUSE_TIMEOUTS * timeout_s
         job.pause = Pause("its volumes did not come in time", max(job.pause.until, until))
 
     def advance(self, now: float) -> None:
@@ -46,14 +49,14 @@ class StalledJobs:
             with self._cluster_state.object_faults.isolate(job):
                 if not job.pause.lasts(now) or self._cluster_state.jobs.get(job.key) is not job:
                     del self._jobs[job]
-                elif len(job.tasks) > stall.pods or not any(self._is_unanswered(task) for task in stall.tasks):
+                elif len(job.tasks) > stall.pods or not any(self._is_unanswered(stall, task) for task in stall.tasks):
                     del self._jobs[job]
                     job.pause = NO_PAUSE
                     self._accounting.touch(job)
                     self._cluster_state.changes += 1
 
-    def _is_unanswered(self, task: Task) -> bool:
+    def _is_unanswered(self, stall: _Stall, task: Task) -> bool:
         """Return whether a pod still waits for a claim that a provisioner has to bind."""
         if task.uid not in self._cluster_state.tasks or task.status == BINDING:
             return False
-        return any(claim.exists and not claim.is_bound and bool(claim.selected_node) for claim in task.volume_claims)
+        return stall.is_stalled(task)

@@ -29,7 +29,7 @@ from vcsched.kube.link import (
 from vcsched.kube.printable import printable
 from vcsched.kube.workloads.groups import scheduled_condition
 from vcsched.model import podflags
-from vcsched.model.waiting import texts
+from vcsched.model.waiting.condition_text import DASH, is_news
 from vcsched.model.waiting.notes import WrittenCondition
 
 if TYPE_CHECKING:
@@ -43,10 +43,6 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
     from vcsched.model.task import Task
-
-
-DASH = " — "
-"""Stands between Volcano's text and our sentence."""
 
 
 def joined(text: str, sentence: str) -> str:
@@ -93,7 +89,7 @@ class StatusWriter:
             return False
         message = joined(text, sentence)
         is_by_text = stands and (not obstacle or said.obstacle is None)
-        if is_by_text and said.text.endswith(printable(sentence)) and not texts.is_news(said.text, message):
+        if is_by_text and said.text.endswith(printable(sentence)) and not is_news(said.text, message):
             return False
         task.marked = WrittenCondition(reason, message, obstacle, nominated or said.nominated)
         if task.is_placeholder:

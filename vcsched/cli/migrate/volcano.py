@@ -4,12 +4,12 @@ from collections.abc import Sequence
 
 import msgspec
 
+from vcsched.answers.trials.conf_check import check
 from vcsched.cli.migrate import volcano_chart
 from vcsched.cli.migrate.model import Migration, Obj, Source, of_kind
 from vcsched.conf import compat
 from vcsched.daemon.options.flags import doubts, parse_options
 from vcsched.daemon.options.pflag import FlagError, HelpWanted
-from vcsched.daemon.trials.conf_check import check
 from vcsched.framework.registry import Registry
 from vcsched.kube import keys
 

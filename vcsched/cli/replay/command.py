@@ -9,6 +9,7 @@ from typing import Any
 
 import click
 
+from vcsched.answers.trials.conf_check import as_meant
 from vcsched.built import built
 from vcsched.cli.client.asking import SCHEDULER, WrongUseError
 from vcsched.cli.past.times import period_options
@@ -25,7 +26,6 @@ from vcsched.cli.text.user_files import read_configuration
 from vcsched.conf.configuration import Configuration
 from vcsched.conf.loader import BUILT_IN
 from vcsched.conf.reader import parse
-from vcsched.daemon.trials.conf_check import as_meant
 from vcsched.formats import REPORT
 from vcsched.framework.registry import PluginLoadError, Registry
 from vcsched.kube.printable import printable

@@ -15,10 +15,10 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from msgspec.structs import replace
 
-from vcsched.cache.cache import SchedulerCache
+from vcsched.answers.trials.simulated_cluster import made_anew, running
 from vcsched.cache.options import CacheOptions
 from vcsched.daemon.gcpolicy import GcPolicy
-from vcsched.daemon.trials.simulated_cluster import made_anew, running
+from vcsched.features import new_cache
 from vcsched.kube.link import Bind, Deleted, Evict, Upsert, Wrote
 from vcsched.kube.objects import Pod, PodGroup, key_of
 from vcsched.model.waiting.diagnosis import Diagnosis
@@ -84,7 +84,7 @@ class Course:
         self.cut_s: dict[int, float] = {}
         self.evicted = 0
         start = workload.start
-        self.cache = SchedulerCache(
+        self.cache = new_cache(
             options=CacheOptions(scheduler_names=workload.schedulers, is_silent=True, is_live=False),
             clock=lambda: start + self.now_s,
             steady=lambda: self.now_s,
@@ -192,7 +192,7 @@ class Course:
         """One session, and what it did to pods."""
         self._is_owed = False
         self.scheduler.run_once()
-        self.cache.come_true()
+        self.cache.apply_in_simulation()
         written = self.cache.link.take()
         for message in written:
             if number := getattr(message, "no", 0):

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from vcsched.cli.replay.pieces import Pieces, level, steps
+from vcsched.cli.replay.fragmentation import Fragmentation, level, steps
 from vcsched.cli.replay.workload import node_types
 from vcsched.kube.link import Deleted, Upsert
 from vcsched.kube.objects import Node, Pod, key_of
@@ -48,7 +48,7 @@ class History:
         self._size = [self._asked(arrival) for arrival in workload.arrivals]
         self._queue = [a.group.spec.queue if a.group is not None else "default" for a in workload.arrivals]
         self._moves: dict[str, list[tuple[float, float]]] = defaultdict(list)  # by queue: (when, change)
-        self._pieces = Pieces()
+        self._fragmentation = Fragmentation()
         self._bound_s: dict[str, float] = {}  # by the uid of each running pod
         self._evicted_s: dict[int, set[float]] = defaultdict(set)  # by job: when it lost pods
         self._lost: dict[int, float] = defaultdict(float)  # by job, in resource-seconds
@@ -62,7 +62,7 @@ class History:
         sizes = [moved.sign * self._of_pod(pod) for pod in moved.pods]
         self._moves[self._queue[moved.job]].append((moved.at_s, sum(sizes)))
         for pod, size in zip(moved.pods, sizes, strict=True):
-            self._pieces.take(moved.at_s, pod.spec.node_name, size)
+            self._fragmentation.take(moved.at_s, pod.spec.node_name, size)
             if gpu_type := self._types.get(pod.spec.node_name) if size else None:
                 self._type_moves[gpu_type].append((moved.at_s, size))
             if moved.sign > 0:
@@ -107,7 +107,7 @@ class History:
         by_node = self._offered()
         offers = np.array(sorted(move for moves in by_node.values() for move in moves)).reshape(-1, 2)
         uses = np.array(sorted(move for moves in self._moves.values() for move in moves)).reshape(-1, 2)
-        free = self._pieces.free(by_node, times)
+        free = self._fragmentation.free(by_node, times)
         by_queue = {name: level(np.array(moves), times) for name, moves in sorted(self._moves.items())}
         came = np.array([arrival.at_s for arrival in arrivals])
         began = np.sort(np.array(list(course.started_s.values())))
@@ -131,7 +131,7 @@ class History:
             **({"endedByTimeLimit": cut} if (cut := len(course.cut_s.keys() & course.ended_s.keys())) else {}),
             "untilLastArrival": _part(used, offered, starts < until_s),
             "idleWhileJobsWait": 1.0 - _part(used, offered, beside) if beside.any() else 0.0,
-            "freeInPieces": round(self._pieces.part_in_pieces(by_node, until_s), 4),
+            "freeInPieces": round(self._fragmentation.part_in_pieces(by_node, until_s), 4),
             "wait": _waits(waits),
             "bySize": self._by_size(course),
             "byQueue": self._by_queue(course),

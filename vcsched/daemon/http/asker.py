@@ -5,17 +5,17 @@ from collections.abc import Collection, Mapping
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
+from vcsched.answers.questions.answers import SHOWN, TRIED, takes_long
+from vcsched.answers.questions.questions import ask
+from vcsched.answers.questions.refused_pods import with_refused_pods
+from vcsched.answers.questions.schema import Helps
 from vcsched.daemon.http.lanes import Lane
 from vcsched.daemon.http.polled import PolledTrials
 from vcsched.daemon.http.shown import Complete, Shown, unchanged
 from vcsched.daemon.http.sight import Sights
-from vcsched.daemon.questions.answers import SHOWN, TRIED, takes_long
-from vcsched.daemon.questions.questions import ask
-from vcsched.daemon.questions.refused_pods import with_refused_pods
-from vcsched.daemon.questions.schema import Helps
 
 if TYPE_CHECKING:
-    from vcsched.daemon.questions.failure_policy import Read
+    from vcsched.answers.questions.failure_policy import Read
     from vcsched.daemon.session_thread import SchedulingThread
 
 ANSWER_S = 20.0

@@ -12,11 +12,11 @@ from typing import Any
 import msgspec
 from msgspec.structs import replace
 
+from vcsched.answers.questions.questions import Failed
+from vcsched.answers.questions.schema import AboutPod, AboutPodGroup, Ahead, Helps
+from vcsched.answers.trials.branch import ForbiddenError, UnusableError
 from vcsched.daemon.http.server import RETRY_AFTER, Asked, BusyError, Reply, Route
 from vcsched.daemon.http.sight import See, Sight
-from vcsched.daemon.questions.questions import Failed
-from vcsched.daemon.questions.schema import AboutPod, AboutPodGroup, Ahead, Helps
-from vcsched.daemon.trials.branch import ForbiddenError, UnusableError
 from vcsched.formats import ANSWER
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.keys import ROUTE

@@ -12,7 +12,7 @@ from contextlib import nullcontext
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
-from vcsched.daemon.questions.answers import OF_PAGES
+from vcsched.answers.questions.answers import OF_PAGES
 
 if TYPE_CHECKING:
     from vcsched.daemon.http.page.routes import News

@@ -13,11 +13,11 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
-from vcsched.daemon.questions.states import PENDING
-from vcsched.daemon.trials.listing import Forecast, Start
+from vcsched.answers.questions.states import PENDING
+from vcsched.answers.trials.listing import Forecast, Start
 
 if TYPE_CHECKING:
-    from vcsched.daemon.questions.failure_policy import Ask
+    from vcsched.answers.questions.failure_policy import Ask
 
 log = logging.getLogger(__name__)
 

@@ -8,12 +8,11 @@ import os
 from collections.abc import Iterable
 from dataclasses import replace
 
-from vcsched.cache.held.devices import HeldDevices
-from vcsched.cache.held.registry import HELD_KINDS
 from vcsched.cache.options import CacheOptions
 from vcsched.daemon.options.flags import Options
 from vcsched.daemon.options.gates import FeatureGates, server_minor
 from vcsched.daemon.own_pod import own_pod
+from vcsched.features import RESOURCES
 from vcsched.kube.objects import (
     CSIDriver,
     CSIStorageCapacity,
@@ -36,6 +35,7 @@ from vcsched.kube.objects import (
 )
 from vcsched.kube.objects.admission import LimitRange, RuntimeClass
 from vcsched.kube.settings import IOSettings, LeaseSettings, Member
+from vcsched.resources.devices.held import HeldDevices
 from vcsched.search.sampling import SamplingFlags
 
 _ALWAYS: tuple[type[Object], ...] = (Node, Pod, PodGroup, Queue, Namespace, Service, ResourceQuota)
@@ -53,7 +53,7 @@ def gates_of(options: Options, git_version: str) -> FeatureGates:
 
 def kinds_of(options: Options, gates: FeatureGates) -> tuple[type[Object], ...]:
     """The kinds to follow."""
-    held = [each for each in HELD_KINDS if each is not HeldDevices or gates.is_on("DynamicResourceAllocation")]
+    held = [each for each in RESOURCES if each is not HeldDevices or gates.is_on("DynamicResourceAllocation")]
     kinds = [*_ALWAYS, *[kind for each in held for kind in each.handlers if kind not in _OPTIONAL]]
     if options.priority_class and gates.is_on("PriorityClass"):
         kinds.append(PriorityClass)

@@ -2,7 +2,6 @@
 
 from typing import Any
 
-from vcsched.cache.derived.membership import Workloads
 from vcsched.history.collect.device_types import DeviceTypes
 from vcsched.history.collect.objects import Vcjob
 from vcsched.kube.objects import KINDS, Node, Object, Queue, ReplicaSet, ResourceSlice, StatefulSet, Workload, key_of
@@ -12,6 +11,7 @@ from vcsched.kube.workloads import kinds
 from vcsched.kube.workloads.references import controllers_of
 from vcsched.model.outages import unready_condition
 from vcsched.model.queue import is_restricted
+from vcsched.model.workloads.membership import Workloads
 
 
 class Catalogue:

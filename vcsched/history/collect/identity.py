@@ -3,10 +3,6 @@
 from contextlib import suppress
 from dataclasses import dataclass, field
 
-from vcsched.cache.derived.gangs import describe
-from vcsched.cache.derived.membership import Member, name_of
-from vcsched.cache.derived.podgroup import Obstacle, chain_of, leaves
-from vcsched.cache.gangs.pod_owners import controller_ref
 from vcsched.history.collect.catalogue import Catalogue
 from vcsched.kube import keys
 from vcsched.kube.generated_groups import is_generated
@@ -14,10 +10,13 @@ from vcsched.kube.objects import Namespace, Object, Pod, PodGroup, PriorityClass
 from vcsched.kube.workloads import kinds
 from vcsched.kube.workloads.outline import number_in
 from vcsched.kube.workloads.queues import queue_of
-from vcsched.kube.workloads.references import controller_uid, has_podgroup
+from vcsched.kube.workloads.references import controller_ref, controller_uid, has_podgroup
 from vcsched.model import podflags
 from vcsched.model.derived import Derived
 from vcsched.model.job_names import named_after
+from vcsched.model.workloads.membership import Member, name_of
+from vcsched.model.workloads.naming import describe
+from vcsched.model.workloads.podgroup import Obstacle, chain_of, leaves
 
 
 @dataclass(slots=True)

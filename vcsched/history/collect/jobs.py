@@ -2,7 +2,6 @@
 
 from collections.abc import Collection
 
-from vcsched.cache.writes.status_writer import DASH
 from vcsched.history.answers import (
     CANCELLED,
     COMPLETED,
@@ -23,7 +22,7 @@ from vcsched.kube.objects import PodCondition, PodGroup, PodGroupCondition
 from vcsched.kube.objects.workload import Summary
 from vcsched.kube.workloads.failures import failures_text
 from vcsched.model.amounts.resources import quantities
-from vcsched.model.waiting.texts import is_news
+from vcsched.model.waiting.condition_text import DASH, is_news
 from vcsched.model.work import unix_time
 
 FIRST_NOTES, LAST_NOTES = 10, 20

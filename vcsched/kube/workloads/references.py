@@ -91,3 +91,8 @@ def reference_to(owner: Workload) -> OwnerReference:
     """Return a controller reference to a workload."""
     meta, kind = owner.metadata, BY_NAME[owner.source].kind
     return OwnerReference(api_version=owner.api_version, kind=kind, name=meta.name, uid=meta.uid, controller=True)
+
+
+def controller_ref(meta: ObjectMeta) -> OwnerReference | None:
+    """Return the owner reference of an object's controller, if it has one."""
+    return next((owner for owner in meta.owner_references if owner.controller), None)

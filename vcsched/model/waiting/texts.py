@@ -4,7 +4,6 @@ Tools match on these texts, so they are exact: a short one, or with `whole` the 
 follows after a dash, and comes from `messages`.
 """
 
-import re
 from dataclasses import dataclass
 from functools import lru_cache
 from typing import TYPE_CHECKING
@@ -46,14 +45,6 @@ def task_reason(task: Task, job: Job, *, whole: bool = True) -> TaskReason:
         # a pipelining that was undone gives no nominated node
         return TaskReason(REASON_UNSCHEDULABLE, message, name if after_eviction and task.attempt is None else "")
     return TaskReason(NAMES[status], "", "")
-
-
-_DETAILS = re.compile(r"(?<= can possibly be assigned to )[^,]*|\d[\d.,]*")
-
-
-def is_news(old: str, new: str) -> bool:
-    """Return whether a new message differs from the old one in more than a node name or numbers."""
-    return old != new and (not old or _DETAILS.sub("", old) != _DETAILS.sub("", new))
 
 
 def first_unfit(job: Job) -> Task | None:

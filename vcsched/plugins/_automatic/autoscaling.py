@@ -6,10 +6,10 @@ from typing import TYPE_CHECKING, Final, override
 from vcsched.autoscaling.arrivals import Arrivals
 from vcsched.autoscaling.replacements import Replacements
 from vcsched.autoscaling.scale_ups import ScaleUps
-from vcsched.cache.autoscaling.autoscaler import IGNORED, is_leaving
 from vcsched.framework.plugin import UNRESOLVABLE, Ask, Nodes, Plugin, Verdict, shared_by
 from vcsched.kube.keys import DO_NOT_DISRUPT, SAFE_TO_EVICT
 from vcsched.model.work_kinds import SERVICE, UNKNOWN
+from vcsched.policies.autoscaler.autoscaler import IGNORED, Autoscaler, is_leaving
 from vcsched.search.rules import no_part
 
 if TYPE_CHECKING:
@@ -34,7 +34,7 @@ class Autoscaling(Plugin):
 
     @override
     def open(self, ssn: Session) -> None:
-        self.was_on = ssn.cache.autoscaler.is_on
+        self.was_on = ssn.part(Autoscaler).is_on
         if not self.was_on:
             self._scale_ups.end(ssn)
             return
@@ -52,7 +52,7 @@ class Autoscaling(Plugin):
 
     def _at_bind(self, ssn: Session, warned: set[Job], task: Task) -> dict[str, str] | None:
         """Return the annotations for a pod's bind. Warn its job, once a session, if the autoscaler ignores them."""
-        if ssn.cache.autoscaler.ignores(task) and task.job is not None and task.job not in warned:
+        if ssn.part(Autoscaler).ignores(task) and task.job is not None and task.job not in warned:
             warned.add(task.job)
             ssn.event(task.job, "Warning", "Expendable", IGNORED)
         return protection_of(task)

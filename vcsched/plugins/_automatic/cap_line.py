@@ -135,7 +135,7 @@ class CapLines:
             return False
         if ssn.usable.is_held_back(job):
             return False
-        may_buy = ssn.scale_ups is not None and ssn.scale_ups.could_grow_for(job)
+        may_buy = ssn.scale_ups.could_grow_for(job)
         if len(job.pending) >= job.missing_pods():
             tasks = needed_tasks(job)
             return not any(task.gated or (not may_buy and ssn.usable.is_unmet(queue, task)) for task in tasks)

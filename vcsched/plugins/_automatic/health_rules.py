@@ -9,6 +9,7 @@ from vcsched.framework.plugin import UNRESOLVABLE, Ask, Node, Nodes, Plugin, Ver
 from vcsched.model.health import REJECTS_PODS, Health
 from vcsched.model.node import name_of
 from vcsched.model.status import PIPELINED
+from vcsched.policies.node_health.tracker import NodeHealth
 from vcsched.search.rules import no_part
 
 if TYPE_CHECKING:
@@ -32,7 +33,7 @@ class HealthRules(Plugin):
 
     @override
     def open(self, ssn: Session) -> None:
-        health = ssn.cluster_state.health
+        health = ssn.part(NodeHealth)
         self._on_trial = [node for node in health.marked.values() if _is_on_trial(node.health)]
         ssn.predicate.add(self, vector=self.refuse, reads="node")
         if self._on_trial:
@@ -43,7 +44,7 @@ class HealthRules(Plugin):
     def close(self, ssn: Session) -> None:
         """Schedule a session for when a maintenance or node pause ends, a maintenance comes too near for a job, or a
         namespace's run-time estimates are trusted again."""
-        health = ssn.cluster_state.health
+        health = ssn.part(NodeHealth)
         if not health.starts:
             return
         reopens = ssn.now + health.reopens_in_s(ssn.now, ssn.steady)

@@ -46,6 +46,7 @@ from vcsched.plugins._automatic.protected_accounts import (
     own_shares_of,
     placed_among,
 )
+from vcsched.policies.autoscaler.autoscaler import Autoscaler
 from vcsched.search.nodes import OneNode
 from vcsched.shares.borrowing import heeds_groups
 from vcsched.shares.crowding import has_devices
@@ -131,7 +132,7 @@ class ProtectedShare(Plugin):
 
     def _follow_jobs(self, ssn: Session) -> None:
         queues = self._queues if ssn.queue_shares.exist else set()
-        budgets = None if ssn.has_budget is None else {k: obj.spec.selector for k, obj in ssn.cluster.budgets.items()}
+        budgets = {k: obj.spec.selector for k, obj in ssn.cluster.budgets.items()} if ssn.has_budget else None
         shelters = self._shelters and ssn.queue_shares.exist
         changed, basis = self._cursor.take(ssn.cluster_state.job_log), (queues, self._by_group, budgets, shelters)
         if changed is None or basis != self._basis:
@@ -164,7 +165,7 @@ class ProtectedShare(Plugin):
         is_limited = job.queue in self._queues
         if is_limited and any(self._protection(task) for task in job.tasks.values()):
             stated = protected_units(job, self._protection, placement_order(ssn, job, list(job.pending.values())))
-        budgeted = protected_units(job, ssn.has_budget) if is_limited and ssn.has_budget is not None else []
+        budgeted = protected_units(job, ssn.has_budget) if is_limited and ssn.has_budget else []
         is_session = self._shelters and job.work_kind == INTERACTIVE and not (stated or budgeted)
         interactive = protected_units(job, bool) if is_session else []
         if not (units := stated or budgeted or interactive):
@@ -177,7 +178,7 @@ class ProtectedShare(Plugin):
     def _follow_shares(self, ssn: Session) -> None:
         own, accounts = ssn.queue_shares.own(), self._accounts.of
         self._accounts.gpus = {column: ssn.node_table.cells.alloc[column] for column in gpu_columns(ssn)}
-        given = own if ssn.has_budget is None or not self._queues else ssn.queue_shares.given()
+        given = own if not ssn.has_budget or not self._queues else ssn.queue_shares.given()
         basis = own.tobytes(), given.tobytes(), ssn.usable.pools(), self._version, list(accounts)
         if basis != self._shares_basis:
             self._shares_basis, self._shares = basis, own_shares_of(ssn, own, list(accounts))
@@ -261,7 +262,7 @@ class ProtectedShare(Plugin):
         job = task.job
         if job is None or not self.counts(task) or (job.partially_bound and not job.is_whole()):
             return None
-        return None if self._ssn.cache.autoscaler.adds_nodes_for(task) else self._accounts.of[self._units[job].queue]
+        return None if self._ssn.part(Autoscaler).adds_nodes_for(task) else self._accounts.of[self._units[job].queue]
 
     def _refusing(self, task: Task) -> Amounts:
         """Return the amounts of a pod's request that do not fit the share for protected pods: one resource or pool, or
@@ -329,7 +330,7 @@ class ProtectedShare(Plugin):
     def _obstacle(self, job: Job, account: Account, held: Amounts) -> Why | None:
         unit: list[Task] = next((unit for unit in account.jobs[job].stated if len(placed_among(unit)) < len(unit)), [])
         pending = [task for task in unit if task.status == PENDING]
-        if not pending or job.partially_bound or any(map(self._ssn.cache.autoscaler.adds_nodes_for, pending)):
+        if not pending or job.partially_bound or any(map(self._ssn.part(Autoscaler).adds_nodes_for, pending)):
             return None
         wanted = account.wanted(pending)
         if (key := account.share.exceeded(held, wanted)) is None:
@@ -408,8 +409,8 @@ def _hold_back(ssn: Session, job: Job, *, is_over: bool) -> None:
     """Record whether a job's protected pods alone exceed the own share. Such a job does not count as queue demand."""
     if job.is_over_protected_share != is_over:
         job.is_over_protected_share = is_over
-        if is_over and ssn.drop_demand is not None:
-            ssn.drop_demand(job)
+        if is_over:
+            ssn.demand_dropped(job)
         if job.attached:
             ssn.reconsider(job)
             ssn.committed()

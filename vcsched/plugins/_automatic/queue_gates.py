@@ -9,6 +9,7 @@ from collections.abc import Iterable
 from functools import cmp_to_key, partial
 from typing import TYPE_CHECKING, Any, override
 
+from vcsched.cache.writes.gate_removals import GateRemovals
 from vcsched.columns.change_log import Cursor
 from vcsched.framework import orders
 from vcsched.framework.plugin import EVICT, Ledger, Op, Plugin
@@ -85,7 +86,7 @@ class QueueGates(Plugin):
     def open(self, ssn: Session) -> None:
         self._ssn = ssn
         self._follow(ssn)
-        requested = ssn.cache.gate_removals.requested
+        requested = ssn.part(GateRemovals).requested
         for tasks in self._ungated.values():
             for task in tasks:
                 self._reservations.add(task)
@@ -125,7 +126,7 @@ class QueueGates(Plugin):
                 gated = {task.uid: task for task in tasks if task.gated}
                 for task in self._gated.pop(job, []):
                     if task.uid not in gated:
-                        ssn.cache.gate_removals.forget(task.uid)
+                        ssn.part(GateRemovals).forget(task.uid)
                 self._ungated.pop(job, None)
                 if gated:
                     self._gated[job] = list(gated.values())
@@ -180,7 +181,7 @@ class QueueGates(Plugin):
 
     def _admit_job(self, job: Job, queue: Queue, starting: dict[str, float]) -> None:
         """Ungate the pods that a gang needs for its minimum together, and then the gang's other pods one by one."""
-        ssn, removals = self._ssn, self._ssn.cache.gate_removals
+        ssn, removals = self._ssn, self._ssn.part(GateRemovals)
         tasks = orders.placement_order(
             ssn, job, [task for task in self._gated[job] if task.uid not in removals.requested]
         )

@@ -12,6 +12,7 @@ from vcsched.framework.plugin import UNRESOLVABLE, Ask, Nodes, Plugin, Verdict, 
 from vcsched.search.rules import no_part
 
 if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
     from vcsched.columns.table import BoolArray
     from vcsched.conf.arguments import Arguments
     from vcsched.framework.session import Session
@@ -26,8 +27,9 @@ class ShardRules(Plugin):
 
     name = "node-shard"
 
-    def __init__(self, args: Arguments) -> None:
+    def __init__(self, args: Arguments, cache: SchedulerCache) -> None:
         super().__init__(args)
+        self._cache = cache
         self._inside: BoolArray = np.zeros(0, dtype=np.bool_)
         self._contended: BoolArray = np.zeros(0, dtype=np.bool_)
         self._made_for: object = None
@@ -35,11 +37,11 @@ class ShardRules(Plugin):
 
     @override
     def open(self, ssn: Session) -> None:
-        cache, shards = ssn.cache, ssn.cache.shards
+        cache, shards = self._cache, self._cache.shards
         shards.refresh(ssn.steady)
         missing = "does not exist, so the shard has no nodes; create it, or correct --scheduler-sharding-name"
         if shards.name not in shards.objects or ("NodeShard", shards.name) in cache.refused:
-            cache.judge("NodeShard", shards.name, "" if shards.name in shards.objects else missing)
+            cache.record_flaw("NodeShard", shards.name, "" if shards.name in shards.objects else missing)
         contended = frozenset(cache.binder.intents.contended if cache.binder.intents is not None else ())
         if self._made_for != (shards.usable, contended, ssn.cluster.node_log.position, ssn.cluster.epoch):
             self._inside = _replaced(ssn, self._inside, shards.usable)
@@ -49,7 +51,7 @@ class ShardRules(Plugin):
         ssn.predicate.add(self, vector=self.refuse, reads="node")
         if not self._is_hard:
             ssn.node_order.add(self, vector=self.score, reads="node")
-            ssn.preferred_nodes = self._inside
+            ssn.preferred_nodes.add(self, lambda: self._inside)
 
     @shared_by(no_part)
     def refuse(self, ask: Ask, nodes: Nodes, verdict: Verdict) -> None:

@@ -16,6 +16,7 @@ from vcsched.model.status import RELEASING
 from vcsched.model.waiting import messages
 from vcsched.model.waiting.notes import Why
 from vcsched.queues.device_quotas import DeviceQuotaRules
+from vcsched.resources.devices.devices import Devices
 from vcsched.shares.divided_charges import excess_by_divided_charges
 
 if TYPE_CHECKING:
@@ -47,7 +48,7 @@ class DeviceQuota:
         most, capability = limits.most.copy(), limits.capability.copy()
         most[columns] = capability[columns] = ssn.limits.lowest()[columns]
         root = tree.paths.get(ROOT) if tree.levels else None
-        for name in ssn.cluster.devices.inventory.backing if root is not None else ():
+        for name in ssn.part(Devices).inventory.backing if root is not None else ():
             assert root is not None
             if name in ssn.space.index and ssn.limits.stated[ssn.space.index[name], root[0]] == np.inf:
                 column = ssn.space.index[name]  # a root that names neither of its names does not exclude a class
@@ -92,7 +93,7 @@ def _claimed(ssn: Session, tree: Tree, row: int, task: Task, name: str) -> int:
     also limits a resource that no node offers, and no request includes such a resource."""
     claims = {
         claim: claim.spec.written.get(name, 0)
-        for user in ssn.cluster.devices.users.values()
+        for user in ssn.part(Devices).users.values()
         if user is task or (user.node is not None and user.status != RELEASING)
         if user.devices is not None and user.job is not None and _is_inside(tree, row, user.job.queue_name)
         for claim in user.devices.claims

@@ -94,7 +94,7 @@ class Capacity(Plugin):
         self._stateless_is_closed = ssn.compat.stateless_queue_closed
         self._column = ssn.space.index
         self._update_limits(ssn)
-        self._guarantees.begin(ssn)
+        self._guarantees.begin(self, ssn)
         self._crowding.begin(ssn, self._pool_weights)
         self._global_fault = self._fault_of_all(ssn) if ssn.compat.queue_fault_blocks_all else ""
         if self._held is not None:

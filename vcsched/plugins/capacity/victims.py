@@ -8,8 +8,8 @@ its guarantee. A task that requests no resource that its queue deserves may be e
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
+from vcsched.actions.eviction.victims.candidates import as_things_stand
 from vcsched.columns.space import PODS
-from vcsched.eviction.victims.candidates import as_things_stand
 from vcsched.framework.plugin import PERMIT, REJECT
 from vcsched.framework.rule_points import Limit
 from vcsched.model.queue import ROOT

@@ -1,7 +1,7 @@
 """deviceshare: filters and scores nodes by their cards, chooses the cards, and writes them to the bind.
 
-The cards and their use belong to the cluster state (`cache.sharing`), which gets this plugin's `sharing` settings when
-the configuration is loaded.
+`resources.shared_gpus` tracks the cards and their use. It gets this plugin's `sharing` settings when the configuration
+is loaded.
 """
 
 from typing import TYPE_CHECKING, override
@@ -13,6 +13,7 @@ from vcsched.model.rules.sharing.limits import Limits, limits_of
 from vcsched.model.rules.sharing.vgpu import VGPU
 from vcsched.plugins.deviceshare.arguments import read_rules, read_settings
 from vcsched.plugins.deviceshare.rules import CardLedger, CardRules
+from vcsched.resources.shared_gpus.ledger import SharedDevices
 
 if TYPE_CHECKING:
     from vcsched.conf.arguments import Arguments
@@ -38,7 +39,7 @@ class DeviceShare(Plugin):
 
     @override
     def open(self, ssn: Session) -> None:
-        shared = self._shared = ssn.cluster.shared
+        shared = self._shared = ssn.part(SharedDevices)
         self._nodes, self._now = ssn.nodes, ssn.now
         if self._rules is None or self._rules.chooser is not shared.chooser:
             self._rules = CardRules(shared, self._weight)

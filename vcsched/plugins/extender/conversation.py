@@ -3,8 +3,8 @@
 from collections.abc import Hashable, Mapping, Sequence
 from typing import TYPE_CHECKING
 
-from vcsched.framework.documents import Documents
 from vcsched.plugins.extender.endpoint import Body, Endpoint, NoAnswer
+from vcsched.reporting.dump.documents import Documents
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session

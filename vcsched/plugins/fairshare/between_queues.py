@@ -52,7 +52,7 @@ class QueueHistory:
             self._refreshed, self._given = (ssn.steady, ssn.cluster.global_version, is_loading), given
             self._refresh(ssn)
         if any(entry.name == "proportion" for entry in ssn.configuration.entries()):
-            ssn.queue_weights = self.weights
+            ssn.queue_weights.add(plugin, lambda: self.weights)
             ssn.reclaimable.protect(plugin, self.old_enough)
             ssn.unified_evictable.protect(plugin, self.old_enough)
         else:

@@ -10,9 +10,10 @@ from vcsched.framework.plugin import Plugin
 from vcsched.plugins.fragmentation.card_worth import CardWorth
 from vcsched.plugins.fragmentation.demand import Demand
 from vcsched.plugins.fragmentation.devices import Devices, SharedCards
-from vcsched.plugins.fragmentation.endless import Endless, is_scored
 from vcsched.plugins.fragmentation.mix import Asked, Mix
+from vcsched.plugins.fragmentation.service_packing import ServicePacking, is_scored
 from vcsched.plugins.fragmentation.worth import Worth
+from vcsched.resources.shared_gpus.ledger import SharedDevices
 
 if TYPE_CHECKING:
     from vcsched.conf.arguments import Arguments
@@ -31,7 +32,7 @@ class Values(NamedTuple):
     asked: Asked
     worth: Worth | CardWorth
     demand: Demand
-    endless: Endless
+    endless: ServicePacking
 
 
 class Fragmentation(Plugin):
@@ -53,7 +54,7 @@ class Fragmentation(Plugin):
     def open(self, ssn: Session) -> None:
         if not self._points:
             return
-        shared = ssn.cluster.shared
+        shared = ssn.part(SharedDevices)
         served = {name for kind in shared.chooser.kinds.values() for name in kind.resources} if shared.pools else ()
         for device in self.devices:
             column = ssn.space.index.get(device)
@@ -86,15 +87,15 @@ class Fragmentation(Plugin):
         if mix.learn(reversed(jobs.values()), ssn.cluster.object_faults) or values is None:
             asked = mix.asked()
             if values is None or asked.differs(values.asked):
-                endless = values.endless if values else Endless(mix.devices, ssn, self._points * ENDLESS_FACTOR)
+                endless = values.endless if values else ServicePacking(mix.devices, ssn, self._points * ENDLESS_FACTOR)
                 values = self._values[mix.devices.name] = self._valued(ssn, mix.devices, asked, endless)
         return values
 
-    def _valued(self, ssn: Session, devices: Devices, asked: Asked, endless: Endless) -> Values:
+    def _valued(self, ssn: Session, devices: Devices, asked: Asked, endless: ServicePacking) -> Values:
         if not isinstance(devices, SharedCards):
             demand = Demand(devices, asked, ssn, self._points)
             return Values(asked, Worth(devices.name, asked, self._points), demand, endless)
         points = self._points * SHARING_FACTOR
-        worth = CardWorth(devices, ssn.cluster.shared, asked, points)
+        worth = CardWorth(devices, ssn.part(SharedDevices), asked, points)
         devices.chooser.rank_cards(devices.name, worth.cost)
         return Values(asked, worth, Demand(devices, asked, ssn, points), endless)

@@ -64,7 +64,7 @@ class NodeGroup(Plugin):
         if self._limits:
             self._usage.begin(ssn)
             ssn.ledgers.add(self, self._usage)
-            ssn.limited_by_node.append(lambda task: bool(self.full(ssn.search.ask(task))))
+            ssn.limited_by_node.add(self, lambda task: bool(self.full(ssn.search.ask(task))))
         self._full_code = UNSCHEDULABLE if ssn.eviction_policy.preempt_spares else UNRESOLVABLE
 
     @override

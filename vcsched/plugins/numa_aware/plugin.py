@@ -2,7 +2,7 @@
 
 A pod names a policy (`volcano.sh/numa-topology-policy`), and goes to nodes whose kubelet has the same. One that names
 none is held to the policy of its node, since the kubelet holds it to that. Which CPUs it gets is chosen where it is
-placed (`cache.held.numa`), and stands on the pod when it is bound.
+placed (`resources.numa.nodes`), and stands on the pod when it is bound.
 """
 
 from typing import TYPE_CHECKING, Any, override
@@ -14,6 +14,7 @@ from vcsched.kube.objects import Numatopology
 from vcsched.model.rules.numa import SINGLE, STATIC, Cpus
 from vcsched.model.rules.pinned_cpus import Wanted, wanted_by
 from vcsched.plugins.numa_aware.shortage import shortage
+from vcsched.resources.numa.nodes import NumaNodes
 
 if TYPE_CHECKING:
     from vcsched.conf.arguments import Arguments
@@ -40,7 +41,7 @@ class NumaAware(Plugin):
 
     @override
     def open(self, ssn: Session) -> None:
-        self._cluster, self._numa = ssn.cluster, ssn.cluster.numa
+        self._cluster, self._numa = ssn.cluster, ssn.part(NumaNodes)
         ssn.predicate.add(self, vector=self.refuse, reads="room", applies=self.matters)
         ssn.batch_node_order.add(
             self, vector=self.touched, reads="room", applies=self.differs, normalise=self.fewer_are_better

@@ -13,6 +13,7 @@ from vcsched.model.rules.devices.claims import DeviceNeed
 from vcsched.model.rules.devices.effort import EFFORT
 from vcsched.model.status import UNRESOLVABLE
 from vcsched.plugins.predicates.node_affinity import matching
+from vcsched.resources.devices.devices import Devices
 
 if TYPE_CHECKING:
     from vcsched.columns.table import FloatArray, IntArray
@@ -26,7 +27,7 @@ class DynamicResources:
     """Made once per plugin object, since cached columns last while the same functions are registered."""
 
     def register(self, plugin: Plugin, ssn: Session) -> None:
-        self._devices = ssn.cluster.devices
+        self._devices = ssn.part(Devices)
         if not self._devices.is_in_use:
             return
         add = ssn.predicate.add
@@ -100,7 +101,7 @@ class DeviceLedger(Ledger):
     lasting = True
 
     def __init__(self, ssn: Session) -> None:
-        self._allocations = ssn.cluster.devices.allocations
+        self._allocations = ssn.part(Devices).allocations
 
     @override
     def apply(self, op: Op, again: Any = None) -> bool:

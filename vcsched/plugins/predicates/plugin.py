@@ -32,6 +32,8 @@ from vcsched.plugins.predicates.spread import SpreadFilter
 from vcsched.plugins.predicates.volume_binding import VolumeBindingFilter
 from vcsched.plugins.predicates.volume_limits import VolumeLimitsFilter
 from vcsched.plugins.predicates.volume_score import VolumeScore
+from vcsched.resources.devices.devices import Devices
+from vcsched.resources.shared_gpus.ledger import SharedDevices
 
 if TYPE_CHECKING:
     from vcsched.conf.arguments import Arguments
@@ -63,7 +65,7 @@ class Predicates(Plugin):
         self._volume_limits = VolumeLimitsFilter() if limits else None
         self._volume_zone = args.bool("predicate.VolumeZoneEnable", True, about="Check the zones of bound volumes.")
         volume_binding = args.bool("predicate.VolumeBindingEnable", True, about="Check whether volumes can be bound.")
-        set_aside_arguments(args)  # this and the next declare arguments for `cache.health`
+        set_aside_arguments(args)  # this and the next declare arguments for `policies.node_health`
         maintenance_lead_s(args)
         for instead, keys in SILENT.items():
             for key in keys:
@@ -86,7 +88,7 @@ class Predicates(Plugin):
     def open(self, ssn: Session) -> None:
         self._problems = {}  # found once a session: to look for them in a weak dictionary takes longer than anything
         self._nodes = ssn.nodes
-        self._shared, self._claims = ssn.cluster.shared, ssn.cluster.devices
+        self._shared, self._claims = ssn.part(SharedDevices), ssn.part(Devices)
         self._ask, self._refusals = ssn.search.ask, ssn.refusals
         ssn.pre_predicate.add(self, self.problem)
         add = ssn.predicate.add
@@ -130,9 +132,8 @@ class Predicates(Plugin):
             self._volume_score.register(self, ssn)
         self._dynamic_resources.register(self, ssn)
         if any(each.plugin == self.name for each in ssn.predicate.filters):
-            ssn.is_one_per_node = OnePerNode(
-                ssn, by_ports=self._ports, by_affinity=self._pod_affinity is not None
-            ).holds
+            one_per_node = OnePerNode(ssn, by_ports=self._ports, by_affinity=self._pod_affinity is not None)
+            ssn.one_per_node.add(self, one_per_node.holds)
 
     @override
     def explain(self, task: Task) -> str:

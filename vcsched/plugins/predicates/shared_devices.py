@@ -8,6 +8,7 @@ from vcsched.kube.keys import ASCEND_PREFIX, HAMI_REGISTER_PREFIX
 from vcsched.model.node import Node
 from vcsched.model.rules.sharing.kinds import ASCEND_SWITCH
 from vcsched.model.status import UNRESOLVABLE
+from vcsched.resources.shared_gpus.ledger import SharedDevices
 from vcsched.search.rules import no_part
 
 if TYPE_CHECKING:
@@ -20,7 +21,7 @@ class SharedNpus:
     """Made once per plugin object, since cached columns last while the same functions are registered."""
 
     def register(self, plugin: Plugin, ssn: Session) -> None:
-        self._shared = ssn.cluster.shared
+        self._shared = ssn.part(SharedDevices)
         ssn.predicate.add(plugin, vector=refuse, reads="node", applies=self.applies)
 
     def applies(self, ask: Ask) -> bool:

@@ -12,11 +12,12 @@ from vcsched.framework.plugin import EVICT, Ask, Ledger, Nodes, Op, Plugin, Verd
 from vcsched.model.rules.volumes.needs import Need
 from vcsched.model.status import UNRESOLVABLE
 from vcsched.plugins.predicates.node_affinity import matching
+from vcsched.resources.volumes.storage import Storage
 
 if TYPE_CHECKING:
     from vcsched.columns.table import BoolArray
     from vcsched.framework.session import Session
-    from vcsched.model.rules.volumes.wishes import Places, Wish
+    from vcsched.model.rules.volumes.requirements import Places, VolumeRequirement
 
 AFFINITY = "node(s) didn't match PersistentVolume's node affinity"
 UNMATCHED = "node(s) didn't find available persistent volumes to bind"
@@ -31,7 +32,7 @@ class VolumeBindingFilter:
 
     def register(self, plugin: Plugin, ssn: Session) -> None:
         self._nodes = ssn.nodes
-        self._storage = ssn.cluster.storage
+        self._storage = ssn.part(Storage)
         self._topology = ssn.cluster.counters.topology
         add = ssn.predicate.add
         add(plugin, vector=self.refuse_far, reads="node", applies=self.has_place)
@@ -93,7 +94,7 @@ class VolumeLedger(Ledger):
     lasting = True
 
     def __init__(self, ssn: Session) -> None:
-        self._choices = ssn.cluster.storage.choices
+        self._choices = ssn.part(Storage).choices
 
     @override
     def apply(self, op: Op, again: Any = None) -> bool:
@@ -112,7 +113,7 @@ def _need(ask: Ask) -> Need:
     return need
 
 
-def _refuse_making(wish: Wish, nodes: Nodes, verdict: Verdict) -> None:
+def _refuse_making(wish: VolumeRequirement, nodes: Nodes, verdict: Verdict) -> None:
     """Where no new volume can be made for a wish."""
     offer = wish.offer
     if not offer.is_made:

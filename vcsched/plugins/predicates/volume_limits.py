@@ -9,6 +9,7 @@ import numpy as np
 
 from vcsched.framework.plugin import Ask, Nodes, OneNode, Plugin
 from vcsched.model.status import RELEASING, UNRESOLVABLE, UNSCHEDULABLE
+from vcsched.resources.volumes.storage import Storage
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
@@ -21,10 +22,10 @@ class VolumeLimitsFilter:
     """Made once per plugin object, since kept columns last while the same functions are registered."""
 
     def register(self, plugin: Plugin, ssn: Session) -> None:
-        self._attachments = ssn.cluster.storage.attachments
+        self._attachments = ssn.part(Storage).attachments
         ssn.predicate.add(plugin, vector=self.refuse, reads="room", applies=self.applies)
         ssn.predicate.add(plugin, vector=self.refuse_shared, reads="room", applies=self.has_shared)
-        self._topologies = ssn.cluster.storage.topologies
+        self._topologies = ssn.part(Storage).topologies
         self._only_required = ssn.compat.ignores_missing_drivers
         if self._topologies.required if self._only_required else self._topologies.partial:
             ssn.predicate.add(plugin, vector=self.refuse_without_driver, reads="room", applies=self.has_drivers)

@@ -11,6 +11,7 @@ import msgspec
 import numpy as np
 
 from vcsched.framework.plugin import Ask, Nodes, Plugin
+from vcsched.resources.volumes.storage import Storage
 
 if TYPE_CHECKING:
     from vcsched.columns.table import FloatArray
@@ -48,7 +49,7 @@ class VolumeScore:
         self._shape = shape or DEFAULT
 
     def register(self, plugin: Plugin, ssn: Session) -> None:
-        self._storage = ssn.cluster.storage
+        self._storage = ssn.part(Storage)
         if ssn.options.scores_capacity:
             ssn.batch_node_order.add(plugin, vector=self.score, applies=self.applies)
 

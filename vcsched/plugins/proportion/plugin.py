@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, override
 
 import numpy as np
 
+from vcsched.actions.placement.fit import nominated_node
 from vcsched.columns.space import PODS
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin, compare
 from vcsched.framework.rule_points import Limit, Spares, VictimPolicyTraits
@@ -21,7 +22,6 @@ from vcsched.model.queue import ROOT
 from vcsched.model.status import PENDING
 from vcsched.model.waiting.blocked import STANDS, RetryHint
 from vcsched.model.waiting.notes import Why
-from vcsched.placement.fit import nominated_node
 from vcsched.plugins.proportion.deserved import admission_limits, divide
 from vcsched.plugins.proportion.gauges import numbers_of
 from vcsched.plugins.proportion.restarts import beside_restarts, without_gaps
@@ -94,7 +94,7 @@ class Proportion(Plugin):
         self._stateless_is_closed = ssn.compat.stateless_queue_closed
         self._tolerance = np.array([tolerance(name) for name in ssn.space.names])
         self._divide(ssn)
-        self._guarantees.begin(ssn)
+        self._guarantees.begin(self, ssn)
         self._crowding.begin(ssn, lambda _: _weights(ssn))
         self.deserved, self.allow_borrowing, ssn.queue_shares = self._reported, not ssn.compat.shares_are_limits, self
         table = ssn.queue_table
@@ -153,7 +153,7 @@ class Proportion(Plugin):
             self._lasting_bound = _cells(bound)
         if self._ahead is not None:
             self._allow_borrowed(bound)  # for admission, and again for what `allocate` adds
-            ssn.before_preemption = partial(self._allow_borrowed, bound)
+            ssn.before_preemption.add(self, partial(self._allow_borrowed, bound))
 
     def _allow_borrowed(self, bound: FloatArray | None) -> None:
         """Record what queues hold, and raise the bound in place: a borrower need not shrink to its share to preempt."""
@@ -217,7 +217,7 @@ class Proportion(Plugin):
         """Compute what queues may hold once their restarting pods are back, and return what they then deserve."""
         shared, total, *others = self._inputs
         self._requests.forget(ssn.cluster.lengths.finished)
-        ssn.drop_demand = lambda job: self._requests.forget([job], PENDING)
+        ssn.demand_dropped.add(self, lambda job: self._requests.forget([job], PENDING))
         most = self._requests.highest(ssn.steady, others[3])
         if self._ahead is None or not np.array_equal(most, self._ahead[0]):
             deserved = allowance = without_gaps(self._tolerance, total, self.allowance, most, *others)
@@ -506,7 +506,8 @@ class Proportion(Plugin):
 
 
 def _weights(ssn: Session) -> FloatArray:
-    return ssn.queue_table.weight[: ssn.queue_table.n] if ssn.queue_weights is None else ssn.queue_weights
+    weights: FloatArray | None = ssn.queue_weights()
+    return ssn.queue_table.weight[: ssn.queue_table.n] if weights is None else weights
 
 
 def _is_in_use(queue: Queue) -> bool:

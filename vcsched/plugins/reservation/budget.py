@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final
 
 import numpy as np
 
-from vcsched.eviction.search.preemptors import distinct_tasks
+from vcsched.actions.eviction.search.preemptors import distinct_tasks
 from vcsched.plugins.reservation.exclusion import Domain, is_in, wide_terms
 from vcsched.plugins.reservation.rank import Rank, outranks
 from vcsched.queues.demand import amounts_to_start

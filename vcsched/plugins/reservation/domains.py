@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from vcsched.placement.domain_choice import open_domains
+from vcsched.actions.placement.domain_choice import open_domains
 from vcsched.plugins.reservation.plan import DOMAINS, Plan, earliest_start, make_plan
 from vcsched.search.slots import slots_in
 

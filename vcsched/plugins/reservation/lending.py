@@ -7,7 +7,7 @@ protected from eviction. A job that was evicted as a guest is not lent a node ag
 
 from typing import TYPE_CHECKING, Final
 
-from vcsched.eviction.victims.candidates import is_critical, is_refused
+from vcsched.actions.eviction.victims.candidates import is_critical, is_refused
 from vcsched.framework.plugin import ABSTAIN
 from vcsched.kube.keys import GUEST_OF
 from vcsched.model.lengths import never_ends

@@ -11,9 +11,9 @@ the nodes that no dry run has cleared.
 from contextlib import closing
 from typing import TYPE_CHECKING, Final
 
+from vcsched.actions.placement.fit import has_room
+from vcsched.actions.placement.trial import Trial
 from vcsched.model.status import PENDING
-from vcsched.placement.fit import has_room
-from vcsched.placement.trial import Trial
 
 if TYPE_CHECKING:
     from collections.abc import Iterable

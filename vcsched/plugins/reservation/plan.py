@@ -17,10 +17,10 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
+from vcsched.actions.placement.backtracking import order_matters
+from vcsched.actions.placement.trial import Trial
 from vcsched.columns.node_set import NodeSet
 from vcsched.model.status import RELEASING
-from vcsched.placement.backtracking import order_matters
-from vcsched.placement.trial import Trial
 from vcsched.plugins.reservation.outlook import Outlook
 from vcsched.queues.demand import total_with_pods
 from vcsched.search.summary import EPSILON

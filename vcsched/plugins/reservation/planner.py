@@ -7,12 +7,12 @@ from math import inf
 from operator import attrgetter
 from typing import TYPE_CHECKING
 
-from vcsched.autoscaling.node_pools import obstacle_of
+from vcsched.actions.placement.eligibility import may_be_placed
+from vcsched.actions.placement.fit import nominated_node
+from vcsched.autoscaling.node_pools import obstacle_of, session_ceilings
 from vcsched.model import readiness
 from vcsched.model.object_faults import FAULTS
 from vcsched.model.status import RELEASING
-from vcsched.placement.eligibility import may_be_placed
-from vcsched.placement.fit import nominated_node
 from vcsched.plugins.reservation import budget
 from vcsched.plugins.reservation.domains import plan_in_domains
 from vcsched.plugins.reservation.kept import precedence
@@ -113,7 +113,7 @@ class Planner:
         """Return whether a job reserves only its queue's capability. Its nodes may not exist yet, and an autoscaler
         would count reserved ones as room for other jobs."""
         ssn, own = self._ssn, self._table.all.get(job.key)
-        if ssn.scale_ups is None or job.partially_bound or not ssn.scale_ups.could_grow_for(job):
+        if job.partially_bound or not ssn.scale_ups.could_grow_for(job):
             return False
         state = job.scale_up
         if (own is not None and not own.rows) or (state is not None and (state.is_capped or state.is_denied)):
@@ -140,7 +140,7 @@ class Planner:
         """Return the pods that must end for the NodePools' limits to allow a job, or None if they never do. A starving
         job asks unless that is certain, and one that may reclaim need not wait for them."""
         ssn = self._ssn
-        ceilings = [] if ssn.scale_ups is None else ssn.scale_ups.ceilings(job)
+        ceilings = session_ceilings(ssn, job)
         if (obstacle := obstacle_of(ceilings)) is not None:
             return {} if self._ranking.is_starving(job) and not obstacle.is_certain else None
         if self._ranking.is_starving(job) or (ssn.configuration.reclaims and self.rank_of(job).is_owed):

@@ -29,6 +29,7 @@ from vcsched.plugins.reservation.planner import Planner
 from vcsched.plugins.reservation.rank import Ranking
 from vcsched.plugins.reservation.rules import Rules
 from vcsched.plugins.reservation.selection import Selection
+from vcsched.plugins.reservation.service import SessionReservations
 from vcsched.plugins.reservation.stalls import Stalls
 from vcsched.plugins.reservation.table import ReservationTable
 from vcsched.plugins.reservation.upkeep import Upkeep
@@ -104,15 +105,14 @@ class Reservation(Plugin):
         order.begin(ssn)
         ssn.job_order.add(self, order.compare, key=order.key, lasts=True, breaks_ties=True)
         if self._selection.admits or self._unplanned:
-            ssn.job_enqueueable.add(self, self._selection.vote, unblocks=True, urges=True)
+            ssn.job_enqueueable.add(self, self._selection.vote, unblocks=True, overrules_shortage=True)
         reserves = bool(self._table.all or self._unplanned)
         if self._guests.are_allowed or (reserves and ssn.configuration.reclaims):
             ssn.binding.add(self, self._annotations)
         if not reserves:
             return
         ssn.reserved_nodes.add(self, self.prepare)
-        ssn.reserved_against, ssn.leaves_reserved = rules.reserved_against, rules.leaves_share
-        ssn.end_used_reservations, ssn.reserved_in = self._upkeep.end_used, rules.reserved_in
+        ssn.reservations = SessionReservations(rules, self._upkeep)
         ssn.pre_predicate.add(self, rules.examine)
         ssn.predicate.add(self, vector=rules.filter, reads="job", version=rules.version, hint=rules.nodes_hint)
         ssn.allocatable.add(

@@ -4,10 +4,10 @@ from contextlib import closing
 from operator import itemgetter
 from typing import TYPE_CHECKING
 
+from vcsched.actions.placement.trial import Trial
 from vcsched.model.lengths import never_ends
 from vcsched.model.status import ALLOCATED, BINDING, BOUND, PIPELINED, RUNNING
 from vcsched.model.task import Request
-from vcsched.placement.trial import Trial
 from vcsched.queues.demand import ask_with, request_of, total_with_pods
 
 if TYPE_CHECKING:

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 import numpy as np
 
+from vcsched.actions.placement.fit import nominated_node
 from vcsched.framework.plugin import OneNode
 from vcsched.model.queue import ROOT
 from vcsched.model.status import PENDING
@@ -13,7 +14,6 @@ from vcsched.model.waiting import messages
 from vcsched.model.waiting.blocked import RetryHint
 from vcsched.model.waiting.notes import Why
 from vcsched.model.waiting.words import as_holder
-from vcsched.placement.fit import nominated_node
 from vcsched.plugins.reservation.exclusion import Domain, refuse_domains, rivals_of, wide_terms
 from vcsched.plugins.reservation.kept import PURPOSE, missing_in
 from vcsched.plugins.reservation.placements import PlacementChecks, conflict_kinds
@@ -111,7 +111,7 @@ class Rules:
         node = nominated_node(self._ssn, task)
         key = job.key if job.key in self._table.all else ""
         may_be_guest = not key and self._guests.may_be_guest(task)
-        has_order = self._ssn.scale_ups is not None and self._ssn.scale_ups.has_order(job)
+        has_order = self._ssn.scale_ups.has_order(job)
         return Standing(priority, length_s, key, may_be_guest, demand, -1 if node is None else node.row, has_order)
 
     def asker(self, standing: Standing, form: Form) -> ReservationQuery:
@@ -185,7 +185,9 @@ class Rules:
         if self._planner.is_planning:
             return
         only = nodes.row if isinstance(nodes, OneNode) else None
-        if only is None or ((kept := self._table.at(only)) is not None and kept.job not in self._ssn.moved_jobs):
+        if only is None or (
+            (kept := self._table.at(only)) is not None and kept.job not in self._ssn.reservations.moved_jobs
+        ):
             asker = self.asker(self.standing(ask.task), ask.form)
             self._table.refuse(asker, ask.request, nodes, verdict, ask.form.namespace, self._closed_rows(ask, only))
         if domains := self._closed_domains(ask.task):
@@ -279,7 +281,7 @@ class Rules:
         return missing_in(self._ssn, queues, before), before[0].job.key if before else ""
 
     def _capabilities_to_check(self, queue: Queue, task: Task) -> list[Capability]:
-        names = (queue.name, ROOT) if self._ssn.scale_ups is None else (ROOT,)  # see `beside_under`
+        names = (queue.name, ROOT) if not self._ssn.scale_ups.is_on else (ROOT,)  # see `beside_under`
         # These are ids, because mypyc compiles `capability in list` to `capability.__contains__(list)`.
         in_share = [id(each) for each in self._ssn.limits.over(queue.name) if each.queue in names]
         return [each for each in self._ssn.limits.over(task.job or queue.name) if id(each) not in in_share]

@@ -200,8 +200,7 @@ class Upkeep:
         ssn = self._ssn
         job.reserved = Reserved(tuple(plan.parts), plan.at) if plan.parts else None
         job.reserved_by_guess = not self._planner.has_known_end(plan)
-        if ssn.scale_ups is not None:
-            ssn.scale_ups.note_reservation(job, plan.awaited())
+        ssn.scale_ups.note_reservation(job, plan.awaited())
         kept = ActiveReservation(
             ssn, job, tasks_to_start(job), plan, partial(self._planner.known_ends, job), number, rank
         )

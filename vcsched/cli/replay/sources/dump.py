@@ -1,4 +1,4 @@
-"""A dump of the scheduler's cluster state (`cache.dumper`): everything that was there, as it was last seen.
+"""A dump of the scheduler's cluster state (`reporting.dump`): everything that was there, as it was last seen.
 
 Its jobs are replayed as `objects` says. Each is in it with its pods, also with those that had ended.
 """

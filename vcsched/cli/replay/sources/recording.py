@@ -17,13 +17,13 @@ import msgspec
 from msgspec.structs import replace
 
 from vcsched import reading
+from vcsched.answers.recorder import GANG, HEADER, Gang, Line
 from vcsched.cli.replay.sources.errors import SourceError
 from vcsched.cli.replay.sources.gaps import as_podgroup, with_gaps_noted
 from vcsched.cli.replay.sources.objects import ELSE_S, workload_of
 from vcsched.cli.replay.sources.values import LONGEST_S
 from vcsched.cli.replay.workload import Arrival, Change, Workload, in_order
 from vcsched.conf.duration import parse_duration
-from vcsched.daemon.recorder import GANG, HEADER, Gang, Line
 from vcsched.formats import RECORDING, too_new
 from vcsched.kube.keys import NUMA_TOPOLOGY_POLICY, RUNNING_ESTIMATE
 from vcsched.kube.link import Deleted, Upsert

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     from vcsched.model.rules.volumes.objects import Claim
     from vcsched.model.rules.volumes.reach import Reach
-    from vcsched.model.rules.volumes.wishes import Wish
+    from vcsched.model.rules.volumes.requirements import VolumeRequirement
 
 
 @dataclass(frozen=True, slots=True, eq=False, weakref_slot=True)
@@ -27,7 +27,7 @@ class Need:
     problem: str
     reaches: tuple[Reach, ...]
     nodes: tuple[str, ...]
-    wishes: tuple[Wish, ...]
+    wishes: tuple[VolumeRequirement, ...]
     made: int
     may_match: bool
     volumes: tuple[tuple[str, int], ...]

@@ -1,6 +1,6 @@
 """Claims and volumes as the scheduler keeps them: what decides, and nothing else of their objects.
 
-There may be as many as pods, so what is equal is shared. `cache.volumes` makes and changes them.
+There may be as many as pods, so what is equal is shared. `resources.volumes` makes and changes them.
 """
 
 from typing import TYPE_CHECKING
@@ -9,7 +9,7 @@ import msgspec
 
 if TYPE_CHECKING:
     from vcsched.model.rules.volumes.reach import Reach
-    from vcsched.model.rules.volumes.wishes import Traits, Wish
+    from vcsched.model.rules.volumes.requirements import Traits, VolumeRequirement
     from vcsched.model.task import Task
 
 
@@ -40,14 +40,14 @@ class Claim:
         self.made_for = ""  # uid of the pod whose generic ephemeral volume it is
         self.placed = 0  # how many of them are on nodes, as filters see it
         self.choice: Choice | None = None
-        self.handle: tuple[str, str] | None = None  # what counts where its pods are (`cache.volumes.attachments`)
+        self.handle: tuple[str, str] | None = None  # what counts where its pods are (`resources.volumes.attachments`)
         self.forget()
 
     def forget(self) -> None:
         """The object is gone, or never was."""
         self.exists = self.is_bound = self.is_exclusive = self.is_lost = self.is_leaving = False
         self.uid = self.owner = self.volume_name = self.selected_node = self.flaw = ""
-        self.wish: Wish | None = None
+        self.wish: VolumeRequirement | None = None
 
     @property
     def name(self) -> str:

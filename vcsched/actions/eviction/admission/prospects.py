@@ -1,0 +1,172 @@
+"""Whether evictions could make room for a job that admission has rejected for lack of resources.
+
+`preempt` and `reclaim` only act for admitted jobs. Without this, an important gang with `minResources` would wait
+outside a full cluster, behind the jobs that it may evict.
+"""
+
+from itertools import islice
+from typing import TYPE_CHECKING
+
+import numpy as np
+
+from vcsched.actions.eviction.admission.best_case import BestCase
+from vcsched.actions.eviction.admission.entitlements import Demand, Entitlements
+from vcsched.actions.eviction.admission.obtainable import Obtainable, expects_resources, lower_jobs
+from vcsched.columns.space import PODS
+from vcsched.framework.search_budget import steps_taken
+from vcsched.model.waiting import codes
+from vcsched.search.summary import EPSILON
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+    from vcsched.columns.table import FloatArray
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.queue import Queue
+    from vcsched.model.task import Request, Task
+    from vcsched.model.waiting.blocked import RetryHint
+
+
+class EvictionProspects:
+    """Judges by sums and then, if a job has its pods, by the placer. It lasts for one run of `enqueue`. The eviction
+    actions decide later which pods are victims. `hints` say when to retry the last job that could not make room."""
+
+    def __init__(self, ssn: Session, obtainable: Obtainable, entitlements: Entitlements) -> None:
+        self._ssn, self._amounts, self._entitlements = ssn, obtainable, entitlements
+        self._preempts = ssn.configuration.preempts and not ssn.compat.admission_ignores_evictions
+        self._reclaims = ssn.configuration.reclaims and not ssn.compat.admission_ignores_evictions
+        self._obtainable: dict[tuple[Queue, int], list[float] | None] = {}
+        self.hints: list[RetryHint] = []
+        self._over_share: dict[Request, list[Queue]] = {}
+        self._best_cases: dict[tuple[Queue, int | None], BestCase] = {}  # see `_may_fit`
+        self._admitted_tasks: dict[Queue, list[Task]] = {}
+        self._admitted_amounts: dict[Queue, FloatArray] = {}  # what the jobs that this run has admitted need
+
+    def could_make_room(self, job: Job) -> bool:
+        """Return whether the job may evict, and evictions could free its minimum."""
+        ssn, queue, self.hints = self._ssn, job.queue, []
+        if not (self._preempts or self._reclaims) or queue is None:
+            return False
+        if job.refusal is not None and job.refusal.stage == codes.QUEUE_FAULT:
+            return False
+        if not queue.is_open(ssn.compat.stateless_queue_closed) or _never_preempts(job):
+            return False
+        minimum = ssn.admission_minimum(job)
+        if not all(name in ssn.space.index for name in minimum):
+            return False
+        asked = [(ssn.space.index[name], amount) for name, amount in minimum.items()]
+        if self._preempts and self._by_preempting(job, queue, asked):
+            return True
+        if not self._reclaims:
+            return False
+        count = max(1, job.min_available)
+        tasks = list(islice(job.pending.values(), count)) if len(job.pending) >= count else []
+        for amounts in [{}] if tasks else self._with_types(job, dict(minimum)):
+            demand = Demand(queue, tasks, amounts)
+            if self.may_reclaim(demand):
+                return not tasks or self._may_fit(job, queue, None)
+            self.hints.append(self._entitlements.hint(demand))
+        return False
+
+    def _with_types(self, job: Job, minimum: dict[str, float]) -> list[dict[str, float]]:
+        """Return a job's minimum with its GPU types or, if these are unknown, with each that its pods may ask for."""
+        if job.min_types is not None:
+            return [minimum | job.min_types]
+        names, of_base = self._ssn.space.names, self._ssn.type_columns.of_base
+        asked = [(base, minimum[names[base]]) for base in of_base if names[base] in minimum]
+        return [minimum, *[minimum | {names[each]: amount} for base, amount in asked for each in of_base[base]]]
+
+    def may_reclaim(self, demand: Demand) -> bool:
+        """Return whether the shares allow a queue to reclaim for a demand."""
+        queue, tasks, minimum = demand
+        return self._by_reclaiming(queue, tasks) if tasks else self._by_reclaiming_later(queue, minimum)
+
+    def admitted(self, job: Job) -> None:
+        """Count an admitted job against the jobs after it."""
+        if job.queue is not None and job.queue in self._admitted_tasks:
+            self._admitted_tasks[job.queue] += job.pending.values()
+        if self._reclaims and job.queue is not None and job.min_resources:
+            amounts = self._admitted_amounts.setdefault(job.queue, np.zeros(self._ssn.space.width))
+            amounts += self._ssn.job_table.minimum[:, job.row]
+        for (queue, priority), obtainable in self._obtainable.items():
+            if obtainable is not None and queue is job.queue and priority <= job.priority:
+                self._amounts.subtract(obtainable, job)
+
+    def _by_preempting(self, job: Job, queue: Queue, asked: list[tuple[int, float]]) -> bool:
+        if job.priority <= min(self._ssn.cluster_state.priorities.counts):
+            return False
+        key = queue, job.priority
+        if key not in self._obtainable:
+            self._obtainable[key] = self._amounts.of(queue, job.priority)
+        obtainable = self._obtainable[key]
+        if obtainable is None:
+            return False
+        for column, amount in asked:
+            if obtainable[column] <= amount - EPSILON:
+                self.hints.append(self._amounts.hint(queue, job.priority, column, amount))
+                return False
+        return self._may_fit(job, queue, job.priority)
+
+    def _may_fit(self, job: Job, queue: Queue, below: int | None) -> bool:
+        """Return whether a job may fit without its queue's jobs below a priority, or (None) without other queues."""
+        if not job.pending:
+            return True
+        ssn, search = self._ssn, ("enqueue", job.uid, below)
+        if not ssn.search_budget.allows(search, job):
+            self.hints.append(ssn.blocked_jobs.next_session())
+            return False
+        start = steps_taken(ssn)
+        if self._best_case(queue, below).may_fit(job):
+            return True
+        ssn.search_budget.failed(search, steps_taken(ssn) - start, job)
+        self.hints.append(ssn.blocked_jobs.later_if_changed())
+        return False
+
+    def _best_case(self, queue: Queue, below: int | None) -> BestCase:
+        if (queue, below) not in self._best_cases:
+            if below is None:
+                others = [other for other in self._ssn.queues.values() if other.reclaimable and other is not queue]
+                losers = [each for other in others for each in other.jobs.values()]
+            else:
+                losers = lower_jobs(self._ssn, queue, below)
+            self._best_cases[queue, below] = BestCase(self._ssn, losers)
+        return self._best_cases[queue, below]
+
+    def _by_reclaiming_later(self, queue: Queue, minimum: Mapping[str, float]) -> bool:
+        """Return whether the queue could reclaim a job's minimum, beside those of the jobs admitted before, once its
+        pods exist. The controller of a vcjob creates them only after admission."""
+        ssn = self._ssn
+        before = ssn.queue_table.inqueue[:, queue.row] + self._admitted_amounts.get(queue, 0.0)
+        index, types, table = ssn.space.index, ssn.type_columns, ssn.queue_table
+        typed = [index[name] for name in minimum if index[name] in types.typed]
+        for base in {types.base_of(column) for column in typed}:  # admitted minima have no types, but their pods do
+            own = [column for column in typed if types.base_of(column) == base]
+            pending = table.requested[:, queue.row] - table.alloc[:, queue.row]
+            before[[base, *own]] = max(before[base] - pending[base], 0.0) + pending[own].min()
+        asked = {name: amount + float(before[index[name]]) for name, amount in minimum.items() if amount > 0}
+        charged = ssn.cluster_state.held.charged_for(asked)
+        wanted = {index[name]: amount for name, amount in charged.items() if amount and index.get(name, PODS) != PODS}
+        return ssn.queue_shares.would_reclaim(queue, wanted)
+
+    def _by_reclaiming(self, queue: Queue, tasks: list[Task]) -> bool:
+        """Return whether the queue's share covers these pods beside those of the jobs admitted before, and another
+        queue exceeds its share."""
+        ssn = self._ssn
+        rules = ssn.reclaimable.spares
+        if not rules or not ssn.preemptive(queue, tasks):
+            return False
+        requests = {task.request for task in tasks}
+        for request in requests - self._over_share.keys():
+            queues = [other for other in ssn.queues.values() if other.reclaimable and other.jobs]
+            self._over_share[request] = [other for other in queues if all(rule.could(other, request) for rule in rules)]
+        if all(other is queue for request in requests for other in self._over_share[request]):
+            return False
+        if queue not in self._admitted_tasks:
+            admitted = [other for other in queue.jobs.values() if expects_resources(ssn, other)]
+            self._admitted_tasks[queue] = [task for other in admitted for task in other.pending.values()]
+        return ssn.preemptive(queue, [*self._admitted_tasks[queue], *tasks])
+
+
+def _never_preempts(job: Job) -> bool:
+    return bool(job.pending) and all(task.never_preempts for task in job.pending.values())

@@ -1,0 +1,92 @@
+"""Remembers failed attempts to evict for a job or a task, so that equal attempts do not repeat the dry runs."""
+
+from collections.abc import Hashable
+from typing import TYPE_CHECKING, NamedTuple
+
+import numpy as np
+
+from vcsched.cache.writes.evictions import EvictionLedger
+from vcsched.columns.space import PODS
+from vcsched.columns.table import IntArray
+
+if TYPE_CHECKING:
+    from vcsched.actions.eviction.search.index import VictimIndex
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Deferral
+    from vcsched.model.queue import Queue
+
+MAX_AGE_S = 30.0
+"""How long a failure counts. Time itself changes some answers, such as the back-off between queues that reclaim from
+each other."""
+
+
+class _Failure(NamedTuple):
+    changes: int  # `ClusterState.changes` at the time
+    basis: Hashable  # what the answer depends on beside the nodes; None: anything
+    position: int  # in the log of the index
+    pipelined: IntArray  # rows where other tasks were pipelined, which ends with the session
+
+
+class FailedAttempts:
+    """The failed attempts of one action. Key: the signature of a job or a task.
+
+    The rule: an attempt is repeated on the nodes that may have changed since it failed. These are none while the
+    cluster state is unchanged, and otherwise all of them. The exception is an attempt recorded with its index, which
+    says that each node was judged by its own pods: while queue, shares and budgets stay the same, it is repeated only
+    on the rows in the index's log. The table is emptied every `MAX_AGE_S` seconds.
+    """
+
+    def __init__(self) -> None:
+        self._failures: dict[Hashable, _Failure] = {}
+        self.deferrals: dict[Hashable, Deferral | None] = {}  # told to the equal jobs that are not tried
+        self._paused: set[Hashable] = set()
+        self._until = 0.0
+
+    def begin(self, ssn: Session) -> None:
+        """Empty the table if it is too old."""
+        if self._until <= ssn.steady:
+            self._until = ssn.steady + MAX_AGE_S
+            self._failures.clear()
+            self._paused.clear()
+            self.deferrals.clear()
+
+    def add(self, ssn: Session, key: Hashable, index: VictimIndex | None = None, queue: Queue | None = None) -> None:
+        """Record an attempt whose operations were all undone."""
+        state = ssn.cluster_state
+        if not state.uses_caches:
+            return
+        if index is None or queue is None or ssn.part(EvictionLedger).refusals:  # a refused eviction is soon retried
+            self._failures[key] = _Failure(state.changes, None, 0, np.zeros(0, dtype=np.int64))
+        else:
+            pipelined = state.nodes.pipelined[PODS, : state.nodes.n].nonzero()[0]
+            self._failures[key] = _Failure(state.changes, _basis(ssn, index, queue), index.position(), pipelined)
+
+    def pause(self, key: Hashable) -> None:
+        """Do not retry a failed attempt until the table is emptied: repeating it after each change is too costly."""
+        if key in self._failures:
+            self._paused.add(key)
+
+    def stands(self, ssn: Session, key: Hashable) -> bool:
+        """Return whether the attempt has failed, and nothing has changed since or it is paused."""
+        failure = self._failures.get(key)
+        if failure is None:
+            return False
+        return failure.changes == ssn.cluster_state.changes or (key in self._paused and ssn.search_budget.put_off())
+
+    def rows_to_repeat(self, ssn: Session, key: Hashable, index: VictimIndex, queue: Queue, rows: IntArray) -> IntArray:
+        """Return those of the rows on which the attempt could succeed now."""
+        failure = self._failures.get(key)
+        if failure is None or failure.basis != _basis(ssn, index, queue):
+            return rows
+        changed = index.changed_since(failure.position)
+        if changed is None:
+            return rows
+        repeat = np.zeros(ssn.node_table.n, dtype=np.bool_)
+        repeat[changed] = repeat[failure.pipelined] = True
+        return rows[repeat[rows]]
+
+
+def _basis(ssn: Session, index: VictimIndex, queue: Queue) -> Hashable:
+    state = ssn.cluster_state
+    usage = state.queue_table.charged[:, queue.row].tobytes()
+    return index, index.version(), state.global_version, state.budgets_version, usage

@@ -1,0 +1,35 @@
+"""Lets an eviction action skip its jobs while nothing has changed since a run that evicted nothing."""
+
+from typing import TYPE_CHECKING
+
+from vcsched.cache.gangs.successors import Successors
+
+if TYPE_CHECKING:
+    from collections.abc import Hashable
+
+    from vcsched.framework.session import Session
+
+MAX_AGE_S = 5.0
+"""How long a run counts. Time changes some answers without an event, for example when a reservation expires."""
+
+
+class IdleRuns:
+    """Remembers the cluster state at the start of an action's last complete run. Any eviction changes that state."""
+
+    def __init__(self) -> None:
+        self._basis: Hashable = None
+        self._until = 0.0
+
+    def repeats(self, ssn: Session, version: Hashable) -> bool:
+        """Return whether the action can skip a run: the cluster state and its own inputs (`version`) are unchanged."""
+        state = ssn.cluster_state
+        basis = state.changes, len(ssn.part(Successors).expected), version
+        if basis == self._basis and ssn.steady < self._until and state.uses_caches:
+            return True
+        self._basis, self._until = basis, 0.0
+        return False
+
+    def end(self, ssn: Session) -> None:
+        """Record the run, unless the search budget may have left out a job."""
+        if not ssn.search_budget.has_skipped:
+            self._until = ssn.steady + MAX_AGE_S

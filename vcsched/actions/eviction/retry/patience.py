@@ -1,0 +1,124 @@
+"""Defers a reclaim that would lose much work while the borrowers' jobs keep freeing the job's main resource.
+
+Within its own share, a queue waits until waiting has cost as much as the victims would lose. Beyond that share it
+destroys no work: it would lose the same resources when the idle queues return, so work would be lost twice.
+The wait also ends when `preempt` would defeat its purpose.
+"""
+
+from math import inf
+from typing import TYPE_CHECKING, Final
+
+from vcsched.actions.eviction.search.cost import loss_of
+from vcsched.actions.eviction.victims.shares import share_lets_go
+from vcsched.actions.placement.fit import has_room
+from vcsched.columns.journal import EVICT
+from vcsched.model.job import Deferral
+from vcsched.model.waiting import messages
+from vcsched.model.waiting.words import time_text
+from vcsched.model.work import MINUTE_S, hours_lost, hours_text, min_runtime_s
+from vcsched.queues.demand import main_resource, total_of
+from vcsched.shares.borrowing import borrows, is_own
+
+if TYPE_CHECKING:
+    from vcsched.framework.session import Session
+    from vcsched.framework.statement import Statement
+    from vcsched.model.job import Job
+    from vcsched.model.queue import Queue
+    from vcsched.model.task import Task
+
+AT_ONCE_S: Final = 3600.0
+"""A reclaim is not deferred if its victims lose less than the queue would by waiting this long."""
+
+
+def deferral_of(ssn: Session, job: Job, statement: Statement, patience_s: float) -> Deferral | None:
+    """Return why a job does not make the evictions of a statement yet, or None. The statement is in effect."""
+    queue, victims = job.queue, [op.task for op in statement.ops if op.kind == EVICT]
+    borrowers = {task.job.queue for task in victims if task.job is not None and task.job.queue is not None}
+    if queue is None or not ssn.queue_shares.exist or any(each.last_end + patience_s <= ssn.now for each in borrowers):
+        return None
+    tasks = [op.task for op in statement.ops if op.kind != EVICT]
+    loss, taken = loss_of(ssn, victims), total_of([task.request.as_pending() for task in tasks])
+    own, types = ssn.queue_shares.own()[:, queue.row].tolist(), ssn.type_columns
+    main = main_resource(taken, own, types)
+    if not loss.work or loss.priority < job.priority or main is None:
+        return None
+    until = min([each.last_ends.get(ssn.space.names[main], -inf) for each in borrowers]) + patience_s
+    if until <= ssn.now:
+        return None
+    work = hours_text(*hours_lost(victims, ssn.now)) or "work"
+    if not is_own(ssn, queue, taken, are_held=True):
+        return Deferral(ssn.now, until, messages.BEYOND_OWN_SHARE(work=work, queue=queue.name))
+    cells = ssn.queue_table.cells
+    further = min(own[main], cells.requested[main][queue.row]) - cells.charged[main][queue.row]
+    wait_s = MINUTE_S * loss.work * float(ssn.total[types.base_of(main)]) / (taken[main] + max(0.0, further))
+    if wait_s < AT_ONCE_S or job.partially_bound:  # its other pods would idle, and then be released
+        return None
+    if all(_has_overtaken(ssn, victim, tasks[0]) for victim in victims):
+        return None
+    since = _waiting_since(ssn, queue, tasks[0])
+    until = min(until, since + wait_s, since + patience_s)
+    note = messages.PATIENT(work=work, time=time_text(since + patience_s, ssn.now))
+    return Deferral(ssn.now, until, note, since + patience_s, loss.work) if until > ssn.now else None
+
+
+def waiting_owners(ssn: Session) -> list[Job]:
+    """Return the pending jobs for which reclaim may act, or waits within their queue's share; of equal jobs, one."""
+    reclaims = ssn.configuration.reclaims and ssn.eviction_policy.reclaim_spares
+    kinds = {
+        (job.queue, next(iter(job.pending.values())).form, job.missing_pods(), bool(_spared_work(ssn, job))): job
+        for job in (ssn.cluster_state.pending_jobs().values() if reclaims else ())
+        if job.pending and job.queue is not None and not job.pending_phase and not ssn.limits.holds_back(job)
+    }
+    return [job for job in kinds.values() if _spared_work(ssn, job) or not borrows(ssn, job)]
+
+
+def _spared_work(ssn: Session, job: Job) -> float:
+    return job.deferral.spares if job.deferral is not None and job.deferral.holds(ssn.now) else 0.0
+
+
+def let_reclaim_go_first(ssn: Session, job: Job, plan: Statement, owners: list[Job]) -> Deferral | None:
+    """Return a deferral for this session if a job's preemption would defeat a reclaim, and end that reclaim's wait.
+
+    The job's own reclaim is defeated if `plan` loses more work than it spares. That of another queue is defeated if
+    it would evict the job at its start, when the job has no work to lose. An owner whose reclaim does not wait may be
+    new, or unable to reclaim, so it goes first only once. The plan is in effect.
+    """
+    spared = _spared_work(ssn, job)
+    loses_more = spared > 0 and loss_of(ssn, [op.task for op in plan.ops if op.kind == EVICT]).work > spared
+    due = [owner for owner in owners if job.deferral is None or _spared_work(ssn, owner)]
+    waiting = job if loses_more else next((owner for owner in due if _takes(ssn, owner, plan)), None)
+    if waiting is None or waiting.queue is None:
+        return None
+    if _spared_work(ssn, waiting):
+        waiting.queue.first_deferred = waiting.queue.first_deferred[0], 0.0  # as if it had waited for ever
+    ssn.committed()  # reclaim repeats a failed search only after a change
+    return Deferral(ssn.now, ssn.now, messages.SHARE_USED(queue=job.queue_name))  # it never holds, so is never shown
+
+
+def _takes(ssn: Session, owner: Job, plan: Statement) -> bool:
+    """Return whether a waiting job could start by reclaiming just the pods that a plan of another queue places."""
+    placed, task = [op for op in plan.ops if op.kind != EVICT], next(iter(owner.pending.values()), None)
+    new = placed[0].task
+    if task is None or new.job is None or (home := new.job.queue) is None or home is owner.queue:
+        return False
+    if min_runtime_s(new, ssn.queues) or not (new.preemptable and home.reclaimable and share_lets_go(ssn, task, new)):
+        return False
+    rows = ssn.search.openable(ssn.search.ask(task))
+    on_node = {op.node: [each.task for each in placed if each.node is op.node] for op in placed if op.node.row in rows}
+    return sum([has_room(ssn, task, node, pods) for node, pods in on_node.items()]) >= owner.missing_pods() > 0
+
+
+def _has_overtaken(ssn: Session, victim: Task, waiting: Task) -> bool:
+    """Return whether `victim` started after `waiting` was created, and has a minimum run time that let it run on."""
+    started = victim.pod.status.start_time
+    return started is not None and started.timestamp() > waiting.created and min_runtime_s(victim, ssn.queues) > 0
+
+
+def _waiting_since(ssn: Session, queue: Queue, task: Task) -> float:
+    """Return since when the queue's reclaims are deferred. The time restarts once the first deferred pod is bound."""
+    uid, since = queue.first_deferred
+    first = ssn.cluster_state.tasks.get(uid)
+    if first is not None and not first.pod.spec.node_name:
+        return since
+    queue.first_deferred = task.uid, ssn.now
+    return ssn.now

@@ -1,0 +1,120 @@
+"""The result of an eviction action for a job: evictions are committed, and pipelined tasks are nominated."""
+
+from typing import TYPE_CHECKING, Final
+
+from vcsched.actions.eviction.search.reprieve import reprieve_victims
+from vcsched.columns.journal import EVICT, PIPELINE
+from vcsched.model.object_faults import FAULTS
+
+if TYPE_CHECKING:
+    from vcsched.framework.session import Session
+    from vcsched.framework.statement import Statement
+    from vcsched.model.job import Job
+
+BATCH: Final = 64
+"""Evictions are committed once so many victims and pipelined tasks have been collected."""
+
+
+class EvictionCommitter:
+    """Commits or undoes what one action did for each job. Call `close` when the action ends.
+
+    With `batches`, the victims of successive jobs are reprieved together, because a large victim of a later job may
+    free enough for the earlier ones too. `has_failed` says that a batch had to be undone. Set `nominates_all` once
+    holds have been taken from other jobs, which would otherwise get them again in the next session.
+    """
+
+    def __init__(self, ssn: Session, action: str, *, reprieves: bool, batches: bool = False) -> None:
+        self.has_failed = self.nominates_all = False
+        self._batches = batches
+        self._batch: list[tuple[Job, Statement]] = []
+        self._ssn = ssn
+        self._action = action
+        self._needless: dict[Job, Statement] = {}
+        self._reprieves = reprieves
+
+    def settle(self, statement: Statement, job: Job, *, is_reprieved: bool = False) -> bool:
+        """Keep the statement if the job can start with its pipelined tasks, else undo it. Returns whether it is kept.
+
+        A job that needs no eviction is left to `allocate`. It holds its nodes until the action ends, so that no other
+        job counts on them. But it joins an open batch, whose victims it may depend on.
+        """
+        ssn = self._ssn
+        if not statement or not ssn.job_pipelined(job):
+            statement.rollback()
+            return False
+        if self._reprieves and not is_reprieved and not reprieve_victims(ssn, statement, self._action):
+            statement.rollback()
+            return False
+        if not (statement.has_evictions or self._batch or self.nominates_all) and ssn.eviction_policy.keeps_nominations:
+            self._needless.setdefault(job, ssn.statement()).absorb(statement)
+            return True
+        if job in self._needless:  # of its earlier turns
+            statement.absorb(self._needless.pop(job))
+        self._batch.append((job, statement))
+        if self._batches and sum([len(each.ops) for _, each in self._batch]) < BATCH:
+            ssn.committed()  # the next jobs see the statement as committed
+            freed = [op.node.row for op in statement.ops if op.kind == EVICT and op.node is not None]
+            ssn.cluster_state.freed_log.rows.extend(freed)
+        else:
+            self._commit_batch()
+        return True
+
+    def _commit_batch(self) -> None:
+        batch, self._batch = self._batch, []
+        if len(batch) < 2:
+            self._commit_each(batch)
+            return
+        ssn, joint = self._ssn, self._ssn.statement()
+        origins = {op.task: statement for _, statement in batch for op in statement.ops}
+        entitled = _evicting_in_turn(batch)
+        for _, statement in batch:
+            joint.absorb(statement)
+        try:
+            is_intact = reprieve_victims(ssn, joint, self._action, entitled)
+        except FAULTS:
+            is_intact = False  # a fault is reported if it recurs in a job's own turn
+        if not is_intact:
+            self.has_failed = True
+            joint.rollback()
+            return
+        for op in joint.ops:
+            origins[op.task].ops.append(op)
+        self._commit_each(batch)
+
+    def _commit_each(self, batch: list[tuple[Job, Statement]]) -> None:
+        for job, statement in batch:
+            with self._ssn.isolate(job):
+                self.commit(statement, job, nominates=True)
+
+    def commit(self, statement: Statement, job: Job, *, nominates: bool = False) -> None:
+        """Commit a job's statement. If it evicts, every pipelined task is nominated, also to a node that was free:
+        without that node the job would not start, and the evictions would be unnecessary."""
+        ssn, action = self._ssn, self._action
+        if (nominates or statement.has_evictions) and ssn.eviction_policy.keeps_nominations:
+            for op in statement.ops:
+                if op.kind == PIPELINE:
+                    op.after_eviction = op.task.after_eviction = True
+        gangs = {op.task.job_key for op in statement.ops if op.kind == EVICT and op.reason != action}
+        for _ in gangs:
+            ssn.metrics.gang_evicted(action)
+        if statement.has_evictions:
+            ssn.metrics.eviction_committed(action)
+        statement.beneficiary = job.key
+        statement.commit()
+
+    def close(self) -> None:
+        """Commit the last batch, and release the nodes that jobs held without evicting."""
+        self._commit_batch()
+        for statement in self._needless.values():
+            statement.rollback()
+
+
+def _evicting_in_turn(batch: list[tuple[Job, Statement]]) -> set[Job]:
+    """Return the jobs whose queue lost pods earlier in the batch. If those are spared, it may exceed its share."""
+    jobs: set[Job] = set()
+    losers: set[str] = set()
+    for job, statement in batch:
+        if job.queue_name in losers:
+            jobs.add(job)
+        losers |= {op.task.job.queue_name for op in statement.ops} - {job.queue_name}
+    return jobs

@@ -1,0 +1,81 @@
+"""Takes back what a session holds for jobs that do not run, before `reclaim` evicts running jobs.
+
+`allocate` holds nodes for jobs that wait for terminating pods or for their replacements. A hold counts against its
+queue's share, and ending it loses no work. Borrowers lose their holds, and so do jobs that crash on freed nodes.
+"""
+
+from typing import TYPE_CHECKING
+
+from vcsched.actions.eviction.victims.candidates import is_critical
+from vcsched.actions.eviction.victims.shares import share_lets_go
+from vcsched.cache.writes.nominations import nominated_node_name
+from vcsched.columns.journal import EVICT
+from vcsched.framework.statement import is_undone_at_close, undo
+from vcsched.model import readiness
+
+if TYPE_CHECKING:
+    from vcsched.columns.journal import Op
+    from vcsched.framework.session import Session
+    from vcsched.framework.statement import Statement
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+
+
+class IdleHolds:
+    """The holds of the actions before this one. The journal is read only if a job is about to evict."""
+
+    def __init__(self, ssn: Session) -> None:
+        self._ssn = ssn
+        self._earlier = len(ssn.journal)
+        self._holds: dict[Job, list[Op]] | None = None
+
+    def give_way(self, job: Job, statement: Statement) -> bool:
+        """Undo a job's planned evictions, and instead end other jobs' holds for about as many pods as it had victims.
+        Return True if a hold was ended and the job must plan again; fewer holds are left each time."""
+        ssn = self._ssn
+        if self._holds is None:
+            self._holds = _idle_holds(ssn.journal[: self._earlier])
+        if not self._holds:
+            return False
+        reclaimer = next(op.task for op in statement.ops if op.kind != EVICT)
+        plan, count = statement.plan(), len(self._holds)
+        wanted = sum([op.kind == EVICT for op in plan])
+        rows = set(ssn.search.openable(ssn.search.ask(reclaimer)).tolist())
+        for holder, ops in reversed(list(self._holds.items())):
+            usable = [op.task for op in ops if op.node.row in rows]
+            if not usable or holder is job:
+                continue
+            is_crashing = holder.has_crashed and holder.freed_until > ssn.steady and ssn.expects_pods(holder)
+            if is_crashing or (holder.queue is not job.queue and share_lets_go(ssn, reclaimer, usable[0])):
+                self._end(self._holds.pop(holder))
+                if (wanted := wanted - len(usable)) <= 0:
+                    break
+        if len(self._holds) == count and statement.replay(plan):
+            self._holds = {}  # a plugin refuses the replay, so no further plan is undone
+        return len(self._holds) < count
+
+    def _end(self, ops: list[Op]) -> None:
+        for op in reversed(ops):
+            undo(self._ssn, op)
+            self._ssn.cluster_state.freed_log.rows.append(op.node.row)
+        self._ssn.committed()
+
+
+def _idle_holds(journal: list[Op]) -> dict[Job, list[Op]]:
+    """Return the holds by job, except those that complete a running gang, follow an eviction, or are protected."""
+    holds: dict[Job, list[Op]] = {}
+    for op in journal:
+        if op.kind != EVICT and op.task.job is not None and is_undone_at_close(op):
+            holds.setdefault(op.task.job, []).append(op)
+    return {job: ops for job, ops in holds.items() if _is_idle(job, ops) and all(_may_lose(op.task) for op in ops)}
+
+
+def _is_idle(job: Job, ops: list[Op]) -> bool:
+    """Return whether a job's holds may be ended: its queue is reclaimable, and they complete no running gang."""
+    running = readiness.holding(job.counts) + readiness.waiting(job.counts) - len(ops)
+    return job.queue is not None and job.queue.reclaimable and not 0 < running < job.min_available
+
+
+def _may_lose(task: Task) -> bool:
+    is_unprotected = task.is_exposed or (task.preemptable and not is_critical(task))
+    return is_unprotected and not (task.after_eviction or nominated_node_name(task))

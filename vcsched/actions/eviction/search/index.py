@@ -1,0 +1,503 @@
+"""The victim index: what the possible victims on each node hold, and the least that a task would cost there.
+
+A dry run on a node costs about a thousand times as much as reading a column. The index therefore rules out the nodes
+that evictions cannot open, and orders the others by a lower bound on their cost. It knows resource requests only. A
+node that lacks something else, such as a host port or a volume attachment, passes as soon as it has one victim, and the
+filters decide in the dry run.
+"""
+
+from bisect import bisect_right
+from collections.abc import Callable, Iterable, Iterator
+from math import inf
+from typing import TYPE_CHECKING
+
+import numpy as np
+
+from vcsched.actions.eviction.search.cost import victim_priority
+from vcsched.actions.eviction.search.work_bounds import WorkBounds
+from vcsched.actions.eviction.victims import gangs
+from vcsched.columns.change_log import Cursor
+from vcsched.columns.rowlog import RowLog
+from vcsched.columns.space import PODS
+from vcsched.columns.table import cells
+from vcsched.search.summary import EPSILON
+
+if TYPE_CHECKING:
+    from collections.abc import Collection, Hashable
+
+    from vcsched.columns.table import BoolArray, FloatArray, IntArray
+    from vcsched.framework.session import Session
+    from vcsched.model.form import Shape
+    from vcsched.model.job import Job
+    from vcsched.model.node import Node
+    from vcsched.model.task import Request, Task
+    from vcsched.search.rules import Ask
+
+PRIORITY_STEPS = 8
+"""The number of priorities that the index tells apart. Where there are more, neighbours count as the lowest of them."""
+
+FEW = 8
+"""Up to this many outdated rows are read at once, needed or not. More are read in growing batches."""
+
+LOGGED = 10_000
+"""How many entries of `VictimIndex.log` are kept."""
+
+type Victim = tuple[Task, int]
+"""A pod that could be evicted, and its kind. Pods of a lower kind are evicted first."""
+
+type _Groups = dict[tuple[int, float, Request, int], int]  # (kind, priority, request, size of its broken gang) -> pods
+_ALL, _SPARED, _LARGEST = range(3)
+
+
+class VictimIndex:
+    """Sums of the possible victims on each node that has any. A subclass says which pods these are.
+
+    Key: a node's row, and a level, which is a kind and a priority step. Value, for the victims up to that level: what
+    all of them hold, what those hold that their gangs can spare, and the largest of the latter. A row is outdated when
+    its pods change (the node's row log), or when the subclass calls `invalidate`. It is read again only when it could
+    change an answer, so nodes that no task wants cost nothing.
+
+    `log` has the rows where a search that failed may succeed now; dry runs that were undone are not in it.
+    """
+
+    def __init__(self, ssn: Session, kinds: int) -> None:
+        self._state = ssn.cluster_state
+        self._whole_gangs = ssn.eviction_policy.whole_gangs
+        self.kinds = kinds
+        self.log = RowLog()
+        self._outdated: BoolArray = np.zeros(ssn.node_table.n, dtype=np.bool_)
+        self._room_at, self._freed_at = self._state.room_log.position, self._state.freed_log.position
+        self._groups: dict[int, _Groups] = {}
+        self._work = WorkBounds()
+        self._gang_sizes: dict[Job, int] = {}  # during one read
+        self._places: dict[int, int] = {}  # row of a node -> its position in the arrays
+        self._rows: IntArray = np.zeros(0, dtype=np.int64)
+        self._steps: list[float] = []
+        self._sums: FloatArray = np.zeros((3, 0, 0, 0))  # [_ALL or _SPARED or _LARGEST, level, resource, place]
+        self._least: FloatArray = np.zeros((2, 0))  # [priority, size of a gang; place]
+        self._fits: dict[tuple[Shape, int], IntArray] = {}
+        self._fits_at = -1
+
+    # ------------------------------------------------------------------ supplied by a subclass
+
+    def victims_on(self, node: Node) -> list[Victim]:
+        """Return the pods of a node that could be evicted. The list may contain pods that a plugin will refuse."""
+        raise NotImplementedError
+
+    def covered(self, rows: Collection[int]) -> Collection[int]:
+        """Return those of the rows that can have victims."""
+        return rows
+
+    def changed_since(self, position: int) -> list[int] | None:
+        """Return the rows in `log` after a position; None if that is no longer known."""
+        return self.log.since(position, LOGGED)
+
+    def position(self) -> int:
+        """Return the end of `log`."""
+        return self.log.position
+
+    def version(self) -> Hashable:
+        """Return a value that changes when more may be evicted on any node, which `log` does not record."""
+        return None
+
+    # ------------------------------------------------------------------ upkeep
+
+    def invalidate(self, rows: Collection[int]) -> None:
+        """Mark rows as outdated after a lasting change of their victims, so that failed searches are retried there."""
+        self._mark(rows)
+        self.log.rows.extend(rows)
+
+    def follow_nodes(self) -> None:
+        """Mark the rows whose pods have changed since the last call. Call it before asking the index."""
+        room, freed, n = self._state.room_log, self._state.freed_log, self._state.nodes.n
+        if self._room_at != room.position:
+            moved = room.since(self._room_at, n)
+            self._mark(self.covered(range(n) if moved is None else moved))
+            self._room_at = room.position
+        if self._freed_at != freed.position:
+            left = freed.since(self._freed_at, n)
+            self.log.rows.extend(self.covered(range(n) if left is None else left))
+            self.log.trim(LOGGED)
+            self._freed_at = freed.position
+        if self._sums.shape[2] != self._state.space.width:
+            self._lay_out()
+
+    def read_all(self) -> None:
+        """Read all outdated rows now."""
+        self.follow_nodes()
+        if self._outdated.any():
+            self._read(self._outdated.nonzero()[0].tolist())
+
+    def _mark(self, rows: Collection[int]) -> None:
+        if (missing := self._state.nodes.n - len(self._outdated)) > 0:
+            self._outdated = np.concatenate((self._outdated, np.zeros(missing, dtype=np.bool_)))
+        if rows:
+            self._outdated[list(rows)] = True
+            self._fits.clear()
+            if not set(self._steps).issuperset(_priority_steps(self._state.priorities.counts)):
+                self._lay_out()
+
+    def _read(self, rows: list[int]) -> None:
+        self._fits.clear()
+        self._outdated[rows] = False
+        self._work.forget(rows)
+        nodes = self._state.node_at
+        self._gang_sizes.clear()
+        changed = [row for row in rows if self._regroup(row, self.victims_on(node) if (node := nodes[row]) else [])]
+        if changed:
+            self._write(changed)
+
+    def _regroup(self, row: int, victims: list[Victim]) -> bool:
+        """Group the victims of a row. Returns whether the groups have changed."""
+        groups: _Groups = {}
+        sizes = self._gang_sizes
+        for task, kind in victims:
+            job = task.job
+            assert job is not None
+            gang = 0 if job.min_available < 2 and not job.is_indivisible() else sizes.get(job)
+            if gang is None:
+                gang = self.gang_size(task)
+                if not (job.role_minimum or job.policies):  # else it differs from pod to pod
+                    sizes[job] = gang
+            key = kind, victim_priority(task), task.request, gang
+            groups[key] = groups.get(key, 0) + 1
+        if groups == self._groups.get(row, {}):
+            return False
+        self._groups[row] = groups
+        return True
+
+    def gang_size(self, task: Task) -> int:
+        """Return how many pods are lost with this one because its gang cannot spare it; 0 if the gang can. Under
+        `singlePodVictims` the gang stays, but the result is 2, so that the pod still sorts after the spare ones."""
+        if not gangs.breaks(task):
+            return 0
+        return gangs.loss(task) if self._whole_gangs else 2
+
+    def _lay_out(self) -> None:
+        """Rebuild the arrays after the priorities or the resource columns have changed."""
+        self._steps = _priority_steps(self._state.priorities.counts)
+        self._sums = np.zeros((3, self.kinds * len(self._steps), self._state.space.width, self._least.shape[1]))
+        if self._groups:
+            self._write(list(self._groups))
+
+    def _write(self, rows: list[int]) -> None:
+        if new := [row for row in rows if row not in self._places]:
+            self._places.update(zip(new, range(len(self._rows), len(self._rows) + len(new)), strict=True))
+            self._rows = np.concatenate((self._rows, new))
+        if len(self._rows) > (capacity := self._least.shape[1]):
+            more = max(len(self._rows) - capacity, capacity)
+            self._sums = np.concatenate((self._sums, np.zeros((*self._sums.shape[:3], more))), axis=3)
+            self._least = np.concatenate((self._least, np.zeros((2, more))), axis=1)
+        steps, levels, width = self._steps, self._sums.shape[1], self._sums.shape[2]
+        block = np.zeros((len(rows), 3, levels, width))
+        flat: memoryview[float] = cells(block.reshape(-1))
+        least, table = [], levels * width
+        for number, row in enumerate(rows):
+            lowest = smallest_gang = inf
+            for (kind, priority, request, gang), count in self._groups[row].items():
+                lowest = min(lowest, priority)
+                if gang:
+                    smallest_gang = min(smallest_gang, gang)
+                level = kind * len(steps) + max(0, bisect_right(steps, priority) - 1)
+                first = (3 * number * levels + level) * width
+                for column, amount in request.items:
+                    cell = first + column
+                    flat[cell] += count * amount
+                    if not gang:
+                        flat[cell + table] += count * amount
+                        if flat[cell + 2 * table] < amount:
+                            flat[cell + 2 * table] = amount
+            least.append((lowest, smallest_gang))
+        np.add.accumulate(block[:, :_LARGEST], axis=2, out=block[:, :_LARGEST])
+        np.maximum.accumulate(block[:, _LARGEST], axis=1, out=block[:, _LARGEST])
+        places = [self._places[row] for row in rows]
+        self._sums[..., places] = block.transpose(1, 2, 3, 0)
+        self._least[:, places] = np.array(least).T
+
+    # ------------------------------------------------------------------ questions
+
+    def is_empty(self) -> bool:
+        """Return whether no node has a victim. Call `read_all` first."""
+        return not any(self._groups.values())
+
+    def could_fit(self, ssn: Session, ask: Ask, kinds: int) -> bool:
+        """Return whether the task could fit some node after evicting the victims whose kind is below `kinds`."""
+        return len(self.possible_rows(ssn, ask, kinds)) > 0
+
+    def possible_rows(self, ssn: Session, ask: Ask, kinds: int) -> IntArray:
+        """Return the node rows that the task could fit after evicting the victims whose kind is below `kinds`.
+
+        Once one such row is found, outdated rows are included without being read. The result is cached by shape until a
+        row of the index or the cluster state changes.
+        """
+        if self._fits_at != self._state.changes or not self._state.uses_caches:
+            self._fits_at = self._state.changes
+            self._fits.clear()
+        fits = self._fits.get((ask.shape, kinds))
+        batch = 1
+        while fits is None:
+            places, outdated = self._with_enough(ask.request, kinds), self._outdated_for(ask.request)
+            if len(places) or len(outdated) > FEW:  # the filters cost more than the sums, so they are asked last
+                allowed = self._mask(ssn.search.openable(ask))
+                places, outdated = places[allowed[self._rows[places]]], outdated[allowed[outdated]]
+            if len(places) or not len(outdated):
+                fits = self._fits[ask.shape, kinds] = np.concatenate((self._rows[places], outdated))
+            else:
+                self._read(outdated[:batch].tolist())
+                batch *= 4
+        return fits
+
+    def rows_that_could_fit(self, request: Request, kinds: int) -> IntArray:
+        """Return the rows that fit the request without their victims of a kind below `kinds`. Call `read_all` first."""
+        return self._rows[self._with_enough(request, kinds)]
+
+    def rows_with_victims(self, kinds: int) -> IntArray:
+        """Return the rows that have a victim whose kind is below `kinds`. Call `read_all` first."""
+        if not len(self._rows):
+            return self._rows
+        return self._rows[self._sums[_ALL, kinds * len(self._steps) - 1, PODS, : len(self._rows)] > 0]
+
+    def free_by_level(self, kinds: int) -> list[FloatArray]:
+        """Return one array (resource by node row) for each level whose kind is below `kinds`: what would be free after
+        evicting all victims up to that level. Call `read_all` first."""
+        future = self._state.nodes.future[: self._sums.shape[2], : self._state.nodes.n]
+        free: list[FloatArray] = []
+        for held in self._sums[_ALL, : kinds * len(self._steps), :, : len(self._rows)]:
+            free.append(future.copy())
+            free[-1][:, self._rows] += held
+        return free or [future]
+
+    def smallest_gangs(self, rows: IntArray) -> FloatArray:
+        """Return the size of the smallest gang that has victims on each of these rows; 0 if no gang needs them."""
+        sizes = self._least[1, [self._places[row] for row in rows.tolist()]]
+        return np.where(np.isinf(sizes), 0.0, sizes)
+
+    def least_work(self, ssn: Session, rows: IntArray, request: Request) -> FloatArray:
+        """Return `Bounds.work` for rows that have victims. Call `read_all` first."""
+        places = np.array([self._places[row] for row in rows.tolist()], dtype=np.int64)
+        return Bounds(self, places, request, self._sums.shape[1]).work(ssn)
+
+    def priority(self, level: int) -> float:
+        """Return the lowest priority of a level; infinity beyond the last."""
+        return self._steps[level % len(self._steps)] if level < self._sums.shape[1] else inf
+
+    def cheapest_first(
+        self,
+        request: Request,
+        kinds: int,
+        rows: IntArray,
+        lower_bound: Callable[[Bounds], list[FloatArray]],
+        scores: Callable[[], FloatArray],
+    ) -> Iterator[Candidate]:
+        """Yield those of the rows where evictions could make the request fit, by lower bound and then by score.
+
+        `lower_bound` returns the columns of a lexicographic key, which begins with the priority and the work lost.
+        `scores` returns the score of every row; it is called only if there is a candidate. The caller must undo its dry
+        run before it asks for the next candidate.
+        """
+        left, batch = self._mask(rows), 1
+        score: FloatArray | None = None
+        while True:
+            outdated = self._outdated_for(request)
+            outdated = outdated[left[outdated]]
+            if len(outdated) > FEW:
+                score = scores() if score is None else score
+                outdated = outdated[np.argsort(-score[outdated], kind="stable")]
+            else:
+                batch = FEW
+            if len(outdated):
+                self._read(outdated[:batch].tolist())
+            unread, batch = outdated[batch:], 4 * batch
+
+            places = self._with_enough(request, kinds)
+            places = places[left[self._rows[places]]]
+            is_complete = not len(unread)
+            if len(places):
+                score = scores() if score is None else score
+                bounds = Bounds(self, places, request, kinds * len(self._steps))
+                if len(unread):
+                    # An unread row may have a lone victim at the lowest level that loses no work. Only such rows with a
+                    # better score are certain to come before it.
+                    bounds.keep((bounds.level_of_one() == 0) & _is_before(bounds.rows, unread.item(0), score))
+                    bounds.keep(lower_bound(bounds)[1] == 0)
+                for row, bound in _in_order(bounds.rows, lower_bound(bounds), score):
+                    node = self._state.node_at[row]
+                    assert node is not None
+                    victims = self.victims_on(node)
+                    self._gang_sizes.clear()
+                    if self._regroup(row, victims):  # it offers less than when it was read, so its bound is too low
+                        self._write([row])
+                        self._work.forget([row])
+                        self._fits.clear()
+                        is_complete = False
+                        break
+                    left[row] = False
+                    yield Candidate(node, bound, score.item(row), victims)
+            if is_complete:
+                return
+
+    def _with_enough(self, request: Request, kinds: int) -> IntArray:
+        """Return the array positions of the up-to-date nodes that have victims and fit the request without them."""
+        if not len(self._rows):
+            return self._rows
+        held, future = self._sums[_ALL, kinds * len(self._steps) - 1, :, : len(self._rows)], self._state.nodes.future
+        enough: BoolArray = (held[PODS] > 0) & ~self._outdated[self._rows]
+        for column, amount in request.items:
+            enough &= held[column] + future[column].take(self._rows) > amount - EPSILON
+        return enough.nonzero()[0]
+
+    def _outdated_for(self, request: Request) -> IntArray:
+        rows: IntArray = self._outdated.nonzero()[0]
+        for column, amount in request.items if len(rows) else ():
+            rows = rows[self._state.nodes.alloc[column].take(rows) > amount - 2 * EPSILON]
+        return rows
+
+    def _mask(self, rows: IntArray) -> BoolArray:
+        mask = np.zeros(self._state.nodes.n, dtype=np.bool_)
+        mask[rows] = True
+        return mask
+
+
+class Candidate:
+    """A node that evictions could open, the lower bound on their cost, the node's score and its possible victims."""
+
+    def __init__(self, node: Node, bound: tuple[float, ...], score: float, victims: list[Victim]) -> None:
+        self.node = node
+        self.bound = bound
+        self.score = score
+        self.victims = victims
+
+
+class Bounds:
+    """Lower bounds on the victims that one request needs on each of some nodes, as arrays.
+
+    The request may take the first `levels` levels. An action builds the lower bound of its cost order from these.
+    """
+
+    def __init__(self, index: VictimIndex, places: IntArray, request: Request, levels: int) -> None:
+        self.levels = levels
+        self._index, self._request = index, request
+        self._sums, self._steps = index._sums, np.array(index._steps, dtype=np.float64)
+        self._take(places)
+
+    def keep(self, chosen: BoolArray) -> None:
+        """Drop the nodes that are not chosen."""
+        self._take(self._places[chosen])
+
+    def _take(self, places: IntArray) -> None:
+        self._places = places
+        self.rows: IntArray = self._index._rows[places]
+        least = self._index._least.take(places, axis=1)
+        self.lowest_priority: FloatArray = least[0]
+        self.gang_size: FloatArray = least[1]  # the smallest of the gangs that cannot spare a pod
+        self._shortfalls: list[tuple[int, FloatArray]] = []
+        is_short_everywhere = False
+        for column, amount in self._request.items:
+            shortfall = amount - EPSILON - self._index._state.nodes.future[column].take(self.rows)
+            if count := int(np.count_nonzero(shortfall >= 0)):
+                self._shortfalls.append((column, shortfall))
+                is_short_everywhere = is_short_everywhere or count == len(places)
+        if not is_short_everywhere:  # where resources suffice, a filter refuses, and at least one pod has to go
+            self._shortfalls.append((PODS, np.zeros(len(places))))
+
+    def highest_priority(self) -> FloatArray:
+        """Return, for each node, a lower bound on the priority of the most important victim that is needed."""
+        count = len(self._steps)
+        too_small = np.zeros((count, len(self._places)), dtype=np.bool_)
+        for column, shortfall in self._shortfalls if count > 1 else ():
+            sums = self._sums[_ALL, : self.levels, column].take(self._places, axis=1)
+            by_kind = sums.reshape(self.levels // count, count, len(self._places))
+            too_small |= by_kind.sum(axis=0) - by_kind[:-1, -1].sum(axis=0) <= shortfall  # each includes lower kinds
+        least: FloatArray = np.maximum(self._steps[np.minimum(too_small.sum(axis=0), count - 1)], self.lowest_priority)
+        return least
+
+    def work(self, ssn: Session) -> FloatArray:
+        """Return the least work that is lost."""
+        return self._index._work.least(ssn, self.rows, self._shortfalls, self._index.victims_on)
+
+    def level_of_one(self) -> IntArray:
+        """Return, per node, the first level at which one pod that its gang can spare may be enough; else `levels`."""
+        return self._first_level(_LARGEST)
+
+    def level_of_several(self) -> IntArray:
+        """Return the first level at which the pods that gangs can spare are enough together; `levels` if a gang has to
+        be evicted."""
+        return self._first_level(_SPARED)
+
+    def pods(self, level: IntArray) -> FloatArray:
+        """Return the least number of victims if none is above this level."""
+        pods, level = np.ones(len(level)), np.minimum(level, self.levels - 1)
+        for column, shortfall in self._shortfalls:
+            largest = np.maximum(self._sums[_LARGEST, level, column, self._places], EPSILON)
+            np.maximum(pods, np.ceil(shortfall / largest), out=pods)
+        return pods
+
+    def priority(self, level: IntArray) -> FloatArray:
+        """Return the lowest priority of each level."""
+        return self._steps[level % len(self._steps)]
+
+    def kind(self, level: IntArray) -> IntArray:
+        return level // len(self._steps)
+
+    def _first_level(self, table: int) -> IntArray:
+        too_small = np.zeros((self.levels, len(self._places)), dtype=np.bool_)
+        for column, shortfall in self._shortfalls:
+            too_small |= self._sums[table, : self.levels, column].take(self._places, axis=1) <= shortfall
+        first: IntArray = too_small.sum(axis=0)  # the sums grow with the level
+        return first
+
+
+class VictimJobChanges:
+    """Follows the job log for the jobs whose pods have to be indexed again."""
+
+    def __init__(self) -> None:
+        self._cursor: Cursor[Job] = Cursor()
+        self._at_minimum: set[Job] = set()
+
+    def at_start(self, ssn: Session) -> Collection[Job] | None:
+        """Return the jobs that changed since the action last ran; None if any may have."""
+        changed = self._cursor.take(ssn.cluster_state.job_log)
+        self._at_minimum = set(ssn.cluster.object_faults.select(changed or (), lambda job: gangs.spare(job) <= 0))
+        return changed
+
+    def meanwhile(self, ssn: Session) -> list[Job]:
+        """Return the jobs that reached their minimum or left it while the action runs.
+
+        Any other eviction changes only its own node, so a job with thousands of pods is not indexed again for each.
+        """
+        changed = []
+        for job in self._cursor.take(ssn.cluster_state.job_log) or ():
+            if (gangs.spare(job) <= 0) != (job in self._at_minimum):
+                self._at_minimum ^= {job}
+                changed.append(job)
+        return changed
+
+
+def rows_of(jobs: Iterable[Job]) -> set[int]:
+    """Return the rows of the nodes that have pods of these jobs."""
+    return {task.node.row for job in jobs for task in job.tasks.values() if task.node is not None}
+
+
+def _priority_steps(priorities: Iterable[int]) -> list[float]:
+    known = sorted(map(float, priorities)) or [0.0]
+    return known[:: -(-len(known) // PRIORITY_STEPS)]
+
+
+def _is_before(rows: IntArray, other: int, scores: FloatArray) -> BoolArray:
+    before: BoolArray = (scores[rows] > scores[other]) | ((scores[rows] == scores[other]) & (rows < other))
+    return before
+
+
+def _in_order(rows: IntArray, keys: list[FloatArray], scores: FloatArray) -> Iterator[tuple[int, tuple[float, ...]]]:
+    """Yield the rows with their keys: by key, then by descending score, then by row. Usually only the first is used,
+    so it is found without sorting."""
+    if not len(rows):
+        return
+    columns = [*keys, -scores[rows], rows]
+    first = np.arange(len(rows))
+    for column in columns:
+        values = column[first]
+        first = first[values == values.min()]
+    yield rows.item(first[0]), tuple([key.item(first[0]) for key in keys])
+    for place in np.lexsort(columns[::-1])[1:].tolist():
+        yield rows.item(place), tuple([key.item(place) for key in keys])

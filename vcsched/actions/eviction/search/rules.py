@@ -1,0 +1,86 @@
+"""What an eviction action tells the victim search: which pods may be victims, and what they cost."""
+
+from collections.abc import Iterable
+from typing import TYPE_CHECKING, ClassVar
+
+from vcsched.actions.eviction.search.dry_run import Eviction
+
+if TYPE_CHECKING:
+    from vcsched.actions.eviction.search.index import Bounds, VictimIndex
+    from vcsched.actions.eviction.victims.candidates import PreemptionContext
+    from vcsched.columns.table import FloatArray
+    from vcsched.framework.rule_points import Victims
+    from vcsched.framework.session import Session
+    from vcsched.framework.statement import Statement
+    from vcsched.model.job import Deferral, Job
+    from vcsched.model.task import Task
+    from vcsched.search.rules import Ask
+
+Cost = tuple[float, ...]
+
+
+class VictimRules:
+    """What an action supplies to the search for one session: which pods a task may evict, and what they cost."""
+
+    prefers_one_victim: ClassVar[bool] = False
+    """Whether one large victim is better than several that come earlier in the eviction order."""
+    holds_free_resources: ClassVar[bool] = False
+    """Whether a job that fits without evictions holds its nodes during the action, even if it has no victims."""
+
+    def __init__(self, ssn: Session, action: str, voters: Victims) -> None:
+        self.ssn = ssn
+        self.action = action
+        self.voters = voters
+        self.victims_compete = False  # whether one eviction can forbid another, as when both use up a queue's surplus
+
+    def may_evict_for_all(self, job: Job, tasks: list[Task]) -> bool:
+        """Return False if the job cannot get enough of these tasks to start, whatever is evicted."""
+        return True
+
+    def may_evict_for(self, task: Task) -> bool:
+        """Return whether the task may evict at all."""
+        raise NotImplementedError
+
+    def may_evict_for_part(self, job: Job, tasks: list[Task]) -> bool:
+        """Return whether a job that has its minimum may evict for these further tasks, which only start together."""
+        return False
+
+    def evicting(self, job: Job, tasks: list[Task]) -> list[Task]:
+        """Return those of a gang's tasks for which victims are chosen together. The first one stands for all."""
+        return [task for task in tasks if self.may_evict_for(task)]
+
+    def context(self, ask: Ask) -> PreemptionContext:
+        """Return the victim filter for a task."""
+        raise NotImplementedError
+
+    def index(self, ask: Ask) -> tuple[VictimIndex, int]:
+        """Return the up-to-date index of the task's possible victims, and how many of its kinds the task may take."""
+        raise NotImplementedError
+
+    def limit_victims(self, ask: Ask) -> Iterable[Task] | None:
+        """Return the pods that count against the limit that holds the task back, the least important first. None if
+        the task's queue is not at a limit that evictions could relieve."""
+        raise NotImplementedError
+
+    def cost(self, ctx: PreemptionContext, eviction: Eviction) -> Cost:
+        """Return the cost of an eviction: its `Loss`, and then what breaks ties. The lowest wins. One that breaks a
+        gang has been undone by then."""
+        raise NotImplementedError
+
+    def lower_bound(self, bounds: Bounds) -> list[FloatArray]:
+        """Return, for each of some nodes, a lower bound on the first elements of `cost`."""
+        raise NotImplementedError
+
+    def objection(self, ctx: PreemptionContext, eviction: Eviction) -> Task | None:
+        """Return a victim that must not be evicted after all. It is asked while the dry run is in effect."""
+        return None
+
+    def revise(self, job: Job, statement: Statement) -> None:
+        """Replace or undo the evictions with which a job could start, if the action objects to them as a whole."""
+
+    def deferral(self, job: Job, statement: Statement) -> Deferral | None:
+        """Return why a job waits instead of making these evictions, with which it could start; None if it does not."""
+        return None
+
+    def count_attempt(self, victims: int) -> None:
+        """Record in the metrics that a node was tried, on which the plugins allowed so many victims."""

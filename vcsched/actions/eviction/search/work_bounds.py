@@ -1,0 +1,93 @@
+"""Lower bounds on the work that evictions lose on each node, so that few nodes need a dry run."""
+
+from math import inf
+from operator import truediv
+from typing import TYPE_CHECKING
+
+import numpy as np
+
+from vcsched.actions.eviction.search.cost import Pricing
+from vcsched.model.work import MINUTE_S
+from vcsched.search.summary import EPSILON
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from vcsched.actions.eviction.search.cost import PricedUnit
+    from vcsched.columns.table import BoolArray, FloatArray, IntArray
+    from vcsched.framework.session import Session
+    from vcsched.model.node import Node
+    from vcsched.model.task import Task
+
+_TERMS = 7
+
+
+class WorkBounds:
+    """Caches summaries of the victims' work. Key: a resource and a node's row. Value: see `_terms`.
+
+    No value depends on the clock. A row is read on first use, and is valid until the victim index calls `forget` or the
+    size of the cluster changes.
+    """
+
+    def __init__(self) -> None:
+        self._made_for = 0, b""
+        self._is_known: BoolArray = np.zeros((0, 0), dtype=np.bool_)
+        self._terms: FloatArray = np.zeros((0, _TERMS, 0))
+
+    def forget(self, rows: list[int]) -> None:
+        """Mark rows whose victims may have changed."""
+        self._is_known[:, [row for row in rows if row < self._made_for[0]]] = False
+
+    def least(
+        self,
+        ssn: Session,
+        rows: IntArray,
+        shortfalls: list[tuple[int, FloatArray]],
+        victims_on: Callable[[Node], list[tuple[Task, int]]],
+    ) -> FloatArray:
+        """Return the least work that is lost on each row to free more than the shortfalls, which are by column.
+
+        The bound is exact where the victims are equal, where one of an equal size suffices, and where all must go.
+        """
+        self._read(ssn, rows, [column for column, _ in shortfalls], victims_on)
+        work = np.zeros(len(rows))
+        for column, shortfall in shortfalls:
+            latest, smallest, largest, rate, held, earlier, span = self._terms[column].take(rows, axis=1)
+            minutes = np.maximum(ssn.now // MINUTE_S - latest, 0.0)
+            if minutes.any() or span.any():
+                short = shortfall + EPSILON
+                by_count = (np.floor(shortfall / largest) + 1) * smallest * minutes
+                by_amount = rate * (short * minutes + np.maximum(earlier - (held - short) * span, 0.0))
+                np.maximum(work, np.where(shortfall >= 0, np.maximum(by_count, by_amount), 0.0), out=work)
+        return work.astype(np.float32).astype(np.float64)  # as `cost.rounded`
+
+    def _read(
+        self, ssn: Session, rows: IntArray, columns: list[int], victims_on: Callable[[Node], list[tuple[Task, int]]]
+    ) -> None:
+        made_for = ssn.node_table.n, ssn.total.tobytes()
+        if made_for != self._made_for:
+            self._made_for = made_for
+            self._is_known = np.zeros((ssn.space.width, ssn.node_table.n), dtype=np.bool_)
+            self._terms = np.zeros((ssn.space.width, _TERMS, ssn.node_table.n))
+        pricing = Pricing(ssn)
+        for row in rows[~self._is_known[columns][:, rows].all(axis=0)].tolist():
+            node = ssn.cluster_state.node_at[row]
+            units = pricing.units([task for task, _ in victims_on(node)]) if node is not None else []
+            for column in columns:
+                self._terms[column, :, row] = _terms(units, column, ssn.now // MINUTE_S)
+                self._is_known[column, row] = True
+
+
+def _terms(units: list[PricedUnit], column: int, minute: float) -> tuple[float, ...]:
+    """Summarize the units that hold a resource: the latest start, the smallest share, the largest amount, the lowest
+    share for an amount of one, the sum of the amounts, the same weighted by the minutes before the latest start, and
+    the most such minutes."""
+    holders = [unit for unit in units if unit.amounts.get(column, 0.0) > 0]
+    if not holders:
+        return inf, 0.0, 1.0, 0.0, 0.0, 0.0, 0.0
+    starts, amounts = [unit.since for unit in holders], [unit.amounts[column] for unit in holders]
+    shares, latest = [unit.share for unit in holders], max(starts)
+    last = min(latest, minute)
+    earlier = sum([unit.amounts[column] * (last - unit.since) for unit in holders if unit.since < last], 0.0)
+    rate = min(map(truediv, shares, amounts, strict=False))
+    return latest, min(shares), max(amounts), rate, sum(amounts), earlier, max(0.0, last - min(starts))

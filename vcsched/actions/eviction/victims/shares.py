@@ -1,0 +1,116 @@
+"""What a queue may reclaim from another, and whether that queue could take it back (spec 03 §7.6, 04 §7).
+
+Only plugins know what queues deserve. Without such a plugin no queue has a better right than another.
+"""
+
+from collections.abc import Callable, Sequence
+from typing import TYPE_CHECKING
+
+from vcsched.actions.placement.fit import may_hold
+from vcsched.cache.writes.evictions import EvictionLedger
+from vcsched.framework.combining import ABSTAIN
+from vcsched.framework.rule_points import Limit
+from vcsched.model.protection import is_reclaimable
+from vcsched.model.status import RUNNING
+
+if TYPE_CHECKING:
+    from vcsched.framework.rule_points import TakesBack, VictimPolicyTraits
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.queue import Queue
+    from vcsched.model.task import Task
+    from vcsched.search.rules import Ask
+
+
+def knows_shares(traits: VictimPolicyTraits) -> bool:
+    """Return whether a plugin knows what queues deserve. Reclaim obeys such a plugin in any tier."""
+    return traits.spares is not None
+
+
+def weighs_queues(traits: VictimPolicyTraits) -> bool:
+    return traits.weighs_queues
+
+
+def limits_go_by_amounts(ssn: Session) -> bool:
+    """Return whether one task's result of the queue limit check also holds for tasks with an equal signature. False if
+    a plugin in that check neither computes shares nor adds to the signature: it might decide by pod name."""
+    entries = [entry for entry in ssn.allocatable.registered if entry.plugin not in ssn.allocatable.alike]
+    entries += ssn.simulate_allocatable.registered
+    return all(knows_shares(ssn.reclaimable.traits(entry)) for entry in entries)
+
+
+def share_lets_go(ssn: Session, reclaimer: Task, victim: Task) -> bool:
+    """Return whether every plugin that computes queue shares allows `reclaimer` to evict `victim` now."""
+    return all_go(ssn, knows_shares, reclaimer, [victim])
+
+
+def all_go(
+    ssn: Session, is_asked: Callable[[VictimPolicyTraits], bool], reclaimer: Task, tasks: Sequence[Task]
+) -> bool:
+    """Return whether each reclaim plugin whose traits satisfy `is_asked` allows evicting all `tasks` together."""
+    voters = ssn.reclaimable
+    for entry in voters.registered:
+        if is_asked(voters.traits(entry)):
+            victims, vote = entry.function(reclaimer, tasks)
+            if vote != ABSTAIN and len(victims) < len(tasks):
+                return False
+    return True
+
+
+def is_claimed_back(ssn: Session, reclaimer: Task, victim: Task) -> bool:
+    """Return whether, during a dry run, the victim could in turn reclaim from the reclaimer. Then neither queue has
+    the better right, and they would evict each other for ever."""
+    job = victim.job
+    if job is None or not ssn.reclaimable.weighs_queues:
+        return False
+    return ssn.preemptive(job.queue, [victim]) and all_go(ssn, weighs_queues, victim, [reclaimer])
+
+
+def has_won_from(ssn: Session, victim: Job, queue: Queue) -> bool:
+    """Return whether a job runs on resources that were reclaimed from this queue, directly or through other jobs.
+
+    The queue does not take them back, or queues could evict each other for ever. If a plugin computes shares, the
+    queue's share may grow, so it may try again after a back-off that doubles each time.
+    """
+    truce = ssn.part(EvictionLedger).truce(victim, queue.name)
+    return truce is not None and (truce.lasts(ssn.steady) or not ssn.reclaimable.weighs_queues)
+
+
+def may_take(ssn: Session, ask: Ask, victim: Task) -> bool:
+    """Return whether reclaim considers a pod: it runs in another, reclaimable queue, and no back-off protects it."""
+    job = victim.job
+    if victim.status != RUNNING or not is_reclaimable(victim) or job is None or job.queue is None:
+        return False
+    if job.queue is ask.queue or not job.queue.reclaimable:
+        return False
+    assert ask.queue is not None
+    return not ssn.eviction_policy.reclaim_spares or not has_won_from(ssn, job, ask.queue)
+
+
+def under_limit(ssn: Session, ask: Ask) -> Limit | None:
+    """Return the queue limit that blocks the task, as queues and resources; None if there is none or no plugin
+    describes it. If a plugin checks limits without describing them, all resources are assumed to be limited."""
+    if ask.queue is None or may_hold(ssn, ask.queue, ask.task):
+        return None
+    found = ssn.reclaimable.limits(ask.queue, ask.task)
+    for under in ssn.allocatable.under.values():
+        found += under(ask.queue, ask.task)
+    if not found:
+        return None
+    knowing = {entry.plugin for entry in ssn.reclaimable.registered if knows_shares(ssn.reclaimable.traits(entry))}
+    is_all = all(
+        entry.plugin in knowing or entry.plugin in ssn.allocatable.under for entry in ssn.allocatable.registered
+    )
+    columns = set[int]().union(*(limit.columns for limit in found)) if is_all else range(ssn.space.width)
+    covers = found[0].covers if all(limit.covers is not None for limit in found) else None
+    return Limit(set.intersection(*(set(limit.queues) for limit in found)), columns, covers)
+
+
+def predictors(ssn: Session) -> list[TakesBack]:
+    """Return the plugins' functions that predict `is_claimed_back` without a dry run; all of them must agree. Return []
+    if a plugin that takes part in that decision has no such function."""
+    traits = {entry.plugin: ssn.reclaimable.traits(entry) for entry in ssn.reclaimable.registered}
+    weighing = {plugin: each.takes_back for plugin, each in traits.items() if each.weighs_queues}
+    found = [takes_back for takes_back in weighing.values() if takes_back is not None]
+    is_all = len(found) == len(weighing) and all(entry.plugin in weighing for entry in ssn.preemptive.registered)
+    return found if is_all else []

@@ -1,0 +1,191 @@
+"""The cheapest plan for some pending pods in one domain.
+
+1. Take the lowest priority up to which the offers free enough slots, and go on to the next if it yields no plan.
+2. Evict greedily until enough slots are free, and pipeline the pods with all filters and queue limits.
+3. If that fails, evict further offers until it succeeds. Then reprieve the victims that are not needed.
+4. Where offers are few, also try the other sets of victims that break no more gangs.
+"""
+
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Final
+
+from vcsched.actions.eviction.search.dry_run import Eviction
+from vcsched.actions.eviction.search.reprieve import reprieve_victims
+from vcsched.actions.eviction.victims.gangs import count_partitions
+from vcsched.actions.eviction.whole_gangs.offers import total_work
+from vcsched.actions.eviction.whole_gangs.plans import GangPlan, concluded, stranded
+from vcsched.actions.eviction.whole_gangs.selection import FEW_OFFERS, Enumeration, Greedy
+from vcsched.actions.eviction.whole_gangs.slots import PendingPods, Slots, freed_by
+from vcsched.columns.journal import EVICT, PIPELINE
+
+if TYPE_CHECKING:
+    from vcsched.actions.eviction.search.rules import VictimRules
+    from vcsched.actions.eviction.victims.candidates import PreemptionContext
+    from vcsched.actions.eviction.whole_gangs.offers import Offer
+    from vcsched.columns.node_set import NodeSet
+    from vcsched.framework.statement import Statement
+
+MOST_FURTHER: Final = 256
+"""Offers that are evicted beyond the greedy choice, besides eight for each pod that is wanted."""
+
+MOST_DRY_RUNS: Final = 48
+"""Enumerated sets that are tried for one number of broken gangs."""
+
+MOST_FAILURES: Final = 2 * MOST_DRY_RUNS
+"""After so many enumerated sets have failed in a domain, none that break more gangs are tried."""
+
+PLACEMENT_STEPS: Final = 10
+"""The cost of asking the placer, beside its changes, in the steps of `framework.search_budget`."""
+
+ENOUGH_PLANS: Final = 8
+"""Enumerated sets that are compared once they have succeeded."""
+
+
+class InDomain:
+    """The search in one node set. `place` pipelines the pods there and returns the statement, or None.
+    `is_long` ends the enumeration."""
+
+    def __init__(
+        self,
+        rules: VictimRules,
+        ctx: PreemptionContext,
+        shapes: list[PendingPods],
+        minimum: int,
+        nodes: NodeSet,
+        place: Callable[[], Statement | None],
+        is_long: Callable[[], bool],
+    ) -> None:
+        self._ssn, self._rules, self._ctx = rules.ssn, rules, ctx
+        self._shapes, self._minimum, self._nodes, self._place_pods = shapes, minimum, nodes, place
+        self._is_long = is_long
+        self._slots_decide = True  # whether enough slots have always been enough for the pods
+        self._failures = 0  # of the dry runs of enumerated sets
+
+    def cheapest(self, offers: list[Offer], enumeration: Enumeration, highest: float) -> GangPlan | None:
+        """Return the cheapest plan that takes no priority above `highest`, or None."""
+        slots = self._slots()
+        if not slots.lacking() and (plan := self._dry_run([])) is not None:
+            return plan
+        for priority in sorted({offer.priority for offer in offers if offer.priority <= highest}):
+            allowed = [offer for offer in offers if offer.priority <= priority]
+            if slots.lacking(freed_by({task: None for offer in allowed for task in offer.tasks})):
+                continue
+            best = self._greedy(allowed)
+            if len(allowed) <= FEW_OFFERS:
+                allowed = allowed if best is not None else list(filter(self._may_go_alone, allowed))
+                best = self._enumerated(allowed, slots, enumeration, best)
+            if best is not None:
+                return best
+        return None
+
+    def _may_go_alone(self, offer: Offer) -> bool:
+        """Return whether the plugins allow an offer as the first eviction. If not, they allow no set that has it."""
+        statement = self._ssn.trial()
+        is_allowed = offer.evict(self._ctx, statement)
+        statement.rollback()
+        return is_allowed
+
+    def _place(self) -> Statement | None:
+        self._ssn.search_budget.other_steps += PLACEMENT_STEPS
+        return self._place_pods()
+
+    def _slots(self) -> Slots:
+        return Slots(self._ssn, self._shapes, self._minimum, self._nodes)
+
+    def _greedy(self, offers: list[Offer]) -> GangPlan | None:
+        statement, slots = self._ssn.trial(), self._slots()
+        taken = set(Greedy(self._ctx, slots, offers).evict(statement))
+        placed = None if slots.lacking() else self._place()
+        if placed is None:
+            self._slots_decide = False
+            further = [offer for offer in offers if offer not in taken and not offer.is_refused]
+            most, mark = MOST_FURTHER + 8 * self._minimum, statement.mark()
+            placed = self._evict_further(further[:most], statement)
+            # A filter, such as that of devices, may need whole nodes. A share may not allow the other victims too.
+            if placed is None and (len(further) > most or any(pods.ask.task.held for pods in self._shapes)):
+                statement.rollback(mark)
+                placed = self._evict_further(self._by_node(further)[:most], statement)
+        return self._conclude(statement, placed)
+
+    def _by_node(self, offers: list[Offer]) -> list[Offer]:
+        """Return the offers on nodes that the pods could use, node by node, in the order of the cheapest of each."""
+        on_row: dict[int, list[Offer]] = {}
+        for offer in offers:
+            for row in freed_by(offer.tasks):
+                if row in self._nodes and any(pods.usable[row] for pods in self._shapes):
+                    on_row.setdefault(row, []).append(offer)
+        return list(dict.fromkeys([offer for some in on_row.values() for offer in some]))
+
+    def _evict_further(self, offers: list[Offer], statement: Statement) -> Statement | None:
+        """Evict the fewest of these offers, from the first on, with which the pods can be placed. Their number is
+        doubled until that succeeds, and then bisected."""
+        marks = [statement.mark()]  # after each number of offers
+        too_few, enough = 0, 0
+        while offers and enough != too_few + 1 and too_few < len(offers):
+            count = (too_few + enough) // 2 if enough else min(len(offers), 2 * too_few + 1)
+            placed = self._place_without(offers, count, marks, statement)
+            if placed is None:
+                too_few = count
+            else:
+                enough = count
+                placed.rollback()
+        return self._place_without(offers, enough, marks, statement) if enough else None
+
+    def _place_without(
+        self, offers: list[Offer], count: int, marks: list[int], statement: Statement
+    ) -> Statement | None:
+        del marks[count + 1 :]
+        statement.rollback(marks[-1])
+        for offer in offers[len(marks) - 1 : count]:
+            offer.evict(self._ctx, statement)
+            marks.append(statement.mark())
+        return self._place()
+
+    def _enumerated(
+        self, offers: list[Offer], slots: Slots, enumeration: Enumeration, best: GangPlan | None
+    ) -> GangPlan | None:
+        """Try sets of victims by the number of gangs that they break, and return the cheapest plan."""
+        is_stranded = {task: stranded(self._ssn, [task]) for offer in offers for task in offer.tasks[:FEW_OFFERS]}
+
+        def estimate(chosen: list[Offer]) -> tuple[float, int, int, int]:
+            tasks = [task for offer in chosen for task in offer.tasks]
+            without_node = sum([is_stranded.get(task, 1) for task in tasks])
+            return total_work(chosen), without_node, len(tasks), count_partitions(self._ssn, tasks)
+
+        extra = 0 if self._slots_decide and len(self._shapes) == 1 else 2
+        for count in range(sum([offer.breaks for offer in offers]) + 1):
+            if self._failures >= MOST_FAILURES or (best is not None and best.cost.gangs < count):
+                break
+            plans = 0
+            for chosen in sorted(enumeration.breaking(count, slots, offers, extra), key=estimate)[:MOST_DRY_RUNS]:
+                if self._is_long():
+                    return best
+                if best is not None and total_work(chosen) > best.cost.work:
+                    break
+                if (plan := self._dry_run(chosen)) is not None:
+                    best = plan if best is None or plan.cost < best.cost else best
+                    plans += 1
+                else:
+                    self._failures += 1
+                if plans == ENOUGH_PLANS:
+                    break
+        return best
+
+    def _dry_run(self, offers: list[Offer]) -> GangPlan | None:
+        """Try a set of victims. The largest goes last, because only the last may take a queue below its share."""
+        statement = self._ssn.trial()
+        ordered = sorted(offers, key=lambda offer: offer.size(self._ssn))
+        are_allowed = all(offer.evict(self._ctx, statement) for offer in ordered)
+        return self._conclude(statement, self._place() if are_allowed else None)
+
+    def _conclude(self, statement: Statement, placed: Statement | None) -> GangPlan | None:
+        """Undo a dry run. If the pods were placed and the action has no objection, return it as a plan."""
+        if placed is not None:
+            statement.absorb(placed)
+        if placed is not None and reprieve_victims(self._ssn, statement, self._rules.action):
+            node = next(op.node for op in statement.ops if op.kind == PIPELINE)
+            victims = [[op.task] for op in statement.ops if op.kind == EVICT]
+            if not victims or self._rules.objection(self._ctx, Eviction(node, victims)) is None:
+                return concluded(self._ssn, statement)
+        statement.rollback()
+        return None

@@ -1,0 +1,197 @@
+"""Proposes sets of victims that free enough slots: greedily for any size, and by enumeration where offers are few."""
+
+import heapq
+from collections import Counter
+from itertools import combinations
+from math import comb
+from typing import TYPE_CHECKING, Final
+
+from vcsched.actions.eviction.search.cost import rounded
+from vcsched.actions.eviction.search.cover import cheapest_cover, covered, minus
+from vcsched.actions.eviction.victims import gangs
+from vcsched.actions.eviction.whole_gangs.offers import Offer, is_surplus, total_work
+from vcsched.actions.eviction.whole_gangs.slots import Slots, freed_by
+
+if TYPE_CHECKING:
+    from vcsched.actions.eviction.victims.candidates import PreemptionContext
+    from vcsched.framework.statement import Statement
+    from vcsched.model.job import Job
+
+FEW_OFFERS: Final = 40
+"""Sets of victims are enumerated only among this many offers."""
+
+_Step = tuple[tuple[float, float, float, bool], list[Offer]]
+"""The work, gangs and pods lost for each slot gained, whether no partition on the node has lost a pod; the offers."""
+
+
+class Greedy:
+    """Evicts for one slot after another, each time where the least work, then the fewest gangs and the fewest pods
+    are lost for each slot gained. A gang that is evicted for one node frees its other nodes too, which counts in its
+    favour."""
+
+    def __init__(self, ctx: PreemptionContext, slots: Slots, offers: list[Offer]) -> None:
+        self._ctx, self._slots = ctx, slots
+        self._on_row: dict[int, list[tuple[Offer, dict[int, float]]]] = {}
+        for offer in offers:
+            offer.is_refused = False
+            for row, amounts in freed_by(offer.tasks).items():
+                self._on_row.setdefault(row, []).append((offer, amounts))
+        self._evicted: dict[Offer, None] = {}
+        self._gone: set[Job] = set()
+        self._shrunk: set[Job] = set()  # have lost surplus pods
+        self._partner_rows: set[int] = set()
+        self._gains: dict[tuple[Offer, ...], float] = {}  # since the last eviction
+
+    def evict(self, statement: Statement) -> list[Offer]:
+        """Evict until no slot is lacking or no offer helps, and return the offers taken."""
+        heap = [(step[0], row) for row in self._on_row if (step := self._step(row)) is not None]
+        heapq.heapify(heap)
+        while heap and self._slots.lacking():
+            known, row = heapq.heappop(heap)
+            step = self._step(row)
+            if step is None:
+                continue
+            rows = self._take(step[1], statement) if step[0] <= known else []
+            for changed in {row, *rows}:
+                if (step := self._step(changed)) is not None:
+                    heapq.heappush(heap, (step[0], changed))
+        return list(self._evicted)
+
+    def _take(self, offers: list[Offer], statement: Statement) -> list[int]:
+        """Evict all of the offers or none, and return the rows that have changed."""
+        mark, rows = statement.mark(), list(freed_by([task for offer in offers for task in offer.tasks]))
+        for offer in offers:
+            if not offer.evict(self._ctx, statement):
+                offer.is_refused = True
+                statement.rollback(mark)
+                return []
+        self._evicted.update(dict.fromkeys(offers))
+        self._gone.update([offer.job for offer in offers if offer.is_whole])
+        self._shrunk.update([offer.job for offer in offers if not offer.is_whole])
+        self._slots.update(rows)
+        self._gains.clear()
+        partners = gangs.rows_of_partners(self._ctx.ssn, [task for offer in offers for task in offer.tasks])
+        self._partner_rows |= partners
+        return [*rows, *partners]
+
+    def _step(self, row: int) -> _Step | None:
+        """Return the cheapest way to open one more slot on a node."""
+        best: _Step | None = None
+        for number in range(len(self._slots.shapes)):
+            short = self._slots.shortfall(number, row)
+            offers = self._cover(row, short) if short else []
+            if not offers:
+                continue
+            key, pods = tuple(offers), sum([len(offer.tasks) for offer in offers])
+            if key not in self._gains:
+                freed = freed_by({task: None for offer in offers for task in offer.tasks})
+                self._gains[key] = self._slots.lacking() - self._slots.lacking(freed)
+            if (gain := self._gains[key]) > 0:
+                work, breaks = sum([offer.work for offer in offers]), sum([offer.breaks for offer in offers])
+                cost = rounded(work / gain), breaks / gain, pods / gain, row not in self._partner_rows
+                if best is None or cost < best[0]:
+                    best = cost, offers
+        return best
+
+    def _cover(self, row: int, short: dict[int, float]) -> list[Offer]:
+        """Return offers that free what a node lacks: those that lose the least work. If that is the same for all, those
+        that break no gang if they suffice, else the fewest."""
+        available = [
+            (offer, _still_held(offer, row) if offer.is_whole and offer.job in self._shrunk else amounts)
+            for offer, amounts in self._on_row.get(row, [])
+            if not offer.is_refused and offer not in self._evicted and offer.job not in self._gone
+            if offer.is_whole or is_surplus(offer.tasks[0])
+        ]
+        fewest = self._fewest(available, short)
+        if not (work := total_work(fewest)):
+            return fewest
+        cheapest = [available[i][0] for i in cheapest_cover([(o.work, amounts) for o, amounts in available], short)]
+        whole = {offer.job for offer in cheapest if offer.is_whole}
+        surplus = tuple([offer for offer in cheapest if not offer.is_whole])
+        is_valid = _can_be_spared(surplus) and not any(offer.job in whole for offer in surplus)
+        return cheapest if cheapest and is_valid and total_work(cheapest) < work else fewest
+
+    def _fewest(self, available: list[tuple[Offer, dict[int, float]]], short: dict[int, float]) -> list[Offer]:
+        spared = [each for each in available if not each[0].breaks]
+        whole = [each for each in available if each[0].breaks]
+        chosen: list[Offer] = []
+        while True:
+            taken, rest = _largest_first(
+                [each for each in spared if all(each[0].job is not o.job for o in chosen)], short
+            )
+            if not rest:
+                return chosen + taken
+            if not whole:
+                return []
+            offer, amounts = whole.pop(_most_useful(whole, rest))
+            chosen.append(offer)
+            short = minus(short, amounts)
+
+
+def _still_held(offer: Offer, row: int) -> dict[int, float]:
+    return freed_by([task for task in offer.tasks if task.node is not None and task.node.row == row]).get(row, {})
+
+
+def _largest_first(
+    offers: list[tuple[Offer, dict[int, float]]], short: dict[int, float]
+) -> tuple[list[Offer], dict[int, float]]:
+    """Take offers until nothing is short, and no more pods of a job than it can spare. Returns what is still short."""
+    taken: list[Offer] = []
+    while short and offers:
+        offer, amounts = offers.pop(_most_useful(offers, short))
+        fewer = minus(short, amounts)
+        if fewer != short and (
+            offer.is_whole or sum([each.job is offer.job for each in taken]) < gangs.spare(offer.job)
+        ):
+            taken.append(offer)
+            short = fewer
+    return taken, short
+
+
+def _most_useful(offers: list[tuple[Offer, dict[int, float]]], short: dict[int, float]) -> int:
+    """Return the position of the first offer that covers the largest part of a shortfall."""
+    best, most = 0, 0.0
+    for number, (_, amounts) in enumerate(offers):
+        part = covered(amounts, short)
+        if part >= len(short):
+            return number
+        if part > most:
+            best, most = number, part
+    return best
+
+
+class Enumeration:
+    """Lists the sets of victims that free enough slots. It stops when `budget` sets have been counted."""
+
+    def __init__(self, budget: int) -> None:
+        self.budget = budget
+
+    def breaking(self, count: int, slots: Slots, offers: list[Offer], extra: int) -> list[list[Offer]]:
+        """Return the sets that break exactly so many gangs: each with the fewest other offers that suffice, and with
+        up to `extra` more."""
+        whole, spared = [offer for offer in offers if offer.breaks], [offer for offer in offers if not offer.breaks]
+        if len(offers) > FEW_OFFERS or comb(len(whole), count) > self.budget:
+            return []
+        found: list[list[Offer]] = []
+        for broken in combinations(whole, count):
+            others = [offer for offer in spared if all(offer.job is not each.job for each in broken)]
+            if not self._suffice(slots, [*broken, *others]):
+                continue
+            sizes_left = extra
+            for size in range(len(others) + 1):
+                if sizes_left < 0 or comb(len(others), size) > self.budget:
+                    break
+                sets = [[*some, *broken] for some in combinations(others, size) if _can_be_spared(some)]
+                sets = [each for each in sets if self._suffice(slots, each)]
+                found += sets
+                sizes_left -= bool(sets)
+        return found
+
+    def _suffice(self, slots: Slots, offers: list[Offer]) -> bool:
+        self.budget -= 1
+        return not slots.lacking(freed_by({task: None for offer in offers for task in offer.tasks}))
+
+
+def _can_be_spared(offers: tuple[Offer, ...]) -> bool:
+    pods = Counter([offer.job for offer in offers if not offer.is_whole])
+    return all(count <= gangs.spare(job) for job, count in pods.items())

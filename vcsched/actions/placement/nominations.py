@@ -1,0 +1,188 @@
+"""Nominated nodes: placing a pod on the node where resources were freed for it.
+
+A pod that was pipelined after an eviction carries the node's name as its nominated node. Until it is bound, terminating
+pods on that node count as gone, so that no further pod is evicted for it (spec 04 §10). `cache.lingering` limits how
+long that lasts.
+"""
+
+from collections import deque
+from functools import cmp_to_key
+from math import inf
+from typing import TYPE_CHECKING
+
+from vcsched.actions.placement.fit import has_room, nominated_node, takes
+from vcsched.actions.placement.placer import GangPlacer
+from vcsched.actions.placement.pod_run import ALLOCATE_NOW, taking_rows
+from vcsched.cache.writes.nominations import nominated_node_name
+from vcsched.cache.writes.refusing import RefusingNodes
+from vcsched.columns.journal import EVICT, PIPELINE, UNDONE
+from vcsched.model.status import PENDING
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from vcsched.framework.session import Session
+    from vcsched.framework.statement import Statement
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+
+
+def has_nomination(job: Job) -> bool:
+    """Return whether any pending task of the job has a nominated node."""
+    for task in job.pending.values():  # noqa: SIM110 (asked for every waiting job: a loop costs half of any())
+        if nominated_node_name(task):
+            return True
+    return False
+
+
+def show_leaving(ssn: Session) -> None:
+    """Make the pods that this session has evicted visible to filters again. Call it before binding pods: a victim's
+    host ports and affinity terms count until it has terminated."""
+    if not ssn.eviction_policy.keeps_nominations:
+        return
+    for op in ssn.journal:
+        task = op.task
+        if op.kind == EVICT and op.state != UNDONE and task.hidden:
+            ssn.accounting.place(task, task.status, task.node, hidden=False)
+
+
+def place_on_nominated_nodes(
+    ssn: Session, work: dict[Job, deque[Task]], partially_bound: list[Job], could_be_whole: Callable[[Job], bool]
+) -> None:
+    """Place jobs on their nominated nodes, where they still fit, before other jobs are placed. Partially bound gangs go
+    before jobs of equal or lower priority.
+
+    The remaining tasks of a job that starts stay in `work`. A job that still waits for victims to terminate
+    starts on other nodes if it can, unless a gang that goes before it `could_be_whole` now and may need them. Otherwise
+    it stays pipelined until the session ends, and is removed from `work`.
+    """
+    if not ssn.eviction_policy.keeps_nominations:
+        return
+
+    def compare(a: Job, b: Job) -> int:
+        assert a.queue is not None
+        assert b.queue is not None
+        if a.queue is not b.queue:
+            return -1 if ssn.queue_less(a.queue, b.queue) else 1
+        return -1 if ssn.job_less(a, b) else 1
+
+    nominated = ssn.cluster.object_faults.select(work, lambda job: any(nominated_node_name(task) for task in work[job]))
+    order = sorted(nominated, key=cmp_to_key(compare))
+    order.sort(key=lambda job: (-job.priority, job.freed_until))  # who evicted first need not wait for later victims
+    for gang in reversed(partially_bound):
+        if gang in order:
+            order.remove(gang)
+            place = next((i for i, job in enumerate(order) if job.priority <= gang.precedence()), len(order))
+            order.insert(place, gang)
+    waiting: list[tuple[Job, Statement]] = []
+    for job in order:
+        with ssn.guard(job):
+            if (statement := _claim_nodes(ssn, job, work)) is not None:
+                waiting.append((job, statement))
+    rivals = [gang for gang in partially_bound if gang in work]
+    ahead = _precedence_to_beat(ssn, [job for job, _ in waiting], rivals, could_be_whole)
+    for job, statement in waiting:  # afterwards, so that none takes the free node of another nomination
+        has_started = False
+        with ssn.guard(job):
+            if job.priority > ahead and _move(ssn, job, statement):
+                for task in work[job]:  # only its minimum has moved
+                    if task.status == PENDING:
+                        _place(ssn, statement, task)
+                _start(job, statement, work)
+                has_started = True
+        if not has_started:
+            del work[job]  # the statement is left open until the session ends
+
+
+def _claim_nodes(ssn: Session, job: Job, work: dict[Job, deque[Task]]) -> Statement | None:
+    """Place a job on its nominated nodes, and start it if it can. Return its open statement if it waits for victims."""
+    if ssn.overused(job.queue):
+        return None
+    statement = ssn.statement()
+    for task in work[job]:
+        _place(ssn, statement, task)
+    layout = ssn.topology.layout(job)
+    is_allowed = layout is None or layout.gang.holds()  # the domains may have changed since the nomination
+    if not statement or not is_allowed or not (ssn.job_ready(job) or ssn.job_pipelined(job)):
+        statement.rollback()
+    elif ssn.job_ready(job):
+        _start(job, statement, work)
+    else:
+        return statement
+    return None
+
+
+def _precedence_to_beat(
+    ssn: Session, waiting: list[Job], partially_bound: list[Job], could_be_whole: Callable[[Job], bool]
+) -> float:
+    """Return the priority above which waiting jobs may start on other nodes. The gangs are in order of precedence."""
+    if not waiting or ssn.compat.first_choice_stands:
+        return inf
+    lowest = min([job.priority for job in waiting])
+    for gang in partially_bound:
+        if gang.precedence() < lowest:
+            break
+        is_served = gang in waiting or ssn.job_ready(gang) or ssn.expects_pods(gang)
+        if not is_served and could_be_whole(gang):
+            return gang.precedence()
+    return -inf
+
+
+def _start(job: Job, statement: Statement, work: dict[Job, deque[Task]]) -> None:
+    """Commit a job's minimum, and leave its other tasks in `work`."""
+    statement.commit()
+    work[job] = deque([task for task in work[job] if task.status == PENDING])
+    if not work[job]:
+        del work[job]
+
+
+def _may_take_guaranteed(ssn: Session, job: Job, task: Task) -> bool:
+    """Return whether idle nodes may be those of another queue's unused guarantee, which a move would split."""
+    if not ssn.preemptor_changed or job.queue is None:
+        return False
+    table, columns = ssn.queue_table, [column for column, amount in task.request.items if amount > 0]
+    is_unused = table.guarantee[columns, : table.n] > table.charged[columns, : table.n]
+    is_unused[:, job.queue.row] = False
+    return bool(is_unused.any())
+
+
+def _move(ssn: Session, job: Job, statement: Statement) -> bool:
+    """Replace a statement that pipelines a job by one that starts it now, if there is one."""
+    waiting = next((op.task for op in statement.ops if op.kind == PIPELINE), None)
+    if waiting is None or ssn.expects_pods(job) or ssn.topology.is_searched_as_in_volcano(job):
+        return False
+    if ssn.topology.layout(job) is None and not ssn.search.state(ssn.search.ask(waiting)).idle_ok.any():
+        return False
+    if _may_take_guaranteed(ssn, job, waiting):
+        return False
+    tasks, trial = deque([op.task for op in statement.ops]), ssn.trial()
+    trial.absorb(statement)
+    plan = trial.plan()
+    found = GangPlacer(ssn, ALLOCATE_NOW).place(job, tasks).statement
+    if found is not None and ssn.job_ready(job):
+        statement.absorb(found)
+        return True
+    if found is not None:
+        found.rollback()
+    statement.replay(plan)
+    return False
+
+
+def _place(ssn: Session, statement: Statement, task: Task) -> None:
+    """Allocate or pipeline a task on its nominated node, if its queue and all filters allow it."""
+    node, job = nominated_node(ssn, task), task.job
+    if node is None or job is None or task.gated or not ssn.allocatable(job.queue, task):
+        return
+    if ssn.part(RefusingNodes) and (rows := taking_rows(ssn, job, None)) is not None and node.row not in rows:
+        return
+    if ssn.pre_predicate(task) is not None:
+        if any(kind.is_loading() for kind in task.held) and has_room(ssn, task, node):
+            statement.pipeline(task, node, after_eviction=True)  # the filters cannot judge it yet, so sums decide
+        return
+    ask = ssn.search.ask(task)
+    choice = ssn.search.choice_at(ask, node.row)
+    if choice is not None and choice.idle:
+        if not statement.allocate(task, node):
+            ssn.observe_placed(job)
+    elif choice is not None or takes(ssn, ask, node):
+        statement.pipeline(task, node, after_eviction=True)

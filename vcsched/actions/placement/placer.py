@@ -1,0 +1,94 @@
+"""The gang placer: a job, its tasks and a node set in; a statement or the reasons against it out.
+
+A job is a layout of parts. `domain_search` finds a domain for each part with a constraint, `pod_run` gives the pods of
+a part their nodes, and `backtracking` revises its choices. A plain gang is one part without a constraint.
+"""
+
+from collections import deque
+from typing import TYPE_CHECKING, NamedTuple
+
+from vcsched.actions.placement.domain_refusals import explain_miss
+from vcsched.actions.placement.domain_search import DomainSearch, pods_wanted
+from vcsched.actions.placement.one_type import may_mix_types, single_types
+from vcsched.actions.placement.pod_run import ALLOCATE_NOW, ALLOCATE_OR_WAIT, Mode
+from vcsched.actions.placement.reasons import Reasons
+from vcsched.columns.node_set import ALL_NODES, NodeSet
+from vcsched.model.status import PENDING
+
+if TYPE_CHECKING:
+    from vcsched.framework.session import Session
+    from vcsched.framework.statement import Statement
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+    from vcsched.topology.layout import GangLayout
+
+
+class Placement(NamedTuple):
+    """The open statement of a gang that has its minimum, or None if nothing has changed. A gang that is placed has
+    `reasons` too, if some of its pods were left out."""
+
+    statement: Statement | None
+    reasons: Reasons
+
+
+class GangPlacer:
+    """The placer of one action. A caller that chooses the domains itself uses `parts`."""
+
+    def __init__(self, ssn: Session, mode: Mode = ALLOCATE_OR_WAIT) -> None:
+        self._ssn, self._mode = ssn, mode
+        self.parts = DomainSearch(ssn, mode)
+
+    def place(self, job: Job, tasks: deque[Task], nodes: NodeSet = ALL_NODES) -> Placement:
+        """Place a job's minimum, or one more pod, segment or sub-group of a job that has it. `tasks` are in task order;
+        afterwards they are those that are worth a further call. A gang that gets several GPU types is tried on each
+        one alone."""
+        ssn = self._ssn
+        if not self._mode.allocates or not may_mix_types(ssn, job):
+            return self._place(job, tasks, nodes)
+        pending = list(tasks)
+        first = self._place(job, tasks, nodes)
+        if first.statement is None or not ssn.job_ready(job):
+            return first
+        uniform = single_types(ssn, job, [op.task for op in first.statement.ops], nodes, ssn.node_table.future)
+        if not uniform:
+            return first
+        first.statement.rollback()
+        for some in uniform:
+            other = GangPlacer(ssn, ALLOCATE_NOW)._place(job, deque(pending), some)
+            if other.statement is not None and other.statement.ops:  # without `gang`, a job is ready with no pod
+                tasks.clear()
+                tasks.extend([task for task in pending if task.status == PENDING])
+                return Placement(other.statement, Reasons())
+        tasks.clear()
+        tasks.extend(pending)
+        return GangPlacer(ssn, self._mode)._place(job, tasks, nodes)
+
+    def _place(self, job: Job, tasks: deque[Task], nodes: NodeSet) -> Placement:
+        topology, reasons = self._ssn.topology, Reasons()
+        layout = topology.layout(job)
+        statement = None if layout is None else self._place_layout(job, layout, tasks, nodes, reasons)
+        if layout is not None and (statement is not None or not layout.is_implied):
+            return Placement(statement, reasons)
+        if layout is not None:  # the pod affinity that implies it may also select pods of other jobs, in other domains
+            reasons.fits, reasons.attempts = {}, {}
+        if job.policies:
+            statement = self._place_layout(job, topology.plain(job), tasks, nodes, reasons)
+        else:
+            statement = self.parts.place_pods(job, job.subjobs[job.key], tasks, nodes, reasons)
+        if statement is not None:
+            reasons.topology = None
+        return Placement(statement, reasons)
+
+    def _place_layout(
+        self, job: Job, layout: GangLayout, tasks: deque[Task], nodes: NodeSet, reasons: Reasons
+    ) -> Statement | None:
+        ssn, pending = self._ssn, list(tasks)
+        self.parts.begin(job, pending, nodes, reasons)
+        statement = self.parts.place_part(layout.gang, pending, pods_wanted(ssn, job), None, None)
+        if statement is None and layout.constrains and self._mode.explains:
+            explain_miss(ssn, reasons, layout.gang, pending, self.parts.miss)
+        elif statement is not None:
+            reasons.clear()  # they are of other domains
+            tasks.clear()
+            tasks.extend([task for task in pending if task.status == PENDING])
+        return statement

@@ -1,0 +1,1 @@
+"""Answers to users' questions: what the cluster state says (`questions`), and what a simulation shows (`trials`)."""

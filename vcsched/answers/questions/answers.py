@@ -1,0 +1,59 @@
+"""All questions that are asked over HTTP, and who answers them."""
+
+from collections.abc import Mapping
+from typing import Any
+
+from vcsched.answers.questions import board, node_map
+from vcsched.answers.questions.capacity import capacity
+from vcsched.answers.questions.explain import explain, explain_all
+from vcsched.answers.questions.maintenance import maintenance
+from vcsched.answers.questions.questions import Answer, tried
+from vcsched.answers.questions.queues import queues
+from vcsched.answers.questions.waiting import namespaces
+from vcsched.answers.recorder import Recorder
+from vcsched.answers.trials.ahead import ahead
+from vcsched.answers.trials.estimates import Estimates
+from vcsched.answers.trials.listing import forecast, listing
+from vcsched.answers.trials.outcome import what_helps
+from vcsched.answers.trials.plan import plan
+from vcsched.reporting.dump.dump import dump_gzip
+
+OF_PAGES = frozenset(("overview", "nodes", "jobs"))
+SHOWN = OF_PAGES | {"namespaces", "queues", "waiting", "ahead", "capacity"}
+"""These look at the whole cluster, and are asked again and again."""
+
+TRIED = frozenset(("helps", "plan", "when", "listing", "starts", "maintenance", "dump"))
+"""These let sessions run in a copy of the process, and take a while."""
+
+
+def takes_long(question: str, args: Mapping[str, Any]) -> bool:
+    """Return whether a trial may take half a minute in a large cluster. Those of `jobs` and `plan -f` take seconds."""
+    if question == "starts":
+        return not args.get("is_quick")
+    return bool(args.get("waiting")) if question == "listing" else "manifest" not in args
+
+
+def answers(directory: str) -> Mapping[str, Answer]:
+    """By name of the question; `directory` is where recordings are written."""
+    estimates, recorder = Estimates(), Recorder(directory)
+    return {
+        "explain": explain,
+        "queues": queues,
+        "waiting": tried(explain_all),
+        "namespaces": namespaces,
+        "overview": tried(board.overview),
+        "nodes": tried(node_map.nodes),
+        "node": node_map.node_detail,
+        "jobs": tried(board.jobs),
+        "capacity": tried(capacity),
+        "maintenance": tried(maintenance),
+        "listing": tried(listing),
+        "starts": tried(forecast),
+        "ahead": tried(ahead),
+        "helps": tried(what_helps),
+        "plan": tried(plan),
+        "when": estimates.ask,
+        "estimated": estimates.note,
+        "record": recorder.begin,
+        "dump": tried(lambda cache, _scheduler, _args: dump_gzip(cache)),
+    }

@@ -1,0 +1,68 @@
+"""The `activeDeadlineSeconds` of batch/v1 Jobs, for estimates by a scheduler that does not watch Jobs.
+
+Pods do not show the deadline of their Job. Without `--gangs-from=owners`, the Jobs are therefore listed when an
+estimate is asked for, outside the session thread. Without the right to list them, their deadlines are unknown.
+"""
+
+import asyncio
+import time
+from collections.abc import Mapping
+from contextlib import suppress
+from typing import TYPE_CHECKING, Any
+from urllib.parse import urlencode
+
+import msgspec
+
+from vcsched.kube.http.errors import ApiError
+from vcsched.kube.workloads.outline import at
+from vcsched.kube.workloads.owners import deadline_of
+from vcsched.kube.workloads.references import scoped_uid
+
+if TYPE_CHECKING:
+    from vcsched.answers.questions.failure_policy import Ask, Read
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.model.task import Task
+
+_READ_S = 5.0
+_PAGE = 500
+
+
+def with_deadlines(ask: Ask, read: Read) -> Ask:
+    """Wrap `ask` so that questions about start times or a maintenance get the argument `deadlines`."""
+
+    async def asking(question: str, args: Mapping[str, Any], *more: Any, **named: Any) -> Any:
+        if question == "maintenance" or asks_for_starts(question, args):
+            args = {**args, "deadlines": await asyncio.to_thread(deadlines, read)}
+        return await ask(question, args, *more, **named)
+
+    return asking
+
+
+def asks_for_starts(question: str, args: Mapping[str, Any]) -> bool:
+    """Return whether a question is about start times."""
+    return question in ("when", "starts") or (question == "listing" and bool(args.get("start")))
+
+
+def job_deadline(cache: SchedulerCache, task: Task, listed: Mapping[str, float]) -> float | None:
+    """Return the unix time at which the Job of a pod is stopped, if it has a deadline. `listed` is from `deadlines`."""
+    for owner in task.pod.metadata.owner_references:
+        watched = cache.derived.workloads.owner(task.namespace, owner.uid)
+        if deadline := watched.deadline if watched is not None else listed.get(scoped_uid(task.namespace, owner.uid)):
+            return deadline
+    return None
+
+
+def deadlines(read: Read) -> dict[str, float]:
+    """Return the unix time at which each Job with a deadline is stopped, by `scoped_uid`, as far as Jobs are listed."""
+    found: dict[str, float] = {}
+    until, query = time.monotonic() + _READ_S, {"limit": str(_PAGE)}
+    with suppress(ApiError, TimeoutError, msgspec.DecodeError):
+        while (left_s := until - time.monotonic()) > 0:
+            page = msgspec.json.decode(read(f"/apis/batch/v1/jobs?{urlencode(query)}", left_s), type=dict[str, Any])
+            for job in page.get("items") or ():
+                if end := deadline_of(job):
+                    found[scoped_uid(at(job, "metadata.namespace"), at(job, "metadata.uid"))] = end
+            if not (token := at(page, "metadata.continue")):
+                break
+            query["continue"] = token
+    return found

@@ -1,0 +1,207 @@
+"""What answers say about the state of a job, and what is wrong with it apart from scheduling.
+
+`cache.gangs.job_states` decides the state, and `containers` adds what the kubelet reports.
+"""
+
+from collections import Counter
+from collections.abc import Iterable
+from typing import TYPE_CHECKING
+
+from vcsched.answers.questions.schema import Trouble
+from vcsched.cache.gangs import job_states
+from vcsched.cache.gangs.job_states import (
+    ENDED,
+    FAILING,
+    PENDING,
+    RUNNING,
+    STOPPED,
+    TERMINATING,
+    failed_pods,
+    owner_of,
+    summary_for,
+    unstarted_pods,
+)
+from vcsched.kube.keys import COMPLETION_INDEX, INDEX_FAILURES, OWN_FAILURE, POD_READY
+from vcsched.kube.objects.workload import Summary
+from vcsched.kube.workloads.deferred import BEING_RESUMED, HAND_OVER_S
+from vcsched.kube.workloads.outline import number_in
+from vcsched.kube.workloads.status import CANCELLED, COMPLETED, FAILED, SUSPENDED
+from vcsched.model import readiness, status
+from vcsched.model.job_names import kind_and_name
+from vcsched.model.rules.quota import too_small
+from vcsched.model.waiting.codes import NO_PODS, POD_FAILED, QUOTA
+from vcsched.model.waiting.dependencies import AWAITS_QUOTA, HOLD_EACH_OTHER, NOT_RESUMED
+from vcsched.model.waiting.messages import PODS_OVER_QUOTA
+from vcsched.policies.node_health.stranded import StrandedPods
+from vcsched.reporting.missing_pods import after_eviction, incomplete
+
+if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+
+__all__ = [
+    "COMPLETED", "ENDED", "FAILED", "FAILING", "PENDING", "RUNNING", "STOPPED", "SUSPENDED",
+    "count_live", "is_stopped", "jobs_by_queue", "progress_of", "state_of", "trouble_of",
+]  # fmt: skip
+
+_UNKNOWN = Summary()
+_ENDINGS = {
+    COMPLETED: "it has completed",
+    CANCELLED: "it was cancelled",
+    TERMINATING: "it was deleted or stopped, and its pods are terminating",
+}
+
+
+def state_of(cache: SchedulerCache, job: Job) -> str:
+    """Return the state of a job. An array goes on without the tasks that have used up their retries."""
+    state = job_states.state_of(cache.cluster_state, job)
+    if state == FAILING and (summary := _summary(cache, job)).progress and not _to_be_replaced(job, summary):
+        return RUNNING
+    return state
+
+
+def is_stopped(cache: SchedulerCache, job: Job) -> bool:
+    """Return whether a job is suspended or has ended, and has no pod left that waits."""
+    return not job.pending and state_of(cache, job) in STOPPED
+
+
+def count_live(cache: SchedulerCache, jobs: Iterable[Job]) -> int:
+    """Count the jobs that have not ended, or still have pods that wait or run."""
+    return sum(1 for job in jobs if job.pending or readiness.holding(job.counts) or state_of(cache, job) not in ENDED)
+
+
+def jobs_by_queue(cache: SchedulerCache, waiting: Iterable[Job]) -> Counter[str]:
+    """Count the live jobs of each queue, with those of the waiting jobs that it keeps out or that have no pods."""
+    counts = Counter(job.queue_name for job in waiting if not job.attached)
+    counts.update({name: count_live(cache, queue.jobs.values()) for name, queue in cache.cluster_state.queues.items()})
+    return counts
+
+
+def progress_of(cache: SchedulerCache, job: Job) -> str:
+    """Return how many tasks of an array have ended; "" for any other job."""
+    return _summary(cache, job).progress
+
+
+def trouble_of(cache: SchedulerCache, job: Job) -> Trouble | None:
+    """Return why a job does not do its work, if the cause is not the scheduler's."""
+    state, summary = state_of(cache, job), _summary(cache, job)
+    name = "/".join(kind_and_name(job)).lower()
+    if state == SUSPENDED:
+        until = f"`vcsched resume {name}`"
+        if summary.is_managed_by_kueue:  # only its Workload, which is not watched, shows a deactivation
+            until = f"Kueue admits it; if it was deactivated, as by `vcsched suspend`, run {until} first"
+        return Trouble("suspended", f"it is suspended until {until}")
+    if state in _ENDINGS:
+        return Trouble(state.lower(), _ENDINGS[state])
+    if state not in (FAILED, PENDING) and (stranded := cache.part(StrandedPods).of(job)):
+        return Trouble("node not ready", cache.part(StrandedPods).why(stranded[0]).sentence, stranded[0].name)
+    if state == FAILED:
+        cause = summary.message or summary.reason
+        return Trouble("failed", "it has failed" + (f": {cause}" if cause else ""), _newest(failed_pods(job)))
+    if state == FAILING or (summary.progress and job_states.state_of(cache.cluster_state, job) == FAILING):
+        return _failing(name, job, summary)
+    if state == PENDING:
+        if (owner := owner_of(cache.cluster_state, job)) is not None and owner.awaited_quota:
+            return Trouble(QUOTA, AWAITS_QUOTA.format(obstacle=owner.awaited_quota))
+        if job.awaited is None and owner is not None and owner.deferred_template:
+            if job.pending_phase and job.refusal is not None:
+                return None
+            if cache.clock() - max(job.created, job.released) <= HAND_OVER_S:
+                return Trouble("resuming", BEING_RESUMED)
+            return Trouble("suspended", NOT_RESUMED.format(job=name))
+        if summary.scheduler and job.key not in cache.cluster_state.jobs:
+            if evicted := after_eviction(cache, job):
+                return Trouble(NO_PODS, evicted.sentence)
+            advice = f"if the API server refuses them, `kubectl describe {name} -n {job.namespace}` shows why"
+            return Trouble(NO_PODS, f"its controller has created no pods; {advice}")
+        return _quota_deadlock(cache, job)
+    if bound := [task for task in unstarted_pods(job) if task.status == status.BOUND]:
+        if stray := next((task for task in bound if task.is_stray), None):
+            said = f"pod {stray.name} has the nodeName {stray.pod.spec.node_name}, and the scheduler knows no such node"
+            return Trouble("not started", said, stray.name)
+        return Trouble("not started", f"scheduled, but {_pods(bound)} not started by the kubelet yet", bound[0].name)
+    if unready := [task for task in job.tasks.values() if task.status == status.RUNNING and _is_unready(task)]:
+        return Trouble("not ready", f"{_pods(unready)} started, but not ready", unready[0].name)
+    return None
+
+
+def _quota_deadlock(cache: SchedulerCache, job: Job) -> Trouble | None:
+    """Name another incomplete gang whose next pod is refused by the same entry of a ResourceQuota."""
+    quotas = cache.cluster_state.quotas.get(job.namespace)
+    if not quotas or job.awaited or (why := incomplete(cache, job)) is None or why.message is not PODS_OVER_QUOTA:
+        return None
+    if too_small(quotas, next(reversed(job.tasks.values())).pod.spec, job.min_available):
+        return None
+    for other in cache.cluster_state.jobs.values():
+        its = incomplete(cache, other) if other.namespace == job.namespace and other is not job else None
+        if its is not None and its.facts.get("obstacle") == why.facts["obstacle"]:
+            name = "/".join(kind_and_name(other)).lower()
+            return Trouble(why.stage, why.sentence + HOLD_EACH_OTHER.format(other=name))
+    return None
+
+
+def _failing(name: str, job: Job, summary: Summary) -> Trouble:
+    latest, retried = _latest_failed(job, summary), _to_be_replaced(job, summary)
+    failed = retried or latest or failed_pods(job)
+    if summary.progress:
+        tasks = f"{len(failed):,} task{'s' * (len(failed) > 1)} failed"
+        if not retried:
+            return Trouble(POD_FAILED, f"{tasks} with no retry left; that does not stop the other tasks")
+        said = f"{tasks}, and it waits for a retry"
+    elif len(retried) < len(latest):  # one index without retries fails a gang
+        said = f"{_pods(latest)} failed, and it has no retry left"
+    else:
+        said = f"{_pods(failed)} failed, and {_after_failure(name, failed)}"
+    return Trouble(POD_FAILED, said, _newest(failed))
+
+
+def _latest_failed(job: Job, summary: Summary) -> list[Task]:
+    """Return the failed pods. Where a Job counts retries by index, leave out those that have a successor."""
+    if summary.retries_per_index is None:
+        return failed_pods(job)
+    by_age = sorted(job.tasks.values(), key=lambda task: (task.created, task.name))
+    latest = {task.pod.metadata.annotations.get(COMPLETION_INDEX, task.name): task.uid for task in by_age}
+    uids = set(latest.values())
+    return [task for task in failed_pods(job) if task.uid in uids]
+
+
+def _to_be_replaced(job: Job, summary: Summary) -> list[Task]:
+    """Return the failed pods that have a retry left, or whose failure uses none."""
+    limit = summary.retries_per_index
+    return [
+        task
+        for task in _latest_failed(job, summary)
+        if limit is None
+        or (number_in(task.pod.metadata.annotations.get(INDEX_FAILURES)) or 0) < limit
+        or any((each.type, each.status) == (OWN_FAILURE, "False") for each in task.pod.status.conditions)
+    ]
+
+
+def _newest(tasks: list[Task]) -> str:
+    return max(tasks, key=lambda task: (task.created, task.name)).name if tasks else ""
+
+
+def _after_failure(name: str, failed: list[Task]) -> str:
+    """Return whether failed pods are replaced, and otherwise what to do. The policies of a vcjob are not known here."""
+    if name.startswith("vcjob/"):
+        return (
+            "a vcjob replaces failed pods after a disruption or a kubelet's rejection, and otherwise only by a policy; "
+            "if they stay, cancel it and submit it again with `policies: [{event: PodFailed, action: RestartJob}]`"
+        )
+    if any(owner.controller for task in failed for owner in task.pod.metadata.owner_references):
+        return "it waits for a replacement"
+    return "nothing replaces a pod that has no controller; create it again, or cancel the job"
+
+
+def _summary(cache: SchedulerCache, job: Job) -> Summary:
+    """Return what a job's workload says about itself, if that is watched."""
+    return summary_for(cache.cluster_state, owner_of(cache.cluster_state, job)) or _UNKNOWN
+
+
+def _is_unready(task: Task) -> bool:
+    return any(each.type == POD_READY and each.status == "False" for each in task.pod.status.conditions)
+
+
+def _pods(tasks: list[Task]) -> str:
+    return "1 pod" if len(tasks) == 1 else f"{len(tasks):,} pods"

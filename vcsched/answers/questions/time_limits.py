@@ -1,0 +1,32 @@
+"""What `explain` and `submit` say about the time limit that a job has from its queue."""
+
+from math import inf
+from typing import TYPE_CHECKING
+
+from vcsched.model import time_limit_texts as texts
+from vcsched.policies.time_limits.limits import TimeLimits
+
+if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.model.job import Job
+
+
+def time_limit(cache: SchedulerCache, job: Job) -> str:
+    """Return how much of its queue's limit a job has used, or of an array the task that has least left; "" if no such
+    limit comes before the job's own."""
+    now, runs = cache.clock(), cache.part(TimeLimits).runs_of(job)
+    if stopped := [run for run in runs if run.is_stopped and len(runs) == 1]:
+        return texts.reached(job, stopped[0].allowed_s)
+    limits = [(task.limit_s, task.pod.spec.active_deadline_seconds) for task in job.tasks.values()]
+    if not runs or not any(limit_s is not None and limit_s < (own_s or inf) for limit_s, own_s in limits):
+        return ""
+    run = min(runs, key=lambda each: each.left_s(now))
+    return texts.used(job, run.used_s(now), run.allowed_s, is_array=len(runs) > 1)
+
+
+def above_maximum(cache: SchedulerCache, job: Job) -> str:
+    """Return a refusal if the pods of a job state a time limit above their queue's maximum, or else ""."""
+    cache.part(TimeLimits).begin_session()
+    times = cache.part(TimeLimits).times.get(job.queue_name)
+    asked_s = max([task.pod.spec.active_deadline_seconds or 0 for task in job.tasks.values()], default=0)
+    return texts.above_maximum(job, times.max_s, asked_s) if times is not None and asked_s > times.max_s else ""

@@ -1,0 +1,175 @@
+"""Records what comes from the API server, for `vcsched replay`.
+
+Each event is a line of JSON with the fields that the scheduler reads, so without environment, arguments or foreign
+annotations. A recording begins with a header and everything that is there, and ends when its time is over or its file
+is full.
+"""
+
+import gzip
+import logging
+import os
+from collections.abc import Collection, Iterable, Mapping
+from itertools import chain
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, BinaryIO
+
+import msgspec
+from msgspec.structs import replace
+
+from vcsched.answers.questions.questions import Failed
+from vcsched.formats import RECORDING
+from vcsched.kube.keys import TASK_STAGES
+from vcsched.kube.link import Deleted, Upsert
+from vcsched.kube.objects import KINDS, HyperNode, Node, Object, Pod, PodGroup, PriorityClass, Queue, key_of
+from vcsched.reporting.dump.values import annotations_of
+
+if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.cache.held.kind import HeldResource
+    from vcsched.kube.link import Inbound
+    from vcsched.scheduler import Scheduler
+
+log = logging.getLogger(__name__)
+
+LONGEST_S = 7 * 86400.0
+MOST_BYTES = 256 << 20
+"""Of one recording, compressed."""
+MOST_BYTES_IN_ALL = 1 << 30
+"""Of the recordings in the directory; none is started that could exceed this."""
+RECORDED: frozenset[type[Object]] = frozenset((Node, HyperNode, Queue, PriorityClass, PodGroup, Pod))
+"""What a replay is made of, besides the objects of held resources."""
+
+
+HEADER, GANG = "Recording", "DerivedGang"
+"""The kinds of the lines that are no events."""
+
+
+class Gang(msgspec.Struct):
+    """The PodGroup of a derived gang, which the API does not have, and the role of some of its pods by uid."""
+
+    group: PodGroup
+    roles: dict[str, str]
+
+
+class Line(msgspec.Struct, gc=False, omit_defaults=True):
+    """One event: an object as it is now, or the uid of one that is `gone`."""
+
+    at: float
+    kind: str
+    key: str = ""
+    gone: str = ""
+    obj: msgspec.Raw = msgspec.Raw(b"null")
+    format_version: int = msgspec.field(default=1, name="formatVersion")  # of the header
+
+
+class Recorder:
+    """Answers the question "record" and then follows the cache's events until the time is over."""
+
+    def __init__(self, directory: str) -> None:
+        self._directory = Path(directory)
+        self._file: gzip.GzipFile | None = None
+        self._raw: BinaryIO | None = None  # the file under `_file`
+        self._until = 0.0
+        self._held: dict[type, HeldResource] = {}  # by the kind of object that is recorded for it
+        self._read: set[str] = set()  # the annotations that those name
+        self._changed: list[str] = []  # uids of the pods of the last events, whose gangs are known after these
+
+    def begin(self, cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> str | Failed:
+        """Start a recording of `args["seconds"]`, in the place of one that runs; returns its path."""
+        used = sum(path.lstat().st_size for path in self._directory.glob("vcsched-*.rec.gz"))
+        if used + MOST_BYTES > MOST_BYTES_IN_ALL:
+            return Failed(f"the recordings in {self._directory} take {used >> 20} MiB; delete some first", 507)
+        now = cache.clock()
+        path = self._directory / f"vcsched-{int(now)}.rec.gz"
+        try:
+            made = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_NOFOLLOW, 0o600)
+        except FileExistsError:
+            return Failed(f"{path} was started in this very second; ask again", 409)
+        self._close(cache)
+        self._raw = os.fdopen(made, "wb")
+        self._file = gzip.GzipFile(fileobj=self._raw, mode="wb", compresslevel=1)
+        self._until = cache.steady() + min(float(args["seconds"]), LONGEST_S)
+        try:
+            state = cache.cluster_state
+            hypernodes = (members.obj for members in state.domains.hypernodes.values())
+            self._append(Line(now, HEADER, format_version=RECORDING))
+            self._held = {recorded: kind for kind in state.held.kinds for recorded in kind.recorded}
+            self._read = {key for kind in state.held.kinds for key in kind.reads}
+            for obj in chain(hypernodes, *[kind.objects() for kind in state.held.kinds], cache.objects()):
+                self._write_object(now, obj)
+            self._write_gangs(cache)
+            self._file.flush()
+        except OSError as error:
+            self._close(cache)
+            return Failed(f"{path} is incomplete: {error}", 507)
+        cache.on_events = lambda events: self._take(cache, events)
+        return str(path)
+
+    def _take(self, cache: SchedulerCache, events: Iterable[Inbound]) -> None:
+        """Called with each drain of the link, also an empty one, so that a quiet cluster's recording ends on time."""
+        try:
+            self._write_gangs(cache)
+            if cache.steady() < self._until:
+                self._write(cache.clock(), events)
+                return
+        except Exception as error:  # a full disk, say, costs the recording and not the events
+            log.error("the recording ends here: %s", error)
+        self._close(cache)
+
+    def _write(self, now: float, events: Iterable[Inbound]) -> None:
+        """Append events. Raises OSError, also when the recording has reached its size."""
+        for event in events:
+            if type(event) is Upsert:
+                held = self._held.get(type(event.obj))
+                obj = held.for_recording(event.obj) if held is not None else event.obj
+                if obj is not None and (held is not None or type(obj) in RECORDED):
+                    self._write_object(now, obj)
+            elif type(event) is Deleted and (event.kind in RECORDED or event.kind in self._held):
+                self._append(Line(now, KINDS[event.kind].kind, event.key, gone=event.uid))
+
+    def _write_object(self, now: float, obj: Object) -> None:
+        if type(obj) is Pod:
+            self._changed.append(obj.metadata.uid)
+        encoded = msgspec.Raw(msgspec.json.encode(_without_foreign(obj, self._read)))
+        self._append(Line(now, KINDS[type(obj)].kind, key_of(obj), obj=encoded))
+
+    def _write_gangs(self, cache: SchedulerCache) -> None:
+        """Append the derived or staged gangs of the pods that were written since the last call."""
+        gangs: dict[str, Gang] = {}
+        for uid in self._changed if cache.options.gangs_from else ():
+            task = cache.cluster_state.tasks.get(uid)
+            if (
+                task is not None
+                and (job := task.job) is not None
+                and (job.derived or job.stages)
+                and job.obj is not None
+                and TASK_STAGES not in job.obj.metadata.annotations  # the PodGroup of a vcjob has all its minima
+            ):
+                gangs.setdefault(job.key, Gang(job.obj, {})).roles[uid] = task.role
+        self._changed = []
+        for key, gang in gangs.items():
+            self._append(Line(cache.clock(), GANG, key, obj=msgspec.Raw(msgspec.json.encode(gang))))
+
+    def _append(self, line: Line) -> None:
+        assert self._file is not None
+        assert self._raw is not None
+        if self._raw.tell() >= MOST_BYTES:
+            raise OSError(f"it has reached its limit of {MOST_BYTES >> 20} MiB")
+        self._file.write(msgspec.json.encode(line) + b"\n")
+
+    def _close(self, cache: SchedulerCache) -> None:
+        file, raw = self._file, self._raw
+        cache.on_events = self._file = self._raw = None
+        if file is not None and raw is not None:
+            try:
+                with raw:
+                    file.close()
+            except OSError as error:
+                log.error("the end of the recording is lost: %s", error)
+
+
+def _without_foreign(obj: Object, also: Collection[str] = ()) -> Object:
+    """The object with the annotations that the scheduler reads, as others may hold secrets."""
+    meta = obj.metadata
+    kept = annotations_of(meta) | {key: meta.annotations[key] for key in also if key in meta.annotations}
+    return replace(obj, metadata=replace(meta, annotations=kept))

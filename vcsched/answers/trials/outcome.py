@@ -1,0 +1,219 @@
+"""What becomes of a waiting job, as things are and if something were different."""
+
+import time
+from collections import Counter
+from collections.abc import Iterable, Mapping
+from contextlib import suppress
+from functools import partial
+from typing import TYPE_CHECKING, Any
+
+import msgspec
+
+from vcsched.answers.questions.domains import domain_of
+from vcsched.answers.questions.schema import Help, Helps, Prediction, Reason
+from vcsched.answers.questions.waiting import is_under_way, reason
+from vcsched.answers.trials.branch import Branch, TookTooLongError, UnusableError, report
+from vcsched.answers.trials.domain_ideas import DomainIdeas
+from vcsched.answers.trials.ideas import any_number, fewer_pods, ideas, ideas_of_capacity, needed_by
+from vcsched.answers.trials.pool_ideas import higher_maximum
+from vcsched.answers.trials.simulated_cluster import SimulatedCluster
+from vcsched.columns.space import PODS
+from vcsched.kube.link import Autoscalers, Deleted
+from vcsched.kube.objects import Pod
+from vcsched.model import readiness
+from vcsched.model.status import RELEASING
+from vcsched.model.waiting.codes import ERROR, LATER_STAGE, NEW_NODES, VOLUMES, WAITS
+from vcsched.model.work import hours_lost
+from vcsched.policies.autoscaler.autoscaler import Autoscaler
+from vcsched.topology.topology import asks_for_topology
+
+if TYPE_CHECKING:
+    from vcsched.answers.trials.ideas import Idea
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.cache.cluster_state import ClusterState
+    from vcsched.kube.link import Inbound
+    from vcsched.model.job import Job
+    from vcsched.scheduler import Scheduler
+
+SESSIONS = 4
+"""A job that is admitted, for which others leave and which is then placed needs three."""
+TRIAL_S = 10.0
+"""How long one idea is tried, so that a slow one leaves time for the others."""
+ALL_S = 30.0
+"""How long all ideas are tried. Both are real time, because a client waits."""
+
+
+def outcome(cluster: SimulatedCluster, key: str, least_placed: int = 0) -> Prediction:
+    """Let the cluster go on until a job has started with `least_placed` pods, or some sessions have not helped."""
+    for _ in range(SESSIONS):
+        cluster.session()
+        job = cluster.cache.cluster_state.jobs[key]
+        if starts := is_under_way(job) and readiness.holding(job.counts) >= least_placed:
+            break
+    gpu_hours, cpu_hours = hours_lost(cluster.victims, cluster.cache.clock())
+    return Prediction(
+        starts=starts,
+        stopped=False,
+        pods=len(job.tasks),
+        nodes=_places(job) if starts else [],
+        evicts=sorted(cluster.evicted.items()),
+        why=None if starts else reason(cluster.scheduler.diagnoser.diagnose(job)),
+        domain=domain_of(cluster.scheduler, job) if starts and asks_for_topology(job) else "",
+        gpu_hours_lost=round(gpu_hours, 2),
+        cpu_hours_lost=round(cpu_hours, 2),
+    )
+
+
+def unfinished(cluster: SimulatedCluster, key: str) -> Prediction:
+    """The same in the middle of a session, when there is no more time."""
+    job = cluster.cache.cluster_state.jobs[key]
+    nodes, gone = _places(job), cluster.evicted.total()
+    placed = f"{sum(pods for _, pods in nodes):,} of {len(job.tasks):,} pods have a place"
+    sentence = f"the trial was stopped early; so far {placed}" + (f", and {gone:,} would be evicted" if gone else "")
+    return Prediction(False, True, len(job.tasks), nodes, sorted(cluster.evicted.items()), Reason("stopped", sentence))
+
+
+def _places(job: Job) -> list[tuple[str, int]]:
+    return sorted(Counter(task.node.name for task in job.tasks.values() if task.node is not None).items())
+
+
+def what_helps(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> Helps:
+    """The ideas that let the job `args["key"]` start, each with its outcome. To be asked in a branch; each idea gets
+    its own. All waiting jobs compete in it, so an idea that only helps another job is left out. A job that starts
+    without any change, once terminating pods are gone, gets no advice. For a job that runs, such as a Deployment that
+    scales up, an idea must place one more pod."""
+    key: str = args["key"]
+    cluster, state = SimulatedCluster(cache, scheduler, args.get("hidden", ())), cache.cluster_state
+    if (job := state.jobs.get(key)) is None:  # it was deleted while the question waited
+        return Helps([], 0)
+    code = scheduler.diagnoser.diagnose(job).code
+    if code in ("", NEW_NODES, WAITS, VOLUMES, LATER_STAGE, ERROR) or job.queue is None:
+        return Helps([], 0)
+    cluster.apply_events(_terminated(state))
+    cluster.simulate_autoscaler()
+    tries = _Tries(cluster, key)
+    if (unchanged := tries.seen([])) is None or unchanged["starts"]:
+        return tries.helps()
+    if (news := any_number(job)) and (seen := tries.seen(news)) and (fits := sum(pods for _, pods in seen["nodes"])):
+        tries.first_of(fewer_pods(job, fits) if fits < job.min_available else ())
+    own = [list(alternatives) for alternatives in ideas(state, job)]
+    for alternatives in (*own, *_of_capacity(cluster, job)):
+        tries.first_of(alternatives)
+    for share in [] if tries.found else [idea for each in own for idea in each if idea.gives == "share"]:
+        for alternatives in _of_capacity(cluster, job):
+            tries.first_of(map(share.along_with, alternatives))
+    return tries.helps()
+
+
+def _terminated(state: ClusterState) -> list[Inbound]:
+    """The deletion of the pods that terminate and are expected to end."""
+    nodes = (state.node_at[row] for row in state.nodes.releasing[PODS, : state.nodes.n].nonzero()[0].tolist())
+    tasks = (task for node in nodes if node is not None for task in node.tasks.values())
+    return [Deleted(Pod, task.key, task.uid) for task in tasks if task.status == RELEASING and not task.lingers]
+
+
+def _of_capacity(cluster: SimulatedCluster, job: Job) -> Iterable[Iterable[Idea]]:
+    """The ideas that free or add nodes. For a job with a hard topology, each is about one domain."""
+    state = cluster.cache.cluster_state
+    if asks_for_topology(job):
+        ssn = cluster.scheduler.open_session()
+        layout, needed = ssn.topology.request(job), set(needed_by(job))
+        ssn.close()
+        for part in layout.gang.walk() if layout is not None else ():
+            pods = [task for task in part.tasks if task in needed]
+            if part.constraint is not None and part.constraint.is_hard and pods:
+                of_domains = DomainIdeas(state, job, part, pods)
+                return (
+                    of_domains.more_nodes(),
+                    higher_maximum(cluster.cache, job),
+                    of_domains.others_gone(cluster.hidden),
+                )
+    return *ideas_of_capacity(state, job, cluster.hidden), higher_maximum(cluster.cache, job)
+
+
+class _Tries:
+    """Ideas for one job, tried one after the other."""
+
+    def __init__(self, cluster: SimulatedCluster, key: str) -> None:
+        self._cluster = cluster
+        self._key = key
+        job = cluster.cache.cluster_state.jobs[key]
+        self._least_placed = readiness.holding(job.counts) + 1 if job.pending and is_under_way(job) else 0
+        self._until = time.monotonic() + ALL_S
+        self.found: list[Help] = []
+        self._tried = self._untried = 0
+
+    def helps(self, *, running: bool = False) -> Helps:
+        """Return what has been found so far."""
+        return Helps(self.found, self._untried, self._tried, running)
+
+    def first_of(self, alternatives: Iterable[Idea]) -> None:
+        """Keep the first idea that lets the job start. Give up at one that takes too long."""
+        too_few = 0
+        for idea in alternatives:
+            if (seen := self.seen(idea.news)) is None:
+                return
+            if seen["starts"]:
+                idea, seen = self._with_least_raise(idea, seen)
+                self.found.append(self._with_fewest_nodes(idea, seen, too_few if too_few < idea.nodes else 0))
+                return
+            too_few = idea.nodes
+
+    def _with_least_raise(self, idea: Idea, seen: dict[str, Any]) -> tuple[Idea, dict[str, Any]]:
+        """Bisect each amount by which a working idea raises a queue. It is often right, so one step is tried first."""
+        for name, steps in idea.steps:
+            lowered, works, count, fails = idea.lowered, 0, 1, steps + 1
+            while lowered is not None and works < count < fails:
+                less = lowered(name, count)
+                if less.news and (then := self.seen(less.news)) is not None and then["starts"]:
+                    idea, seen, works = less, then, count
+                else:
+                    fails = count
+                count = (works + fails) // 2
+        return idea, seen
+
+    def _with_fewest_nodes(self, idea: Idea, seen: dict[str, Any], too_few: int) -> Help:
+        """Bisect the number of nodes that a working idea adds. It is often right, so one less is tried first."""
+        count = idea.nodes - 1
+        while idea.resized is not None and count > too_few:
+            fewer = idea.resized(count)
+            if (then := self.seen(fewer.news)) is None:
+                break
+            if then["starts"]:
+                idea, seen = fewer, then
+            else:
+                too_few = count
+            count = (too_few + idea.nodes) // 2
+        return msgspec.convert({**seen, "change": idea.text + self._remark(idea, seen)}, Help)
+
+    def _remark(self, idea: Idea, seen: dict[str, Any]) -> str:
+        """Return which of a working idea's nodes go to other jobs, and what it needs of the autoscaler, or ""."""
+        cache = self._cluster.cache
+        if idea.nodes and not any(isinstance(message, Autoscalers) for message in idea.news):
+            job = cache.cluster_state.jobs[self._key]
+            taken = len([name for name in seen["nodesOfOthers"] if name not in cache.cluster_state.nodes_by_name])
+            others = f" (other waiting jobs would take {taken})" if 0 < taken < idea.nodes else ""
+            return others + " (the node pool must allow that)" * cache.part(Autoscaler).adds_nodes_for_job(job)
+        is_on_new_nodes = any(name not in cache.cluster_state.nodes_by_name for name, _ in seen["nodes"])
+        return " (if the autoscaler then adds nodes)" if is_on_new_nodes else ""
+
+    def seen(self, news: list[Inbound]) -> dict[str, Any] | None:
+        """The outcome after these events; None if that exceeds the limits of a trial."""
+        report(self.helps(running=True))
+        if (left_s := min(TRIAL_S, self._until - time.monotonic())) > 0:
+            with suppress(TookTooLongError, UnusableError):
+                trial = partial(_tried, self._cluster, news, self._key, self._least_placed)
+                seen: dict[str, Any] = Branch(trial).answer(left_s)
+                self._tried += 1
+                return seen
+        self._untried += 1
+        return None
+
+
+def _tried(cluster: SimulatedCluster, news: list[Inbound], key: str, least_placed: int) -> dict[str, Any]:
+    """Return the `outcome` after some events. `nodesOfOthers` are the nodes to which only other jobs were bound."""
+    if cluster.expects_nodes():
+        cluster.session()  # or other jobs would take an idea's nodes in place of those that were ordered for them
+    cluster.apply_events(news)
+    found = outcome(cluster, key, least_placed)
+    return {**msgspec.to_builtins(found), "nodesOfOthers": sorted(cluster.bound_nodes() - dict(found.nodes).keys())}

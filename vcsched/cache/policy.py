@@ -1,0 +1,51 @@
+"""The interface of a feature that acts between sessions. `vcsched.features` lists those that exist."""
+
+from typing import TYPE_CHECKING, Any
+
+from mypy_extensions import mypyc_attr
+
+if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.conf.configuration import Configuration
+    from vcsched.kube.link import Deleted
+    from vcsched.kube.objects import Pod
+    from vcsched.model.node import Node
+    from vcsched.model.task import Task
+
+
+@mypyc_attr(allow_interpreted_subclasses=True)
+class Policy:
+    """Follows events, keeps its own state, and changes jobs or sends writes before a session.
+
+    Every method is optional. Each cache has one instance, which other code finds with `ClusterState.part`. A loop over
+    jobs, queues or nodes wraps its body in `object_faults.isolate`, so that an error stops only that object.
+    """
+
+    def __init__(self, cache: SchedulerCache) -> None:
+        self._cache = cache
+        self._state = cache.cluster_state
+
+    def configure(self, configuration: Configuration) -> None:
+        """Apply a new scheduler configuration."""
+
+    def arrived(self, obj: Any) -> None:
+        """Note an API object that was added or changed. The cluster state already has it."""
+
+    def leaves(self, message: Deleted) -> None:
+        """Note an API object that was deleted. The cluster state still has it."""
+
+    def node_changed(self, node: Node, *, is_gone: bool = False) -> None:
+        """Note that a node, or what it offers, has changed, or that the node leaves the cluster state."""
+
+    def pod_ended(self, task: Task, pod: Pod) -> None:
+        """Note that one of our pods has succeeded or failed. `task` still shows the pod's previous version."""
+
+    def hold_reason(self, pod: Pod) -> str:
+        """Return why a pod may not start, or "". Call `pods.read_again` when the answer changes."""
+        return ""
+
+    def begin_session(self) -> None:
+        """Update the jobs that have changed or are due. The sums and the rows of nodes are updated afterwards."""
+
+    def nodes_settled(self) -> None:
+        """Read the node table, whose rows and columns now stay as they are for the session."""

@@ -1,0 +1,62 @@
+"""The table of resources and policies, and the function that builds a cache with them.
+
+The cache calls both lists in the order given here. A new resource or policy is a module and a line in this file.
+"""
+
+import time
+from typing import TYPE_CHECKING, Final
+
+from vcsched.cache.cache import SchedulerCache
+from vcsched.policies.autoscaler.autoscaler import Autoscaler
+from vcsched.policies.class_quotas import ClassQuotas
+from vcsched.policies.dependencies.replacements import Replacements
+from vcsched.policies.dependencies.waits import Dependencies
+from vcsched.policies.eviction_terms import EvictionTerms
+from vcsched.policies.node_health.stranded import StrandedPods
+from vcsched.policies.node_health.tracker import NodeHealth
+from vcsched.policies.queue_access import QueueAccess
+from vcsched.policies.time_limits.limits import TimeLimits
+from vcsched.resources.devices.held import HeldDevices
+from vcsched.resources.gpu_types.charges import GpuTypes
+from vcsched.resources.numa.held import HeldCpus
+from vcsched.resources.ports import HeldPorts
+from vcsched.resources.shared_gpus.held import HeldCards
+from vcsched.resources.volumes.held import HeldVolumes
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from vcsched.cache.held.kind import HeldResource
+    from vcsched.cache.options import CacheOptions
+    from vcsched.cache.policy import Policy
+    from vcsched.kube.link import Link
+
+RESOURCES: Final[list[type[HeldResource]]] = [
+    HeldPorts,
+    HeldVolumes,  # before HeldDevices: a bind that waits for both reports its volumes
+    HeldCpus,  # before HeldCards, which chooses cards near the pinned CPUs
+    HeldDevices,
+    HeldCards,
+]
+
+POLICIES: Final[list[type[Policy]]] = [
+    Dependencies,  # before QueueAccess, which must check a job that has just been let into its queue
+    Replacements,  # before ClassQuotas, which charges the oldest jobs first and so needs a replacement's age
+    QueueAccess,  # before TimeLimits: a job gets the limit of the queue that it is charged to
+    TimeLimits,
+    ClassQuotas,
+    EvictionTerms,
+    NodeHealth,
+    StrandedPods,
+    Autoscaler,
+]
+
+
+def new_cache(
+    link: Link | None = None,
+    options: CacheOptions | None = None,
+    clock: Callable[[], float] = time.time,
+    steady: Callable[[], float] = time.monotonic,
+) -> SchedulerCache:
+    """Return an empty cache with all resources and policies."""
+    return SchedulerCache(link, options, clock, steady, resources=RESOURCES, types=GpuTypes, policies=POLICIES)

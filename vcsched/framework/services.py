@@ -1,0 +1,74 @@
+"""What reservations and autoscaling offer to the rest of a session.
+
+Each base class is the default, and does nothing. The one plugin that implements it replaces `Session.reservations` or
+`Session.scale_ups` in its `open`. `queues.shares` has the third such interface, that of `Session.queue_shares`.
+"""
+
+from typing import TYPE_CHECKING, ClassVar, Final
+
+import numpy as np
+
+if TYPE_CHECKING:
+    from collections.abc import Container, Iterable
+
+    from vcsched.columns.table import BoolArray, IntArray
+    from vcsched.model.job import Job
+    from vcsched.model.queue import Queue
+    from vcsched.model.task import Task
+    from vcsched.search.rules import Ask
+
+
+class Reservations:
+    """The nodes and queue limits that are reserved for waiting jobs."""
+
+    exist: ClassVar[bool] = False
+
+    def __init__(self) -> None:
+        self.moved_jobs: set[Job | None] = set()
+        """The jobs that a reprieve is placing again. Single nodes ignore their reservations meanwhile."""
+
+    def reserved_for_others(self, ask: Ask, rows: IntArray) -> BoolArray:
+        """Return which of these nodes a pod may not use, whatever is evicted from them."""
+        return np.zeros(len(rows), dtype=np.bool_)
+
+    def unreserved(self, ask: Ask, rows: IntArray) -> IntArray:
+        """Return the rows that are not `reserved_for_others`."""
+        return rows[~self.reserved_for_others(ask, rows)] if self.exist else rows
+
+    def leave_room_for(self, queue: Queue, task: Task) -> bool:
+        """Return whether a queue's share covers a pod in addition to the reservations that the pod must respect."""
+        return True
+
+    def reserved_in(self, queues: Container[str], task: Task) -> tuple[dict[int, float], str]:
+        """Return by column what a pod must leave of these queues' limit, and the key of the first job that needs it."""
+        return {}, ""
+
+    def end_used(self) -> None:
+        """End the reservations of the jobs that have started. Call it before a search for victims."""
+
+
+class NodeScaling:
+    """The attempts of waiting jobs to get nodes from an autoscaler."""
+
+    is_on: ClassVar[bool] = False
+
+    def may_evict(self, job: Job) -> bool:
+        """Return whether a job may evict pods. A job that can expect new nodes waits for those instead."""
+        return True
+
+    def could_grow_for(self, job: Job) -> bool:
+        """Return whether the autoscaler may buy nodes for a job."""
+        return False
+
+    def has_order(self, job: Job) -> bool:
+        """Return whether nodes for a job are ordered, or likely to be."""
+        return False
+
+    def note_reservation(self, job: Job, awaited: Iterable[Task]) -> None:
+        """Note that a job has a reservation which waits for these pods to end."""
+
+    def judge(self, job: Job) -> None:
+        """Decide whether a job that has changed asks for nodes. Call it when the session closes."""
+
+
+NO_SCALING: Final = NodeScaling()

@@ -1,0 +1,14 @@
+"""The form of a condition's message: Volcano's text, a dash, and our sentence. The history reads it too."""
+
+import re
+from typing import Final
+
+DASH: Final = " — "
+"""Stands between Volcano's text and our sentence."""
+
+_DETAILS: Final = re.compile(r"(?<= can possibly be assigned to )[^,]*|\d[\d.,]*")
+
+
+def is_news(old: str, new: str) -> bool:
+    """Return whether a new message differs from the old one in more than a node name or numbers."""
+    return old != new and (not old or _DETAILS.sub("", old) != _DETAILS.sub("", new))

@@ -1,0 +1,55 @@
+"""What a RayCluster needs beyond a number of pods: its head, and whole replicas where these span several hosts.
+
+The PodGroup that KubeRay creates in its Volcano mode says neither, so the cache keeps a completed copy of it.
+"""
+
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from vcsched.kube import keys
+from vcsched.kube.objects import LabelSelector, SubGroupPolicy
+from vcsched.kube.workloads.kinds import RAY
+from vcsched.kube.workloads.owners import RAY_HEAD
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from vcsched.kube.objects import PodGroup, Workload
+    from vcsched.model.task import Task
+    from vcsched.model.workloads.membership import Workloads
+
+
+def replica_policies(owner: Workload, tasks: Iterable[Task]) -> tuple[SubGroupPolicy, ...]:
+    """Return a sub-group policy for each worker group with multi-host replicas, if the cluster is elastic."""
+    if owner.size == owner.minimum:
+        return ()
+    labelled = {task.role for task in tasks if keys.RAY_REPLICA in task.pod.metadata.labels}
+    return tuple(
+        SubGroupPolicy(
+            name=role.name,
+            sub_group_size=role.replica_size,
+            min_sub_groups=role.minimum // role.replica_size,
+            label_selector=LabelSelector(match_labels={keys.RAY_GROUP: role.name}),
+            match_label_keys=(keys.RAY_REPLICA,),
+        )
+        for role in owner.roles
+        if role.replica_size > 1 and role.name in labelled
+    )
+
+
+def is_made_by_kuberay(group: PodGroup) -> bool:
+    """Return whether KubeRay has created a PodGroup."""
+    return any(owner.api_version.startswith(f"{RAY}/") for owner in group.metadata.owner_references)
+
+
+def completed(group: PodGroup, tasks: Iterable[Task], workloads: Workloads) -> PodGroup:
+    """Return a PodGroup of KubeRay with the minima of its RayCluster. That of a suspended one reserves nothing."""
+    if (owner := workloads.controller(group)) is not None and owner.is_stopped:
+        return replace(group, spec=replace(group.spec, min_resources=None))
+    nodes = [task for task in tasks if task.role == task.pod.metadata.labels.get(keys.RAY_GROUP)]
+    if not nodes:
+        return group
+    cluster = workloads.controller(nodes[-1].pod)
+    policies = replica_policies(cluster, nodes) if cluster is not None else ()
+    return replace(group, spec=replace(group.spec, min_task_member={RAY_HEAD: 1}, sub_group_policy=policies))

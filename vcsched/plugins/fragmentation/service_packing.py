@@ -1,0 +1,120 @@
+"""Packs the pods that never end, because each node that has one of them is lost to whole-node jobs for good.
+
+Such pods join each other on the oldest node that has room. A ReplicaSet undoes that when it scales down, since it first
+deletes replicas that share a node. A deletion cost makes it empty the newest node instead.
+"""
+
+from itertools import accumulate
+from typing import TYPE_CHECKING
+
+import numpy as np
+
+from vcsched.kube.keys import DELETION_COST
+from vcsched.model.lengths import never_ends
+
+if TYPE_CHECKING:
+    from vcsched.columns.table import FloatArray
+    from vcsched.framework.plugin import Ask, Nodes
+    from vcsched.framework.session import Session
+    from vcsched.model.form import Form
+    from vcsched.model.node import Node
+    from vcsched.model.task import Task
+    from vcsched.plugins.fragmentation.devices import Devices
+
+_COST_EPOCH = 1_600_000_000  # a deletion cost has 32 bits
+
+
+class ServicePacking:
+    """Gives a device pod that never ends `points` on the nodes that have such a pod, and twice that on the oldest.
+
+    The order of the nodes is cached until one comes or goes. Whether a node has such a pod is cached by its row, until
+    its pods change.
+    """
+
+    def __init__(self, devices: Devices, ssn: Session, points: float) -> None:
+        self._devices, self._cluster, self._nodes, self._points = devices, ssn.cluster, ssn.nodes, points
+        self._ranks: dict[Node, int] = {}  # 1 for the newest node
+        self._costs: dict[Node, int] = {}
+        self._ranked_at = (-1, -1)
+        self._by_row: FloatArray = np.zeros(0)
+        self._rows_basis, self._position = (-1, -1), -1
+
+    def applies(self, ask: Ask) -> bool:
+        return ask.shape.never_ends and self._is_packed(ask.form)
+
+    def score(self, ask: Ask, nodes: Nodes) -> FloatArray:
+        """Return the scores of the candidates, among which the oldest node is determined."""
+        ranks = self._ranks_by_row()[nodes.rows]
+        scores: FloatArray = (ranks > 0) * (1.0 + (ranks == ranks.max(initial=0.0))) * self._points
+        return scores
+
+    def deletion_cost(self, task: Task) -> dict[str, str] | None:
+        """Return the annotation for the bind of a ReplicaSet's pod, unless it has one or says where it belongs."""
+        meta = task.pod.metadata
+        is_replica = any(owner.kind == "ReplicaSet" for owner in meta.owner_references)
+        is_packed = self._is_packed(task.form) and not task.form.spec.topology_spread_constraints
+        if not (is_replica and is_packed) or task.node is None or DELETION_COST in meta.annotations:
+            return None
+        self._rank_nodes()
+        self._costs = self._costs or _costs(list(reversed(self._ranks)))
+        return {DELETION_COST: str(self._costs[task.node])}
+
+    def _rank_nodes(self) -> None:
+        """Order the nodes by age, and drop what follows from the order, if a node has come or gone."""
+        if self._ranked_at != (now := (self._cluster.epoch, self._cluster.node_log.position)):
+            self._ranked_at = now
+            if self._ranks.keys() != set(self._nodes.values()):
+                ordered = sorted(self._nodes.values(), key=_age, reverse=True)
+                self._ranks = {node: at + 1 for at, node in enumerate(ordered)}
+                self._costs, self._rows_basis = {}, (-1, -1)
+
+    def _ranks_by_row(self) -> FloatArray:
+        """Return the rank of each node that has a device pod that never ends, and 0 for the others."""
+        self._rank_nodes()
+        cluster = self._cluster
+        n, log = cluster.nodes.n, cluster.room_log
+        rows = log.since(self._position, n) if self._rows_basis == (cluster.epoch, n) else None
+        if rows is None:
+            self._by_row, rows = np.zeros(n), list(range(n))
+        self._rows_basis, self._position = (cluster.epoch, n), log.position
+        for row in rows:
+            node = cluster.node_at[row]
+            self._by_row[row] = self._ranks[node] if node is not None and self._has_one(node) else 0
+        return self._by_row
+
+    def _has_one(self, node: Node) -> bool:
+        return any(never_ends(task) and self._devices.requested(task.form) > 0 for task in node.tasks.values())
+
+    def _is_packed(self, form: Form) -> bool:
+        return self._devices.requested(form) > 0 and not _asks_to_spread(form) and not _has_preference(form)
+
+
+def is_scored(ask: Ask) -> bool:
+    """Return False for a pod that never ends and asks to be spread. The plugin's scores would outweigh that wish."""
+    return not (ask.shape.never_ends and _asks_to_spread(ask.form))
+
+
+def _asks_to_spread(form: Form) -> bool:
+    """Return whether a pod states a soft spread. A hard one is a filter, which no score outweighs."""
+    apart = None if form.spec.affinity is None else form.spec.affinity.pod_anti_affinity
+    is_soft = any(each.when_unsatisfiable == "ScheduleAnyway" for each in form.spec.topology_spread_constraints)
+    return is_soft or (apart is not None and bool(apart.preferred))
+
+
+def _has_preference(form: Form) -> bool:
+    """Return whether a pod says which nodes or neighbours it prefers."""
+    affinity = form.spec.affinity
+    wishes = () if affinity is None else (affinity.node_affinity, affinity.pod_affinity)
+    return any(each is not None and each.preferred for each in wishes)
+
+
+def _costs(oldest_first: list[Node]) -> dict[Node, int]:
+    """Return a deletion cost for each node that falls with its creation time, and so stays as other nodes come and go.
+    Nodes of the same second count as a second apart."""
+    seconds = accumulate([int(_age(node)[0]) for node in oldest_first], lambda last, own: max(last + 1, own))
+    return {node: _COST_EPOCH - each for node, each in zip(oldest_first, seconds, strict=True)}
+
+
+def _age(node: Node) -> tuple[float, str]:
+    created = node.obj.metadata.creation_timestamp
+    return 0.0 if created is None else created.timestamp(), node.name

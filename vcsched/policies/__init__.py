@@ -1,0 +1,1 @@
+"""Features that act between sessions, such as time limits and dependencies. Each implements `Policy`."""

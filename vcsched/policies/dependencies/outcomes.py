@@ -1,0 +1,121 @@
+"""Finds the jobs of a name, and whether they have ended.
+
+A workload's own status decides, because its pods may fail or be evicted and then be replaced. Only PodGroups and plain
+pods are judged by the pods.
+"""
+
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+
+from vcsched.cache.gangs.job_states import state_of
+from vcsched.kube.objects import VolcanoJob
+from vcsched.kube.workloads import kinds, status
+from vcsched.kube.workloads.status import CANCELLED, COMPLETED, FAILED
+from vcsched.model.status import RELEASING
+
+if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.kube.objects import Workload
+    from vcsched.model.job import Job
+
+Name = tuple[str, str]
+"""A namespace and a name."""
+
+GOES_ON: Final = "GoesOn"
+DELETED: Final = "Deleted"
+UNWATCHED: Final = "Unwatched"
+ENDS: Final = (COMPLETED, FAILED, CANCELLED, DELETED)
+BY_PODS: Final = ("podgroup", "pod", "pods")
+
+
+class Outcomes:
+    """`names` has the kinds and names of the jobs in namespaces that use dependencies."""
+
+    def __init__(self, cache: SchedulerCache) -> None:
+        self._cache = cache
+        self.names: dict[Job, set[tuple[str, str]]] = {}
+        self._jobs: dict[Name, dict[tuple[str, Job], None]] = {}
+        self._assumed: set[Name] = set()
+
+    def index(self, job: Job, names: set[tuple[str, str]]) -> list[Name]:
+        """Set the names of a job, and return the old and new ones."""
+        old = self.names.pop(job, set())
+        for kind, name in old - names:
+            del self._jobs[job.namespace, name][kind, job]
+            if not self._jobs[job.namespace, name]:
+                del self._jobs[job.namespace, name]
+        for kind, name in names - old:
+            self._jobs.setdefault((job.namespace, name), {})[kind, job] = None
+        if names:
+            self.names[job] = names
+        return [(job.namespace, name) for _, name in old | names]
+
+    def jobs(self, name: Name, kind: str = "") -> list[Job]:
+        """Return the jobs of a name, and of a kind if one is given."""
+        return [job for each, job in self._jobs.get(name, {}) if kind in ("", each)]
+
+    def is_terminating(self, name: Name) -> bool:
+        """Return whether a job of this name has terminating pods on nodes that are still expected to go."""
+        return any(
+            task.status == RELEASING and task.node_name and not task.lingers
+            for job in self.jobs(name)
+            if job.counts[RELEASING]
+            for task in job.tasks.values()
+        )
+
+    def is_suspended(self, name: Name, kind: str = "") -> bool:
+        """Return whether a workload of a name, and of a kind if one is given, is suspended."""
+        if kind in ("", "vcjob") and (vcjob := self._cache.cluster_state.vcjobs.get("/".join(name))) is not None:
+            return status.vcjob({"status": msgspec.to_builtins(vcjob.status)}).state == status.SUSPENDED
+        for source in kinds.BY_NAME.values():
+            owner = self._cache.derived.workloads.by_name.get((source.name, name[0], name[1]))
+            if owner is not None and owner.summary is not None and kind in ("", source.kind.lower()):
+                return owner.summary.state == status.SUSPENDED
+        return False
+
+    def assume_success(self, job: Job) -> None:
+        """Take a job's workload for completed. A simulation has no controller that would say so."""
+        self._assumed.update([(job.namespace, name) for _, name in self.names.get(job, set())])
+
+    def of(self, name: Name, *, with_parts: bool) -> dict[str, str]:
+        """Return the outcome by kind. A part has the name of its controller, as the submitter Job of a RayJob does."""
+        derived, found = self._cache.derived, dict[str, str]()
+        for kind, job in self._jobs.get(name, {}):
+            if kind == "podgroup" and job.obj is None:  # only its pods are there
+                continue
+            if kind in BY_PODS or self._cache.options.is_silent:
+                if found.get(kind, COMPLETED) == COMPLETED:
+                    found[kind] = self._by_pods(job)
+            elif not self._is_watched(kind):
+                found[kind] = UNWATCHED
+        if (vcjob := self._cache.cluster_state.vcjobs.get("/".join(name))) is not None:
+            said = status.vcjob({"status": msgspec.to_builtins(vcjob.status)})
+            found["vcjob"] = said.state if said.state in ENDS and not said.is_early else GOES_ON
+        for source in kinds.BY_NAME.values():
+            if source.reader is not None and (owner := derived.workloads.by_name.get((source.name, name[0], name[1]))):
+                found[source.kind.lower()] = self._by_status(owner)
+                if not with_parts and any(ref.name == name[1] for ref in owner.metadata.owner_references):
+                    del found[source.kind.lower()]
+        return {kind: COMPLETED if each == GOES_ON and name in self._assumed else each for kind, each in found.items()}
+
+    def _is_watched(self, kind: str) -> bool:
+        if kind == "vcjob":
+            return VolcanoJob in self._cache.synced
+        has_reader = any(each.reader is not None and each.kind.lower() == kind for each in kinds.BY_NAME.values())
+        return has_reader and kinds.OWNERS in self._cache.options.gangs_from
+
+    def _by_status(self, owner: Workload) -> str:
+        state = owner.summary.state if owner.summary is not None else ""
+        if state in ENDS and (owner.is_stopped or not kinds.is_job(owner)):
+            return state
+        return DELETED if self._cache.derived.workloads.is_deleted(owner) else GOES_ON
+
+    def _by_pods(self, job: Job) -> str:
+        if (state := state_of(self._cache.cluster_state, job)) not in ENDS:
+            return GOES_ON
+        for uid in {ref.uid for task in job.tasks.values() for ref in task.pod.metadata.owner_references}:
+            owner = self._cache.derived.workloads.owner(job.namespace, uid)
+            if owner is not None and owner.summary is not None and (said := self._by_status(owner)) != COMPLETED:
+                return said
+        return state

@@ -1,0 +1,193 @@
+"""Enforces `spec.allowedNamespaces` of Queues for jobs. Volcano reads it only for NamespaceQueues (spec 12).
+
+Users can edit everything that names a queue, so `Job.named_queue` is only a request. This module grants it or sets
+`Job.denial`, with which `Session.valid` starts no pod of the job. A denied job that has not started is detached, so no
+action or plugin sees it. One that has started stays in the queue of its pods, where it is charged and can be reclaimed.
+
+That queue is recorded in a pod condition, which users can neither create nor change. The next scheduler needs it to
+tell a narrowed list from a forbidden move, and the history books by it. Jobs are judged when a session begins, so the
+order of events does not matter. While no Queue has a list, nothing is judged or written.
+"""
+
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, override
+
+from vcsched.cache.policy import Policy
+from vcsched.cache.writes.status_writer import reference_of
+from vcsched.kube.keys import REASON_QUEUE_DENIED
+from vcsched.kube.link import Event
+from vcsched.kube.printable import printable
+from vcsched.model import podflags
+from vcsched.model.namespace_queues import queue_name
+from vcsched.model.queue import ROOT, is_restricted, with_named_parents
+from vcsched.model.status import TERMINATED
+
+if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.conf.configuration import Configuration
+    from vcsched.model.job import Job
+    from vcsched.model.queue import Queue
+    from vcsched.model.task import Task
+
+Restrictions = dict[str, dict[str, frozenset[str]]]
+"""For each restricted queue, the lists that apply to it, by the name of the queue that has the list."""
+
+
+class QueueAccess(Policy):
+    """Sets `Job.denial`, and the queue of a denied job. It caches restrictions and obstacles by queue until
+    `ClusterState.global_version` changes."""
+
+    def __init__(self, cache: SchedulerCache) -> None:
+        super().__init__(cache)
+        self._is_enforced = True
+        self._version = -1
+        self._restrictions: Restrictions = {}
+        self._obstacles: dict[str, str] = {}
+        self._queues: set[str] = set()  # those of the last session
+
+    @override
+    def configure(self, configuration: Configuration) -> None:
+        """Turn the lists on or off. Detached jobs are touched, so that new plugins learn of those that come back."""
+        self._is_enforced, self._version = not configuration.compatibility.ignores_allowed_namespaces, -1
+        state = self._cache.cluster_state
+        for name in self._restrictions:
+            state.touched.update(state.jobs_without_queue.get(name, {}))
+
+    @override
+    def begin_session(self) -> None:
+        """Judge the jobs that have changed, or all jobs if the queues have."""
+        state = self._cache.cluster_state
+        jobs = state.touched if self._restrictions else {}
+        if self._version != state.global_version:
+            self._version = state.global_version
+            restrictions = _restrictions(state.queues) if self._is_enforced else {}
+            obstacles = _obstacles(state.queues, self._cache.namespace_queues.has_tree) if restrictions else {}
+            if restrictions and not self._restrictions:
+                self._accept_started()
+            if restrictions != self._restrictions or obstacles != self._obstacles:
+                jobs = state.jobs
+            self._restrictions, self._obstacles, self._queues = restrictions, obstacles, set(state.queues)
+        for job in list(jobs.values()):
+            with state.object_faults.isolate(job):
+                self._judge(job)
+
+    def _accept_started(self) -> None:
+        """Record the queue of all started pods when the first list appears. Until then every queue was open to them."""
+        for job in self._cache.cluster_state.attached.values():
+            if job.queue_name in self._queues:
+                with self._cache.cluster_state.object_faults.isolate(job):
+                    for task in self._started(job):
+                        task.queue_name = job.queue_name
+
+    def _started(self, job: Job) -> list[Task]:
+        """Return the pods of a job that are on nodes or, if there are none, those that have ended there."""
+        if job.is_all_pending():
+            return []
+        tasks = [task for task in job.tasks.values() if task.node_name and not task.is_placeholder]
+        running = [task for task in tasks if task.status not in TERMINATED]
+        if job.named_queue:
+            return running or tasks
+        options = self._cache.options  # the missing PodGroup may be that of another shard or scheduler
+        return [] if options.shard else [t for t in running if t.pod.spec.scheduler_name in options.scheduler_names]
+
+    def _judge(self, job: Job) -> None:
+        started = self._started(job) if self._restrictions else []
+        recorded = {task.queue_name or podflags.charged_queue(task.pod) or "" for task in started}
+        exclusion = self._exclusion(job.named_queue, job.namespace)
+        denial = exclusion or (self._obstacle(job.named_queue, recorded) if started else "")
+        queue = self._queue_of_denied(job, recorded) if denial else job.named_queue
+        if started and queue != job.named_queue:
+            denial += f"; its started pods count against {f'queue {queue}' if queue else 'no queue'}"
+            if job.named_queue and denial != job.denial and started[0].status not in TERMINATED:
+                self._cache.outbox.send(Event(reference_of(job), "Warning", REASON_QUEUE_DENIED, printable(denial)))
+        if denial or job.denial:
+            job.denial = denial
+            self._cache.groups.place_in_queue(job, queue or job.named_queue, is_kept_out=not queue)
+            if denial and not started and job.phase != "Completed":
+                self._cache.accounting.set_phase(job, "Pending")
+                job.whole_with = 0
+            self._cache.accounting.touch(job)
+        self._record(started, queue, is_excluded=bool(exclusion))
+
+    def _exclusion(self, queue: str, namespace: str) -> str:
+        """Return why the lists keep a namespace out of a queue, or ""."""
+        for name, allowed in self._restrictions.get(queue, {}).items():
+            if namespace not in allowed:
+                return (
+                    f"namespace {namespace} may not use queue {queue}; "
+                    f"use another queue, or add the namespace to spec.allowedNamespaces of Queue {name}"
+                )
+        return ""
+
+    def _obstacle(self, queue: str, recorded: set[str]) -> str:
+        """Return why started pods, recorded in the queues `recorded`, cannot be charged to `queue`; "" if they can."""
+        if not queue:
+            return "it has no PodGroup"
+        if self._can_be_charged(queue) and recorded <= {queue, ""}:  # no move
+            return ""
+        obstacle = self._obstacles.get(queue, "does not exist")
+        return f"queue {queue} {obstacle}; use another queue" if obstacle else ""
+
+    def _can_be_charged(self, name: str) -> bool:
+        """Return whether a queue exists, and is not a NamespaceQueue outside the limits of every cluster Queue."""
+        queue = self._cache.cluster_state.queues.get(name)
+        return queue is not None and (not queue.fault or bool(queue.obj.spec.parent))
+
+    def _queue_of_denied(self, job: Job, recorded: set[str]) -> str:
+        """Return the queue that the started pods of a denied job count against, or "" if there is none.
+
+        They stay in a queue that now excludes them only if all were there, so that no pod gets in by joining the job.
+        """
+        if not recorded:
+            return ""
+        names = sorted(recorded)
+        if len(names) == 1 and self._can_be_charged(names[0]):
+            return names[0]
+        names.append(queue_name(self._cache.groups.default_queue(job.namespace), job.namespace))
+        names.append(self._cache.options.default_queue)
+        return next(
+            (name for name in names if self._can_be_charged(name) and not self._exclusion(name, job.namespace)), ""
+        )
+
+    def _record(self, started: list[Task], queue: str, *, is_excluded: bool) -> None:
+        """Record the queue on pods whose bind is confirmed. A pod that has ended keeps its condition, and gets one only
+        if the history would otherwise book it to a queue that excludes it."""
+        options = self._cache.options
+        for task in started:
+            task.queue_name, pod = queue, task.pod
+            if options.is_silent or not pod.spec.node_name:
+                continue
+            is_due = task.status not in TERMINATED or (is_excluded and podflags.charged_queue(pod) is None)
+            if is_due and pod.spec.scheduler_name in options.scheduler_names:
+                self._cache.status_writer.charged_queue(task)
+
+
+def _obstacles(queues: Mapping[str, Queue], has_tree: bool) -> dict[str, str]:
+    """Return for each queue why no started job may move into it, or ""."""
+    parents = {ROOT, *[queue.obj.spec.parent for queue in queues.values() if has_tree]}
+    found: dict[str, str] = {}
+    for name, queue in queues.items():
+        if queue.fault:
+            found[name] = f"is not ready: {queue.fault}"
+        elif not queue.is_open(False):
+            found[name] = "is not open"
+        else:
+            found[name] = "is not a leaf queue" if name in parents else ""
+    return found
+
+
+def _restrictions(queues: Mapping[str, Queue]) -> Restrictions:
+    """Collect the lists of each queue and of its ancestors. A list that is empty or has `*` restricts nothing. The
+    root's list is not inherited: it may have been written for NamespaceQueues, and would close the whole cluster."""
+    lists: dict[str, frozenset[str]] = {}
+    for name, queue in queues.items():
+        if is_restricted(queue.obj):
+            lists[name] = frozenset(queue.obj.spec.allowed_namespaces)
+    found: Restrictions = {}
+    if not lists:
+        return found
+    for name, queue in queues.items():
+        for each in with_named_parents(queue, queues):
+            if each.name in lists and (each is queue or each.name != ROOT):
+                found.setdefault(name, {})[each.name] = lists[each.name]
+    return found

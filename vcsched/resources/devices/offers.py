@@ -1,0 +1,141 @@
+"""Offers: the resources under which nodes offer their devices, and the amounts.
+
+The devices of a class are the resource `deviceclass/<class>`, and also every extended resource that the class backs.
+A capacity is the resource `<capacity>.deviceclass/<class>` if devices are shared by it, or a queue names it. Amounts
+are upper bounds, and the allocator decides.
+"""
+
+from collections import Counter
+from typing import TYPE_CHECKING, NamedTuple
+
+from vcsched.kube.keys import IMPLICIT_DEVICE_PREFIX
+from vcsched.model.amounts.quantity import whole
+from vcsched.model.rules.devices.amounts import ONE, resource_of
+from vcsched.resources.devices.weights import Weights
+
+if TYPE_CHECKING:
+    from collections.abc import Collection, Hashable, Iterable, Mapping, Sequence
+
+    from vcsched.model.amounts.resources import Amounts
+    from vcsched.model.node import Node
+    from vcsched.model.rules.devices.pools import Device, Pool
+
+type Parts = dict[int, tuple[Counter[tuple[str, str]], Counter[str]]]
+"""The offer and the members of lists of devices, by id of the list. The nodes of a wide pool share one list."""
+
+
+class _NodeFacts(NamedTuple):
+    """`plugins` has the extended resources that a device plugin serves on a node, each with whether the node also has
+    devices of its class. `sizes` has its number of devices by class, and `wide` its offer from wide pools."""
+
+    plugins: tuple[tuple[str, bool], ...]
+    sizes: tuple[tuple[str, int], ...]
+    wide: Amounts
+
+
+class Offers:
+    """`names` has the resources of each class and capacity; of a count, the class's own name comes first. `plugins` and
+    `sizes` count the nodes that have each entry of `_NodeFacts`."""
+
+    def __init__(self) -> None:
+        self.weights = Weights()
+        self.names: dict[tuple[str, str], list[str]] = {}
+        self.plugins: Counter[tuple[str, bool]] = Counter()
+        self.sizes: Counter[tuple[str, int]] = Counter()
+        self._facts: dict[str, _NodeFacts] = {}
+        self._wide: dict[str, float] = {}  # the sum of `wide` over all nodes
+
+    def name_resources(self, backing: Mapping[str, str], known: Collection[str]) -> bool:
+        """Find `names`, and return whether they have changed. `known` are the resources that have a column."""
+        names: dict[tuple[str, str], list[str]] = {}
+        for profile in self.weights.profiles:
+            for class_name in profile.classes:
+                names[class_name, ""] = [resource_of(class_name)]
+                for dimension, _ in profile.capacity:
+                    if profile.is_shared or resource_of(class_name, dimension) in known:
+                        names[class_name, dimension] = [resource_of(class_name, dimension)]
+        for resource, class_name in backing.items():
+            if (class_name, "") in names and (resource in known or not resource.startswith(IMPLICIT_DEVICE_PREFIX)):
+                names[class_name, ""].append(resource)
+        has_changed, self.names = names != self.names, dict(sorted(names.items()))
+        return has_changed
+
+    def resources(self) -> list[str]:
+        """Return all resources that nodes may offer for devices."""
+        return [name for names in self.names.values() for name in names]
+
+    def signature(self) -> Hashable:
+        """Return a value that changes with everything that bounds what a pending pod can take."""
+        names = tuple(self.resources())
+        return names, frozenset(self.weights.profiles), frozenset(self.plugins), frozenset(self.sizes)
+
+    def amounts(self, counted: Iterable[tuple[tuple[str, str], int]], without: Collection[str] = ()) -> Amounts:
+        """Return amounts that are given by class and capacity under all their resources but those `without`."""
+        found: Amounts = {}
+        for key, count in counted:
+            for name in self.names.get(key, ()):
+                if name not in without:
+                    found[name] = found.get(name, 0.0) + count
+        return found
+
+    def served_by_plugins(self, node_name: str) -> list[str]:
+        """Return the extended resources that a device plugin serves on a node, so that no device counts in them."""
+        facts = self._facts.get(node_name)
+        return [] if facts is None else [name for name, _ in facts.plugins]
+
+    def read_node(self, node: Node, site: Mapping[Pool, Sequence[Device]], parts: Parts) -> Amounts:
+        """Return what a node offers with these devices. `forget` must have been called for it."""
+        offer: Counter[tuple[str, str]] = Counter()
+        wide: Counter[tuple[str, str]] = Counter()
+        sizes: Counter[str] = Counter()
+        for pool, devices in site.items():
+            if id(devices) not in parts:
+                parts[id(devices)] = self.weights.offer(pool, devices), self.weights.members(pool, devices)
+            offer.update(parts[id(devices)][0])
+            sizes.update(parts[id(devices)][1])
+            if not pool.node_name:
+                wide.update(parts[id(devices)][0])
+        backed = [(name, key[0]) for key, names in self.names.items() for name in names[1:]]
+        plugins = {name: sizes[class_name] > 0 for name, class_name in backed if has_plugin(node, name)}
+        facts = _NodeFacts(tuple(plugins.items()), tuple(sizes.items()), self.amounts(wide.items(), plugins))
+        self._facts[node.name] = facts
+        self._count(facts, 1)
+        amounts = self.amounts(offer.items(), plugins)
+        for name, lost in _lost_devices(node).items():
+            if name not in plugins and name in self.resources():
+                amounts[name] = amounts.get(name, 0.0) + lost
+        return amounts
+
+    def forget(self, node_name: str) -> None:
+        """Take back what was read of a node."""
+        if (facts := self._facts.pop(node_name, None)) is not None:
+            self._count(facts, -1)
+
+    def _count(self, facts: _NodeFacts, sign: int) -> None:
+        self.plugins += Counter(dict.fromkeys(facts.plugins, sign))
+        self.sizes += Counter(dict.fromkeys(facts.sizes, sign))
+        for name, amount in facts.wide.items():
+            if total := self._wide.pop(name, 0.0) + sign * amount:
+                self._wide[name] = total
+
+    def overcounted(self, wide_pools: Iterable[Pool]) -> Amounts:
+        """Return by how much the offers of all nodes exceed what there is, because several nodes reach one device."""
+        once = self.amounts(item for pool in wide_pools for item in self.weights.offer(pool, pool.devices).items())
+        return {name: max(0.0, amount - once.get(name, 0.0)) for name, amount in self._wide.items()}
+
+
+def has_plugin(node: Node, resource: str) -> bool:
+    """Return whether a device plugin serves an extended resource on a node, so that no claim is needed there."""
+    return whole(node.obj.status.allocatable.get(resource, 0)) > 0
+
+
+def _lost_devices(node: Node) -> Amounts:
+    """Sum up what the pods of a node take of devices that are no longer published. The node goes on offering these,
+    because otherwise each would keep a working device from being used."""
+    lost: Amounts = {}
+    for task in node.tasks.values():
+        if task.devices is not None:
+            missing = sum(name not in pool.by_name for claim in task.devices.claims for pool, name, _ in claim.held)
+            for resource, amount in task.request.by_name.items() if missing else ():
+                lost[resource] = lost.get(resource, 0.0) + min(missing * ONE, amount)
+    return lost

@@ -1,0 +1,254 @@
+"""`ClusterState.gpu_types`: adds the types to what nodes offer and to what pods request.
+
+A placed pod pays for the type that it has. A pending one requests the columns that contain its whole scope, and is
+demand in every column that it could use. This is no kind of held resource, because no filter needs it: forms keep their
+plain requests, so the node search costs the same as without types.
+"""
+
+from typing import TYPE_CHECKING, Final, NamedTuple
+from weakref import WeakValueDictionary
+
+from vcsched.cache.handlers.nodes import show_capacity
+from vcsched.kube.keys import GPU_NODES
+from vcsched.kube.objects import Taint
+from vcsched.model.amounts.gpu_types import UNKNOWN, is_typed, split_name, type_of_device, typed_name
+from vcsched.model.amounts.type_columns import TypeColumns
+from vcsched.model.task import Request, RequestTypes
+from vcsched.resources.devices.devices import Devices
+from vcsched.resources.gpu_types.offers import offer_by_type
+from vcsched.resources.gpu_types.scopes import Scopes, TypeRules
+from vcsched.resources.gpu_types.templates import constraints_in
+
+if TYPE_CHECKING:
+    from collections.abc import Hashable
+
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.model.amounts.resources import Amounts
+    from vcsched.model.job import Job
+    from vcsched.model.node import Node
+    from vcsched.model.task import Task
+
+MOST_SETS: Final = 16
+"""The limit on columns for sets of several types. Beyond it, a pod is judged in a larger set."""
+
+
+class _GpuNode(NamedTuple):
+    """All that scopes and charges read of a node with GPUs. `types` are the keys of `offer`."""
+
+    types: tuple[str, ...]
+    offer: dict[str, float]
+    amounts: dict[str, float]
+    labels: dict[str, str]
+    taints: tuple[Taint, ...]
+
+
+class GpuTypes:
+    """Events only record what has changed. `settle` adds columns and charges pods again before a session. Requests are
+    interned until the columns change."""
+
+    def __init__(self, cache: SchedulerCache) -> None:
+        self._cache, self._state, self._space = cache, cache.cluster_state, cache.cluster_state.space
+        self.columns = TypeColumns(self._space)
+        self._rules = TypeRules()
+        self._scopes = Scopes(self._state, self.columns, self._rules)
+        self._nodes: dict[Node, _GpuNode] = {}
+        self._changed: dict[Node, None] = {}
+        self._sets: dict[str, None] = {}  # the names of the scopes that get a column
+        self._names: list[str] | None = []  # of `columns`; None if they must be made again
+        self._seen = 0, 0, 0  # `_version` at the last `settle`
+        self._requests: WeakValueDictionary[Hashable, Request] = WeakValueDictionary()
+
+    def configure(self, rules: TypeRules) -> None:
+        """Set the rules of a new configuration."""
+        self._set_rules(rules._replace(is_autoscaled=self._rules.is_autoscaled))
+
+    def set_autoscaled(self, is_autoscaled: bool) -> None:
+        """Note that a node autoscaler has come or gone."""
+        self._set_rules(self._rules._replace(is_autoscaled=is_autoscaled))
+
+    def _set_rules(self, rules: TypeRules) -> None:
+        if rules != self._rules:
+            self._rules, self._seen = rules, (0, 0, 0)
+            self._names = None if self.columns.typed else []
+
+    # ------------------------------------------------------------------ nodes
+
+    def read_node(self, node: Node, amounts: Amounts) -> None:
+        """Take in what a node offers. A deleted one offers nothing."""
+        before = self._nodes.pop(node, None)
+        if offer := offer_by_type(self._state.part(Devices).inventory, node, amounts):
+            self._nodes[node] = _GpuNode(tuple(offer), offer, amounts, node.labels, node.obj.spec.taints)
+        if before != self._nodes.get(node):
+            self._changed[node] = None
+
+    def offered(self, node: Node) -> Amounts:
+        """Return what a node has in the columns of types."""
+        return self._with_sets(self._nodes[node].offer) if self.columns.typed and node in self._nodes else {}
+
+    def _with_sets(self, by_type: Amounts) -> Amounts:
+        names, found = self._space.names, {}
+        for column, typed in self.columns.typed.items():
+            if amount := sum([by_type.get(names[member], 0.0) for member in typed.members], 0.0):
+                found[names[column]] = amount
+        return found
+
+    # ------------------------------------------------------------------ pods
+
+    def request_of(self, task: Task, plain: Request, node: Node | None) -> Request:
+        """Return a pod's request with types, on a node or without one."""
+        bases = self.columns.of_base
+        if not bases or not any(amount > 0 and column in bases for column, amount in (plain.most or plain).items):
+            return plain
+        return self.on_node(task, self._pending(plain, self._scopes.of(task, plain)), node)
+
+    def on_node(self, task: Task, request: Request, node: Node | None) -> Request:
+        """Return what becomes of a request with types when its pod moves."""
+        pending, known = request.as_pending(), None if node is None else self._nodes.get(node)
+        if known is None:
+            return pending
+        return self._placed(pending, known.types, _device_types(task) if len(known.types) > 1 else ())
+
+    def last_charge(self, task: Task) -> Request:
+        """Return the request that a finished pod had on its node."""
+        if task.request.types is None:
+            return task.request
+        return self.on_node(task, task.request, self._state.nodes_by_name.get(task.node_name))
+
+    def _placed(self, pending: Request, offered: tuple[str, ...], devices: tuple[str, ...] = ()) -> Request:
+        """Return a request on a node that offers these types. If it has several of one resource, the types of the pod's
+        `devices` divide the amount."""
+        assert pending.types is not None
+        key = pending.types.plain, pending.types.scope, offered, devices
+        found = self._requests.get(key)
+        if found is None:
+            plain, by_type = pending.types.plain, {}
+            for name in offered:
+                resource, types = split_name(name)
+                rivals = [each[0] for other, each in map(split_name, offered) if other == resource]
+                own = [each for each in devices if each in rivals] if len(rivals) > 1 else rivals
+                if own:
+                    by_type[name] = plain.get(resource) * own.count(types[0]) // len(own)
+            amounts = self._with_sets(by_type) if by_type else pending.types.amounts
+            is_same = amounts == pending.types.amounts and pending.types.demand.items == pending.items
+            found = pending if is_same else self._build(plain, pending.types.scope, amounts, amounts, pending)
+            self._requests[key] = found
+        return found
+
+    def _pending(self, plain: Request, scope: frozenset[int]) -> Request:
+        found = self._requests.get((plain, scope))
+        if found is None:
+            names, most, typed = self._space.names, plain.most or plain, self.columns.typed
+            demand = {names[c]: most.get(names[each.base]) for c, each in typed.items() if scope & each.members}
+            found = self._build(plain, scope, self._confined(plain.by_name, scope), demand, None)
+            self._requests[plain, scope] = found
+        return found
+
+    def _confined(self, asked: Amounts, scope: frozenset[int]) -> Amounts:
+        """Return the GPUs among some amounts under the name of each column that contains their whole scope."""
+        self._note_sets(scope)
+        names, found = self._space.names, {}
+        for column, (base, members) in self.columns.typed.items():
+            if (usable := scope & self.columns.members(base)) and usable <= members and asked.get(names[base]):
+                found[names[column]] = asked[names[base]]
+        return found
+
+    def _note_sets(self, scope: frozenset[int]) -> None:
+        """Ask for a column for a scope of several types, unless these are all that the cluster has."""
+        names = self._space.names
+        for base, members in self.columns.of_base.items():
+            usable = scope & members
+            if 1 < len(usable) < len(members.intersection(self._scopes.largest)) and len(self._sets) < MOST_SETS:
+                self._sets[typed_name(names[base], [split_name(names[each])[1][0] for each in usable])] = None
+
+    def _build(
+        self, plain: Request, scope: frozenset[int], amounts: Amounts, demand: Amounts, pending: Request | None
+    ) -> Request:
+        most = self._extended(plain.most or plain, demand, None)
+        return self._extended(plain, amounts, RequestTypes(plain, scope, amounts, most, pending))
+
+    def _extended(self, plain: Request, amounts: Amounts, types: RequestTypes | None) -> Request:
+        items = (*plain.items, *[(self._space.index[name], amount) for name, amount in amounts.items() if amount])
+        return Request(items, plain.by_name, False, plain.nonzero_cpu, plain.nonzero_memory, plain.most, types)
+
+    # ------------------------------------------------------------------ before a session
+
+    @property
+    def is_outdated(self) -> bool:
+        """Whether `settle` may change a request."""
+        return self._has_news() or (self._scopes.depend_on_queues and bool(self._state.touched))
+
+    def settle(self) -> None:
+        """Give new types and scopes their columns, and charge the pods again whose types have changed."""
+        state = self._state
+        for job in list(state.touched.values()) if self.columns.typed else []:
+            with state.object_faults.isolate(job):
+                if self._scopes.depend_on_queues:
+                    self._recharge(list(job.tasks.values()))
+                job.min_types = self._minimum(job)
+        while self._has_news():
+            changed, self._changed = self._changed, {}
+            names = self._column_names()
+            if is_new := names != self._names:
+                self._set_columns(names)
+            self._seen = self._version()
+            if not (names or is_new):
+                return
+            if any([is_new, self._scopes.follow(changed), self._scopes.follow_queues()]):
+                self._recharge(list(state.tasks.values()))
+                for job in state.waiting_admission.values():
+                    with state.object_faults.isolate(job):
+                        job.min_types = self._minimum(job)
+            else:
+                self._recharge([task for node in changed for task in node.tasks.values()])
+
+    def _has_news(self) -> bool:
+        return bool(self._changed) or self._seen != self._version()
+
+    def _version(self) -> tuple[int, int, int]:
+        return self._space.version, len(self._sets), self._state.global_version if self.columns.typed else 0
+
+    def _minimum(self, job: Job) -> Amounts | None:
+        """Return the types of a job's `minResources` before admission, from its pods or its annotation."""
+        if not job.pending_phase or not job.min_resources or job.obj is None:
+            return None
+        if job.pending:
+            scopes = {task.request.types.scope for task in job.pending.values() if task.request.types is not None}
+            scope = frozenset([column for each in scopes for column in each])
+        elif (constraints := constraints_in(job.obj.metadata.annotations.get(GPU_NODES, ""))) is not None:
+            scope = self._scopes.in_queue(frozenset(self._scopes.selected(constraints[0], constraints[1])), job)
+        else:
+            return None
+        return self._confined(job.min_resources, scope)
+
+    def _column_names(self) -> list[str]:
+        """Return the types of the resources that have had several, or of which a queue names one. Adds the columns."""
+        if not self._rules.is_on:
+            return []
+        offered = sorted({name for types in {each.types for each in self._nodes.values()} for name in types})
+        names = [name for name in (*self._space.names, *self._sets) if is_typed(name)]
+        resources = [split_name(name)[0] for name in (*names, *offered)]
+        if new := [name for name in offered if resources.count(split_name(name)[0]) > 1] + list(self._sets):
+            self._space.offer(new)
+        return [name for name in self._space.names if is_typed(name) and split_name(name)[0] in self._space.index]
+
+    def _set_columns(self, names: list[str]) -> None:
+        self._names, self.columns = names, TypeColumns(self._space, names)
+        self._requests.clear()
+        for node in list(self._nodes):
+            with self._state.object_faults.isolate(node):
+                show_capacity(self._cache, node)
+        self._scopes = Scopes(self._state, self.columns, self._rules)
+        self._state.global_version += 1
+
+    def _recharge(self, tasks: list[Task]) -> None:
+        for task in tasks:
+            with self._state.object_faults.isolate_pod(task):
+                request = self.request_of(task, task.request.without_types(), task.node)
+                if request is not task.request:
+                    self._cache.accounting.set_request(task, request)
+
+
+def _device_types(task: Task) -> tuple[str, ...]:
+    claims = task.devices.claims if task.devices is not None else ()
+    held = [pool.by_name[name] for claim in claims for pool, name, _ in claim.devices if name in pool.by_name]
+    return tuple(sorted([type_of_device(device.obj.attributes) or UNKNOWN for device in held]))

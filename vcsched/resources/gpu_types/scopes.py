@@ -1,0 +1,167 @@
+"""The scope of a pod: the GPU types that it can use, as columns.
+
+Node selectors and affinity on any label decide that, and taints, the size of the nodes, the selectors of claims and a
+capability of 0. A cordon or an outage does not, so a scope changes rarely. With an autoscaler, it also has the known
+types that no node has at present.
+"""
+
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+import numpy as np
+
+from vcsched.kube.keys import GPU_PRODUCT, TAINTS_OF_NODE_STATE, ZONE
+from vcsched.model.amounts.gpu_types import UNKNOWN, split_name
+from vcsched.model.rules.devices.requests import result_of
+from vcsched.model.rules.devices.selectors import Budget
+from vcsched.model.rules.node_affinity import NodeRule, evaluate, readers, rule_of
+from vcsched.model.rules.taints import untolerated
+from vcsched.resources.devices.devices import Devices
+from vcsched.resources.gpu_types.offers import devices_by_type
+
+if TYPE_CHECKING:
+    from collections.abc import Collection, Iterable
+
+    from vcsched.cache.cluster_state import ClusterState
+    from vcsched.kube.objects import Taint, Toleration
+    from vcsched.model.amounts.type_columns import TypeColumns
+    from vcsched.model.job import Job
+    from vcsched.model.node import Node
+    from vcsched.model.rules.devices.selectors import Selector
+    from vcsched.model.task import Request, Task
+
+_CACHED: Final = 1_000  # selections; with more, the next change of a node drops them all
+
+
+class TypeRules(NamedTuple):
+    """Whether types count at all, and which rules the configuration enforces."""
+
+    is_on: bool = True
+    taints: bool = True
+    affinity: bool = True
+    capabilities: bool = True
+    hierarchy: bool = False
+    is_autoscaled: bool = False
+
+
+class Scopes:
+    """Caches the types by node rule and tolerations, and by device selectors. `follow` updates both."""
+
+    def __init__(self, state: ClusterState, columns: TypeColumns, rules: TypeRules) -> None:
+        self._state, self._columns, self._rules = state, columns, rules
+        self._barred: dict[str, frozenset[int]] = {}  # by queue: the types of which a capability over it is 0
+        self._by_rule: dict[tuple[NodeRule, tuple[Toleration, ...]], list[int]] = {}
+        self._by_selectors: dict[tuple[Selector, ...], set[str]] = {}
+        self.largest = self._largest()
+        """For each type that some node has: the most that one of its nodes has of each resource."""
+
+    def follow(self, changed: Collection[Node]) -> bool:
+        """Take in that nodes have changed or gone. Returns whether the scope of some pod may differ now."""
+        before = self.largest, self._by_rule, self._by_selectors
+        if len(self._by_rule) + len(self._by_selectors) > _CACHED:
+            self._by_rule, self._by_selectors = {}, {}
+        self.largest = self._largest()
+        self._by_rule = {key: self._selected(key[0], key[1]) for key in self._by_rule}
+        self._by_selectors = {key: known | self._matched(key, changed) for key, known in self._by_selectors.items()}
+        return before != (self.largest, self._by_rule, self._by_selectors)
+
+    def follow_queues(self) -> bool:
+        """Read which types each queue may not use. Returns whether that has changed."""
+        before, self._barred = self._barred, {}
+        for name, capabilities in self._state.limits.by_queue().items():
+            if barred := [column for each in capabilities for column in self._columns.typed if each.most[column] <= 0]:
+                self._barred[name] = frozenset(barred)
+        return before != self._barred
+
+    @property
+    def depend_on_queues(self) -> bool:
+        """Whether a pod's scope may change with its queue."""
+        return bool(self._barred)
+
+    def in_queue(self, scope: frozenset[int], job: Job | None) -> frozenset[int]:
+        """Return a scope without the types that a job's queue may not use, unless that leaves none."""
+        barred = None if job is None else self._barred.get(job.queue_name)
+        return scope if barred is None else scope - barred or scope
+
+    def of(self, task: Task, request: Request) -> frozenset[int]:
+        """Return the scope of a pod with a request that has no types."""
+        selected = self.selected(rule_of(task.form), task.form.spec.tolerations)
+        asked = [column for column, amount in (request.most or request).items if amount > 0]
+        found = frozenset([c for c in selected if self._columns.base_of(c) in asked and self._fits(request, c)])
+        if task.devices is not None:
+            found = frozenset([each for each in found if self._claims_allow(task, each)])
+        return self.in_queue(found, task.job)
+
+    def selected(self, rule: NodeRule, tolerations: tuple[Toleration, ...]) -> list[int]:
+        """Return the types of the nodes that a rule and some tolerations allow."""
+        found = self._by_rule.get((rule, tolerations))
+        if found is None:
+            found = self._by_rule[rule, tolerations] = self._selected(rule, tolerations)
+        return found
+
+    def _fits(self, request: Request, column: int) -> bool:
+        if (largest := self.largest.get(column)) is None:
+            return True
+        return all(amount <= (largest[each] if each < len(largest) else 0.0) for each, amount in request.items)
+
+    def _largest(self) -> dict[int, list[float]]:
+        alloc = self._state.nodes.alloc[:, : self._state.nodes.n]
+        offered = [column for types in self._columns.of_base.values() for column in types if alloc[column].any()]
+        return {column: alloc[:, alloc[column] > 0].max(axis=1).tolist() for column in offered}
+
+    def _selected(self, rule: NodeRule, tolerations: tuple[Toleration, ...]) -> list[int]:
+        table = self._state.nodes
+        nodes = table.alive[: table.n]
+        if self._rules.affinity:
+            nodes = evaluate(rule, nodes, *readers(self._state, slice(table.n)))
+        if self._rules.taints:
+            taints = self._state.attribute(_lasting_taints)
+            tolerated = np.array([untolerated(each or (), tolerations) is None for each in taints.values])
+            nodes = nodes & tolerated[taints.ids[: table.n]]
+        found = [column for column in self.largest if table.alloc[column, : table.n] @ nodes]
+        for types in self._columns.of_base.values() if self._rules.is_autoscaled else ():
+            found += [
+                c for c in sorted(types) if c not in self.largest and _would_accept(rule, self._state.space.names[c])
+            ]
+        return found
+
+    def _claims_allow(self, task: Task, column: int) -> bool:
+        """Return whether some request of a pod's claims accepts a type, or none asks for its resource."""
+        assert task.devices is not None
+        resource, types = split_name(self._state.space.names[column])
+        classes = {
+            key[0] for key, names in self._state.part(Devices).inventory.offers.names.items() if resource in names
+        }
+        specs = [claim.spec for claim in task.devices.claims if claim.spec is not None and not claim.is_extended]
+        asked = [
+            each.selectors for spec in specs for one in spec.requests for each in one if each.class_name in classes
+        ]
+        if task.devices.backed or not asked or not all(asked):
+            return True
+        for selectors in asked:
+            if selectors not in self._by_selectors:
+                self._by_selectors[selectors] = self._matched(selectors, self._state.nodes_by_name.values())
+        return any(types[0] in self._by_selectors[selectors] for selectors in asked)
+
+    def _matched(self, selectors: tuple[Selector, ...], nodes: Iterable[Node]) -> set[str]:
+        """Return the types of which the selectors do not refuse every device."""
+        found: set[str] = set()
+        budget = Budget()
+        for node in nodes:
+            for gpu_type, devices in devices_by_type(self._state.part(Devices).inventory, node).items():
+                if gpu_type not in found and any(result_of(selectors, device, budget) for device in devices):
+                    found.add(gpu_type)
+        return found
+
+
+def _would_accept(rule: NodeRule, name: str) -> bool:
+    """Return whether a rule names a type, or leaves it open. Any label but the zone may stand for another type."""
+    gpu_type = split_name(name)[1][0]
+    for parts in rule.alternatives:
+        of_type = [part for part in parts if part.key == GPU_PRODUCT]
+        if all(part.accepts(gpu_type) for part in of_type) and (of_type or all(part.key == ZONE for part in parts)):
+            return gpu_type != UNKNOWN
+    return False
+
+
+def _lasting_taints(node: Node) -> tuple[Taint, ...]:
+    return tuple([taint for taint in node.obj.spec.taints if not taint.key.startswith(TAINTS_OF_NODE_STATE)])

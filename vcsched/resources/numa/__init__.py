@@ -1,0 +1,1 @@
+"""The CPUs that kubelets pin for pods, by NUMA node."""

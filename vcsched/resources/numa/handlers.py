@@ -1,0 +1,121 @@
+"""Numatopologies: what agents report about the CPUs of their nodes (spec 02 §10.10, 07 §1.2-1.3)."""
+
+import math
+from typing import TYPE_CHECKING
+
+from vcsched.kube.keys import CPU
+from vcsched.kube.objects import Numatopology, NumatopologySpec, ObjectMeta
+from vcsched.kube.objects.numa import ContainerAllocation, CpuPlace, NumaPolicies, NumaResource, PodAllocation
+from vcsched.model.amounts.quantity import QuantityError, milli
+from vcsched.model.rules.numa import MOST_CPUS, Cpus, Place, read_set, write_set
+from vcsched.resources.numa.nodes import NumaNodes
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from vcsched.cache.cache import SchedulerCache
+
+
+class Senseless(Exception):
+    """What a report says cannot be; the text names the field and the value."""
+
+
+def upsert(cache: SchedulerCache, obj: Numatopology) -> str:
+    """The agent of a node has reported. A report that cannot be read is left out: the one before it stays in force. A
+    CPU that should be in two hands is not free."""
+    numa, spec = cache.part(NumaNodes), obj.spec
+    try:
+        layout = numa.layout(_places(spec))
+        free = _free(spec, layout.every)
+        held, given, twice = _given(spec)
+        reserved = _reserved(spec)
+    except Senseless as flaw:
+        return f"{flaw}; the report is left out"
+    if free is not None:
+        twice |= free & given
+        free &= ~given
+    pods = list(zip(spec.pod_allocations, held, strict=True))
+    pinned = {f"{pod.namespace}/{pod.name}": own for pod, own in pods if not pod.uid or numa.is_loose}
+    pinned.update({pod.uid: own for pod, own in pods if pod.uid})
+    policies = spec.policies
+    count = min(reserved, layout.every.bit_count())
+    cpus = Cpus(layout, policies.cpu_manager, policies.topology_manager, free, layout.take(layout.every, count))
+    numa.report(obj.metadata.name, cpus, pinned)
+    return f"spec.podAllocations: CPU {write_set(twice)} is free or another pod's, too; it is not used" if twice else ""
+
+
+def delete(cache: SchedulerCache, key: str, uid: str) -> None:
+    cache.part(NumaNodes).report(key, None)
+
+
+def as_objects(numa: NumaNodes) -> Iterator[Numatopology]:
+    """Yield objects from which `upsert` reads the reports that are in force."""
+    for name, report, pods in numa.reports():
+        spec = NumatopologySpec(
+            policies=NumaPolicies(cpu_manager=report.cpu_manager, topology_manager=report.policy),
+            res_reserved={CPU: report.reserved.bit_count()},
+            numares={} if report.free is None else {CPU: NumaResource(allocatable=write_set(report.free))},
+            cpu_detail={str(cpu): CpuPlace(**place._asdict()) for cpu, place in report.layout.places.items()},
+            pod_allocations=tuple([_allocation(pod, cpus & ~(report.free or 0)) for pod, cpus in pods.items()]),
+        )
+        yield Numatopology(metadata=ObjectMeta(name=name, uid=name), spec=spec)
+
+
+def _allocation(pod: str, cpus: int) -> PodAllocation:
+    """Return the entry for a pod that is known by its uid or its key."""
+    namespace, is_key, name = pod.partition("/")
+    containers = (ContainerAllocation(allocations={CPU: write_set(cpus)}),)
+    if is_key:
+        return PodAllocation(namespace=namespace, name=name, container_allocations=containers)
+    return PodAllocation(uid=pod, container_allocations=containers)
+
+
+def _places(spec: NumatopologySpec) -> dict[int, Place]:
+    places: dict[int, Place] = {}
+    for name, found in spec.cpu_detail.items():
+        if not name.isdecimal() or int(name) >= MOST_CPUS:
+            raise Senseless(f"spec.cpuDetail: {name!r} is no number of a CPU")
+        if int(name) in places:
+            raise Senseless(f"spec.cpuDetail: CPU {int(name)} is in two places")
+        places[int(name)] = Place(found.numa, found.socket, found.core)
+    return places
+
+
+def _free(spec: NumatopologySpec, every: int) -> int | None:
+    if CPU not in spec.numares:
+        return None
+    try:
+        free = read_set(spec.numares[CPU].allocatable)
+    except ValueError as error:
+        raise Senseless(f"spec.numares.cpu.allocatable: {error}") from None
+    if free & ~every:
+        raise Senseless(f"spec.numares.cpu.allocatable: cpuDetail does not say where CPU {write_set(free & ~every)} is")
+    return free
+
+
+def _given(spec: NumatopologySpec) -> tuple[list[int], int, int]:
+    """The CPUs of each pod, those of all pods, and those that several have."""
+    held = []
+    given = twice = 0
+    for pod in spec.pod_allocations:
+        own = 0  # containers of a pod may have the same one after the other
+        for container in pod.container_allocations:
+            try:
+                own |= read_set(container.allocations.get(CPU, ""))
+            except ValueError as error:
+                raise Senseless(f"spec.podAllocations: pod {pod.namespace}/{pod.name}: {error}") from None
+        twice |= given & own
+        given |= own
+        held.append(own)
+    return held, given, twice
+
+
+def _reserved(spec: NumatopologySpec) -> int:
+    """How many CPUs the kubelet keeps for itself, whole ones."""
+    try:
+        reserved = milli(spec.res_reserved.get(CPU, 0))
+    except QuantityError as error:
+        raise Senseless(f"spec.resReserved.cpu: {error}") from None
+    if reserved < 0:
+        raise Senseless(f"spec.resReserved.cpu is {spec.res_reserved[CPU]}; it must be 0 or more")
+    return math.ceil(reserved / 1000)

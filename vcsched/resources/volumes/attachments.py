@@ -1,0 +1,244 @@
+"""Attachments: how many volumes of each driver are on a node, and how many may be (spec 06 §2.13).
+
+What counts are distinct volumes: those of pods on the node, which follow every placement, and those that are attached
+still though no pod there has them. A claim without a volume counts as one of its own. Limit and number are kept in the
+Kubernetes view of the node table, as a resource for each driver that has a limit somewhere: a filter reads two cells.
+"""
+
+from collections import Counter
+from functools import lru_cache
+from typing import TYPE_CHECKING
+
+from vcsched.resources.stale_allocations import StaleAllocations
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+    from vcsched.cache.cluster_state import ClusterState
+    from vcsched.kube.objects import CSINode, VolumeAttachment
+    from vcsched.model.node import Node
+    from vcsched.model.rules.volumes.objects import Claim, Volume
+    from vcsched.model.task import Task
+
+Handle = tuple[str, str]
+"""The resource that counts the volumes of a driver, and the name of a volume (or of a claim that has none)."""
+
+
+Volumes = dict[str, dict[Handle, int]]
+
+_PREFIX = "volumes of "
+
+DETACH_S = 420.0
+"""How long a volume without a pod is expected to be detached. Kubernetes forces a detach after six minutes."""
+
+
+@lru_cache(maxsize=1_000)
+def resource_of(driver: str) -> str:
+    """The resource that counts the volumes of a driver. No pod can ask for one of this name."""
+    return _PREFIX + driver
+
+
+class Attachments:
+    """Nodes are known by name, since what is attached to them may be heard of first."""
+
+    def __init__(self, cluster_state: ClusterState) -> None:
+        self._cluster_state = cluster_state
+        self._limits: dict[str, dict[str, int]] = {}  # node -> resource -> how many
+        self._used: Volumes = {}  # node -> volume -> pods there that have it
+        self._attached: Volumes = {}  # the same by VolumeAttachments
+        self._hidden: Volumes = {}  # taken out of `_attached` during a dry run
+        self.leftovers = StaleAllocations(DETACH_S, self._unused)
+        self.limited = 0  # how many drivers have a limit somewhere
+        self._by_name: dict[str, tuple[str, Handle]] = {}  # attachment -> node, volume
+        self._without_volume: dict[str, dict[str, VolumeAttachment]] = {}  # volume that has not come -> attachments
+
+    # ------------------------------------------------------------------ volumes on nodes
+
+    def placed(self, task: Task, node: Node) -> None:
+        """A pod with volumes entered the view of a node."""
+        for claim in task.volume_claims:
+            claim.placed += 1
+            if claim.handle is not None:
+                self._add(self._used, self._attached, node.name, claim.handle)
+        for disk in task.disks:
+            self._add(self._used, self._attached, node.name, disk)
+
+    def removed(self, task: Task, node: Node) -> None:
+        """It left."""
+        for claim in task.volume_claims:
+            claim.placed -= 1
+            if claim.handle is not None:
+                self._take(self._used, self._attached, node.name, claim.handle)
+        for disk in task.disks:
+            self._take(self._used, self._attached, node.name, disk)
+
+    def is_used(self, node: Node, handle: Handle) -> bool:
+        """Whether a pod on the node has this volume."""
+        return handle in self._used.get(node.name, ())
+
+    def _add(self, here: Volumes, there: Volumes, name: str, handle: Handle) -> None:
+        """One more pod or attachment has a volume on a node; `there` is where the volume counts already, perhaps."""
+        counts = here.get(name)
+        if counts is None:
+            counts = here[name] = {}
+        before = counts.get(handle, 0)
+        counts[handle] = before + 1
+        if not before and not (there and handle in there.get(name, ())):
+            self._show_change(name, handle[0], 1)
+
+    def _take(self, here: Volumes, there: Volumes, name: str, handle: Handle) -> None:
+        counts = here[name]
+        if counts[handle] > 1:
+            counts[handle] -= 1
+            return
+        del counts[handle]
+        if not counts:
+            del here[name]
+        if not (there and handle in there.get(name, ())):
+            self._show_change(name, handle[0], -1)
+
+    def _show_change(self, name: str, resource: str, sign: int) -> None:
+        column = self._cluster_state.space.index.get(resource)
+        if column is not None and (node := self._cluster_state.nodes_by_name.get(name)) is not None:
+            self._cluster_state.nodes.cells.view_used[column][node.row] += sign
+
+    def identify(self, claim: Claim, driver: str, volume: str) -> None:
+        """Which volume of which driver a claim has; without a driver it does not count."""
+        handle = (resource_of(driver), volume or claim.key) if driver else None
+        if handle == claim.handle:
+            return
+        nodes = [user.node for user in claim.users if user.node is not None and not user.hidden]
+        for node in nodes:
+            if claim.handle is not None:
+                self._take(self._used, self._attached, node.name, claim.handle)
+            if handle is not None:
+                self._add(self._used, self._attached, node.name, handle)
+            self._cluster_state.room_log.rows.append(node.row)
+        claim.handle = handle
+
+    # ------------------------------------------------------------------ what CSINodes and VolumeAttachments say
+
+    def limits_came(self, obj: CSINode) -> bool:
+        """The limits of a node. True if some driver had none anywhere before."""
+        limits = {
+            resource_of(driver.name): driver.allocatable.count
+            for driver in obj.spec.drivers
+            if driver.allocatable is not None and driver.allocatable.count is not None
+        }
+        return self._set_limits(obj.metadata.name, limits)
+
+    def limits_gone(self, name: str) -> None:
+        self._set_limits(name, {})
+
+    def _set_limits(self, name: str, limits: dict[str, int]) -> bool:
+        if limits == self._limits.get(name, {}):
+            return False
+        self._limits[name] = limits
+        if not limits:
+            del self._limits[name]
+        known = self._cluster_state.space.index
+        if new := [resource for resource in limits if resource not in known]:
+            self._cluster_state.space.offer(new)
+            self.limited += len(new)
+            for node in self._cluster_state.nodes_by_name.values():
+                self.show(node)
+        if name in self._cluster_state.nodes_by_name:
+            self.show(self._cluster_state.nodes_by_name[name])
+        self._log(name)
+        return bool(new)
+
+    def has_attachments(self, node: Node) -> bool:
+        """Return whether VolumeAttachments count against a limit of this node."""
+        return node.name in self._attached and node.name in self._limits
+
+    def hide(self, node: Node) -> None:
+        """Count only the volumes of a node's pods until `unhide`. The others are detached once their pods are gone,
+        unless that is overdue."""
+        attached = self._hidden[node.name] = self._attached[node.name]
+        self.leftovers.follow(node.name)
+        self._attached[node.name] = {each: 1 for each in attached if self.leftovers.is_overdue(node.name, each)}
+        self.show(node)
+        self._cluster_state.room_log.rows.append(node.row)
+
+    def unhide(self, node: Node) -> None:
+        """Count the node's VolumeAttachments again."""
+        self._attached[node.name] = self._hidden.pop(node.name)
+        self.show(node)
+        self._cluster_state.room_log.rows.append(node.row)
+
+    def detach_unused(self, node: Node) -> None:
+        """Assume that the volumes of a node which no pod uses are detached, as a simulation does."""
+        if unused := self._unused(node.name):
+            places = {(node.name, handle) for handle in unused}
+            for name in [name for name, place in self._by_name.items() if place in places]:
+                self.attachment_gone(name)
+
+    def _unused(self, name: str) -> list[Handle]:
+        """Return the volumes that are attached to a node although none of its pods uses them."""
+        used = self._used.get(name, ())
+        return [handle for handle in self._attached.get(name, ()) if handle not in used]
+
+    def has_limit(self, resource: str) -> bool:
+        """Whether some node has one."""
+        return resource in self._cluster_state.space.index
+
+    def attachment_came(self, obj: VolumeAttachment, volume: Volume | None) -> None:
+        """A volume is attached to a node, or is being attached. It counts by what its driver calls it."""
+        name, attached = obj.metadata.name, obj.spec.source.persistent_volume_name
+        self.attachment_gone(name)
+        if volume is None and attached:
+            self._without_volume.setdefault(attached, {})[name] = obj
+        elif volume is not None and volume.handle and obj.spec.attacher and obj.spec.node_name:
+            place = self._by_name[name] = (obj.spec.node_name, (resource_of(obj.spec.attacher), volume.handle))
+            self._add(self._attached, self._used, *place)
+            self._log(place[0])
+
+    def volume_came(self, volume: Volume) -> None:
+        """Attachments may have been heard of before their volume."""
+        for obj in self._without_volume.pop(volume.name, {}).values():
+            self.attachment_came(obj, volume)
+
+    def attachment_gone(self, name: str) -> None:
+        for waiting in self._without_volume.values():
+            waiting.pop(name, None)
+        place = self._by_name.pop(name, None)
+        if place is not None:
+            self._take(self._attached, self._used, *place)
+            self._log(place[0])
+
+    def _log(self, name: str) -> None:
+        node = self._cluster_state.nodes_by_name.get(name)
+        if node is not None:
+            for log in (self._cluster_state.room_log, self._cluster_state.freed_log):
+                log.rows.append(node.row)
+
+    # ------------------------------------------------------------------ the node table
+
+    def show(self, node: Node) -> None:
+        """Write limits and numbers of a node whose row was filled again. A limit is shown as one more than it is: 0
+        says that there is none."""
+        cells, index, limits = (
+            self._cluster_state.nodes.cells,
+            self._cluster_state.space.index,
+            self._limits.get(node.name, {}),
+        )
+        there = Counter(resource for resource, _ in self.volumes_on(node.name))
+        for resource, column in index.items():
+            if resource.startswith(_PREFIX):
+                cells.view_alloc[column][node.row] = limits[resource] + 1 if resource in limits else 0
+                cells.view_used[column][node.row] = there[resource]
+
+    def is_beyond(self, node: Node, resource: str, count: int) -> bool:
+        """Whether so many more volumes of a driver are too many for a node."""
+        limit = self._limits.get(node.name, {}).get(resource)
+        if limit is None:
+            return False
+        return sum(handle[0] == resource for handle in self.volumes_on(node.name)) + count > limit
+
+    def limits_of(self, name: str) -> Mapping[str, int]:
+        """How many volumes a node takes, by resource."""
+        return self._limits.get(name, {})
+
+    def volumes_on(self, name: str) -> set[Handle]:
+        """Distinct volumes that count on a node."""
+        return {*self._used.get(name, ()), *self._attached.get(name, ())}

@@ -1,0 +1,165 @@
+"""Offers: where new volumes of a class can be made, by its topologies and by the storage that its driver reports.
+
+A driver reports what is left in each part of the cluster, again after every volume. Wishes are told only when another
+node may do than before, so such a report wakes nobody in vain (spec 06 §2.15, "Provisioning").
+"""
+
+from typing import TYPE_CHECKING, NamedTuple
+
+from vcsched.kube.keys import NO_PROVISIONER
+from vcsched.model.amounts.quantity import QuantityError, whole
+from vcsched.model.rules.node_affinity import NodeRule, Term
+from vcsched.model.rules.selectors import IN, LabelRule, Labels, compile_label_selector, problem, requirement
+from vcsched.model.rules.volumes.requirements import NOTHING, Offer, Places, VolumeRequirement
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from vcsched.columns.counters import Clock
+    from vcsched.kube.objects import CSIDriver, CSIStorageCapacity, StorageClass
+
+WAITS = "WaitForFirstConsumer"
+_MAKES_NONE = ("", NO_PROVISIONER)
+_UNCOUNTED = "no storage is counted there until it changes"
+
+_Label = tuple[str, str] | None
+_Index = dict[_Label, list[str]]
+
+
+class Left(NamedTuple):
+    """How large a volume can still be made for the nodes that `rule` means, and how much storage there is."""
+
+    class_name: str
+    rule: LabelRule
+    most: int
+    capacity: int
+
+
+class Offers:
+    """Storage classes by name, drivers that count storage, and what they report."""
+
+    def __init__(self, clock: Clock) -> None:
+        self.classes: dict[str, StorageClass] = {}
+        self._clock = clock
+        self._counting: set[str] = set()  # drivers
+        self._left: dict[str, dict[str, Left]] = {}  # by class and key
+        self._indexes: dict[str, _Index] = {}
+        self._stale: set[str] = set()  # classes
+
+    def class_came(self, obj: StorageClass) -> None:
+        self.classes[obj.metadata.name] = obj
+        self._stale.add(obj.metadata.name)
+
+    def class_gone(self, name: str) -> bool:
+        self._indexes.pop(name, None)
+        self._stale.add(name)
+        return self.classes.pop(name, None) is not None
+
+    def driver_came(self, obj: CSIDriver) -> None:
+        self._count(obj.metadata.name, counts=obj.spec.storage_capacity)
+
+    def driver_gone(self, name: str) -> None:
+        self._count(name, counts=False)
+
+    def _count(self, driver: str, *, counts: bool) -> None:
+        if counts != (driver in self._counting):
+            (self._counting.add if counts else self._counting.discard)(driver)
+            self._stale.update(name for name, each in self.classes.items() if each.provisioner == driver)
+
+    def capacity_came(self, obj: CSIStorageCapacity) -> str:
+        """Gives what is wrong with it, or ""."""
+        key = f"{obj.metadata.namespace}/{obj.metadata.name}"
+        self.capacity_gone(key)
+        limit = obj.capacity if obj.maximum_volume_size is None else obj.maximum_volume_size
+        if limit is None:
+            return ""
+        if why := problem(obj.node_topology):
+            return f"nodeTopology.{why}; {_UNCOUNTED}"
+        try:
+            most = whole(limit)
+            capacity = whole(obj.capacity) if obj.capacity is not None else most
+        except QuantityError as error:
+            field = "capacity" if obj.maximum_volume_size is None else "maximumVolumeSize"
+            return f"{field}: {error}; {_UNCOUNTED}"
+        left = Left(obj.storage_class_name, compile_label_selector(obj.node_topology), most, capacity)
+        self._left.setdefault(left.class_name, {})[key] = left
+        self._indexes.pop(left.class_name, None)
+        self._stale.add(left.class_name)
+        return ""
+
+    def capacity_gone(self, key: str) -> None:
+        for name, known in self._left.items():
+            if known.pop(key, None) is not None:
+                self._indexes.pop(name, None)
+                self._stale.add(name)
+                return
+
+    # ------------------------------------------------------------------ for wishes
+
+    def settle(self, wishes: Iterable[VolumeRequirement]) -> None:
+        """Tell wishes of what came since."""
+        if self._stale:
+            for wish in wishes:
+                if wish.class_name in self._stale and (offer := self.offer(wish)) != wish.offer:
+                    wish.offer, wish.offered = offer, self._clock.tick()
+            self._stale.clear()
+
+    def offer(self, wish: VolumeRequirement) -> Offer:
+        """Where a volume can be made for it now."""
+        made_by = self.classes.get(wish.class_name)
+        if made_by is None or made_by.provisioner in _MAKES_NONE:
+            return NOTHING
+        counted = wish.size > 0 and made_by.provisioner in self._counting
+        return Offer(True, _topology(made_by), self._places(wish) if counted else None)
+
+    def capacity(self, wish: VolumeRequirement, labels: Labels) -> int | None:
+        """The storage from which a node would get the volume; None where none is counted."""
+        if not self.counts(wish.class_name):
+            return None
+        known, index = self._left.get(wish.class_name, {}), self._index(wish.class_name)
+        for key in sorted([key for label in [None, *labels.items()] for key in index.get(label, ())]):
+            if known[key].most >= wish.size and known[key].rule.matches(labels):
+                return known[key].capacity
+        return None
+
+    def counts(self, class_name: str) -> bool:
+        """Return whether the driver of a class reports its storage."""
+        made_by = self.classes.get(class_name)
+        return made_by is not None and made_by.provisioner in self._counting
+
+    def _index(self, class_name: str) -> _Index:
+        """Return the keys of a class's reports by a label that their nodes must have, or by None. Cached by class
+        until a report comes or goes."""
+        if class_name not in self._indexes:
+            index = self._indexes[class_name] = {}
+            for key, left in self._left.get(class_name, {}).items():
+                part = next((part for part in left.rule.requirements or () if part.operator == IN), None)
+                labels: list[_Label] = [None] if part is None else [(part.key, value) for value in part.values]
+                for label in labels:
+                    index.setdefault(label, []).append(key)
+        return self._indexes[class_name]
+
+    def _places(self, wish: VolumeRequirement) -> Places:
+        values: dict[str, set[str]] = {}
+        rules: set[LabelRule] = set()
+        for left in self._left.get(wish.class_name, {}).values():
+            parts = left.rule.requirements
+            if left.most < wish.size or parts is None:
+                continue
+            if len(parts) == 1 and parts[0].operator == IN:
+                values.setdefault(parts[0].key, set()).update(parts[0].values)
+            else:
+                rules.add(left.rule)
+        return Places(tuple((key, frozenset(values[key])) for key in sorted(values)), tuple(sorted(rules)))
+
+
+def _topology(made_by: StorageClass) -> NodeRule | None:
+    """The allowed topologies as a rule; a term without expressions allows nothing."""
+    if not made_by.allowed_topologies:
+        return None
+    terms = [
+        Term(tuple(requirement(part.key, IN, part.values) for part in term.match_label_expressions), ())
+        for term in made_by.allowed_topologies
+        if term.match_label_expressions
+    ]
+    return NodeRule((), tuple(terms), (), "", None)

@@ -1,0 +1,266 @@
+"""Storage: all claims and volumes, by name.
+
+It belongs to the cluster state. `resources.volumes.handlers` tells it of every object, and is given the pods about whom
+something changed. A cluster without claims has nothing here, and no pod asks (spec 06 §2.14-2.15).
+"""
+
+from collections.abc import Iterable, Sequence
+from typing import TYPE_CHECKING
+
+from vcsched.columns.counters import Clock
+from vcsched.model.rules.volumes.drivers import driver_of
+from vcsched.model.rules.volumes.objects import Claim, Volume
+from vcsched.model.rules.volumes.uses import attached_disks_of, claims_of, own_claims_of
+from vcsched.resources.volumes.attachments import Attachments, resource_of
+from vcsched.resources.volumes.choices import Choices
+from vcsched.resources.volumes.matching import Matching
+from vcsched.resources.volumes.needs import Needs
+from vcsched.resources.volumes.offers import Offers
+from vcsched.resources.volumes.pools import Pool
+from vcsched.resources.volumes.reaching import Reaching
+from vcsched.resources.volumes.reading import Reading
+from vcsched.resources.volumes.topologies import Topologies
+
+if TYPE_CHECKING:
+    from vcsched.cache.cluster_state import ClusterState
+    from vcsched.columns.table import BoolArray
+    from vcsched.kube.objects import PersistentVolume, PersistentVolumeClaim
+    from vcsched.model.node import Node
+    from vcsched.model.rules.volumes.needs import Need
+    from vcsched.model.rules.volumes.reach import Reach
+    from vcsched.model.rules.volumes.requirements import VolumeRequirement
+    from vcsched.model.task import Task
+
+type Users = tuple[Task, ...]
+PATIENCE_S = 600.0
+
+
+class Storage:
+    """Claims by "namespace/name", volumes by name, free ones also by class in `pools`."""
+
+    def __init__(self, cluster_state: ClusterState, ignored_provisioners: Iterable[str] = ()) -> None:
+        self.claims: dict[str, Claim] = {}
+        self.volumes: dict[str, Volume] = {}
+        self.pools: dict[str, Pool] = {}
+        clock = Clock()
+        self.offers = Offers(clock)
+        self.patience_s = PATIENCE_S  # how long a pod that was given a node waits for its volumes
+        self._clock = clock
+        reaching = self.reaching = Reaching(cluster_state, cluster_state.counters.topology)
+        self.attachments = Attachments(cluster_state)
+        self._uncounted = frozenset(map(driver_of, ignored_provisioners))
+        self._kept: dict[str, Volume] = {}  # by claim: volumes that are free for it alone
+        self._reading = Reading(self.offers)
+        self.topologies = Topologies(cluster_state.nodes_by_name, self._reading)
+        self.choices = Choices(self.pools, self._kept)
+        self._needs = Needs(self)
+        self._matching = Matching(self.pools, reaching)
+        self._without_volume: dict[str, set[str]] = {}  # volume that has not come -> claims that have it
+
+    # ------------------------------------------------------------------ pods
+
+    def join(self, task: Task) -> None:
+        """A pod with volumes came."""
+        names = claims_of(task.pod)
+        if names:
+            task.volume_claims = tuple([self._claim(f"{task.namespace}/{name}") for name in names])
+            own = own_claims_of(task.pod)
+            for claim in task.volume_claims:
+                _forget_needs(claim)
+                claim.users = (*claim.users, task)
+                if claim.name in own:
+                    claim.made_for = task.uid
+        if disks := attached_disks_of(task.pod):
+            counted = [(resource_of(driver), name) for driver, name in disks if driver not in self._uncounted]
+            task.disks = tuple(counted)
+
+    def leave(self, task: Task) -> None:
+        """A pod with volumes is gone."""
+        for claim in task.volume_claims:
+            claim.users = tuple([user for user in claim.users if user is not task])
+            _forget_needs(claim)
+            self._drop_if_unused(claim)
+        task.volume_claims = task.disks = ()
+
+    def _claim(self, key: str) -> Claim:
+        claim = self.claims.get(key)
+        if claim is None:
+            claim = self.claims[key] = Claim(key)
+        return claim
+
+    def _drop_if_unused(self, claim: Claim) -> None:
+        if not claim.exists and not claim.users:
+            del self.claims[claim.key]
+
+    @property
+    def limited(self) -> int:
+        """Grows when a driver gets its first limit, or is first seen to be missing on a node."""
+        return self.attachments.limited + len(self.topologies.partial)
+
+    def need(self, task: Task) -> Need:
+        """What the claims of a pod require."""
+        return self._needs.of(task)
+
+    def wait_at_most(self, patience_s: float) -> None:
+        """How long a pod that was given a node waits for its volumes."""
+        self.patience_s = patience_s
+
+    @property
+    def has_open_claims(self) -> bool:
+        """Whether some claim has no volume yet."""
+        return self._reading.has_wishes
+
+    def settle(self) -> None:
+        """Before a session: where volumes can be made, by what came since the last one."""
+        self.offers.settle(self._reading.wishes)
+
+    # ------------------------------------------------------------------ claims
+
+    def claim_came(self, obj: PersistentVolumeClaim) -> tuple[str, Users]:
+        """A claim was added or changed. Gives what is wrong with it, and the pods that have it."""
+        claim = self._claim(f"{obj.metadata.namespace}/{obj.metadata.name}")
+        self._reading.claim(claim, obj, self._kept.get(claim.key))
+        if (bound := self.volumes.get(claim.volume_name)) is not None:
+            _share_texts(claim, bound)
+        self._identify(claim)
+        if claim.is_bound and claim.choice is not None:
+            self.choices.drop(claim)
+        return claim.flaw, claim.users
+
+    def claim_gone(self, key: str, uid: str) -> Users:
+        """A claim was deleted."""
+        claim = self.claims.get(key)
+        if claim is None or (uid and claim.uid != uid):
+            return ()
+        claim.forget()
+        self.attachments.identify(claim, "", "")
+        self._drop_if_unused(claim)
+        return claim.users
+
+    # ------------------------------------------------------------------ volumes
+
+    def volume_came(self, obj: PersistentVolume) -> tuple[str, Users]:
+        """A volume was added or changed. Gives what is wrong with it, and the pods for which that is news."""
+        name = obj.metadata.name
+        volume = self.volumes.get(name)
+        before = ""
+        if volume is None or volume.uid != obj.metadata.uid:
+            self.volume_gone(name, "")
+            volume = self.volumes[name] = self._reading.new_volume(obj)
+        else:
+            before = volume.claim
+            self._put_away(volume)
+        self._reading.volume(volume, obj)
+        self.attachments.volume_came(volume)
+        if (owner := self.claims.get(volume.claim)) is not None:
+            _share_texts(owner, volume)
+        return volume.flaw, (*self._offer(volume), *self._users_of(volume, before))
+
+    def volume_gone(self, name: str, uid: str) -> Users:
+        """A volume was deleted."""
+        volume = self.volumes.get(name)
+        if volume is None or (uid and volume.uid != uid):
+            return ()
+        self._put_away(volume)
+        volume.is_free = False
+        del self.volumes[name]
+        return self._users_of(volume, "")
+
+    def _offer(self, volume: Volume) -> Users:
+        """A volume that is free comes into its pool, or is kept for its claim. The first of its class is news for all
+        who wait for one."""
+        if not volume.is_free:
+            return ()
+        if volume.claim:
+            self._kept[volume.claim] = volume
+            return ()
+        name = volume.traits.class_name
+        pool = self.pools.get(name)
+        is_first = pool is None
+        if pool is None:
+            pool = self.pools[name] = Pool(self.reaching, self._clock)
+        if not volume.is_chosen:
+            pool.put(volume)
+        return self.users_of_class(name) if is_first else ()
+
+    def _put_away(self, volume: Volume) -> None:
+        """Its object says something else, or is gone."""
+        if volume.is_free and not volume.claim and not volume.is_chosen:
+            self.pools[volume.traits.class_name].take(volume)
+        elif volume.claim and self._kept.get(volume.claim) is volume:
+            del self._kept[volume.claim]
+
+    def _users_of(self, volume: Volume, before: str) -> Users:
+        """The pods of the claims that the volume belongs to, or belonged to before."""
+        users: list[Task] = []
+        for key in {volume.claim, before, *self._without_volume.pop(volume.name, ())}:
+            claim = self.claims.get(key)
+            if claim is not None:
+                self._reading.keep(claim, self._kept.get(key))
+                self._identify(claim)
+                users += claim.users
+        return tuple(users)
+
+    def reach_to_be(self, claim: Claim, node: str) -> Reach | None:
+        """From where the volume will be reached that is made for a claim and a node, as far as anybody knows."""
+        made_by = self.offers.classes.get(claim.wish.class_name) if claim.wish is not None else None
+        return self.topologies.around(node, driver_of(made_by.provisioner)) if made_by is not None else None
+
+    def _identify(self, claim: Claim) -> None:
+        """Find out what the volume of a claim counts as on a node."""
+        volume = self.volumes.get(claim.volume_name) if claim.volume_name else None
+        made_by = self.offers.classes.get(claim.wish.class_name) if claim.wish is not None else None
+        driver = driver_of(made_by.provisioner) if made_by is not None else ""
+        if volume is not None:
+            driver = volume.driver
+        is_counted = driver not in self._uncounted
+        name = volume.handle or volume.name if volume is not None else ""
+        self.attachments.identify(claim, driver if is_counted else "", name)
+
+    def lacks_volume(self, claim: Claim) -> None:
+        """A claim has a volume that has not come."""
+        self._without_volume.setdefault(claim.volume_name, set()).add(claim.key)
+
+    def matches(self, wishes: Sequence[VolumeRequirement]) -> list[BoolArray]:
+        """For each of the wishes of a pod, smallest first: bool by row, whether a free volume is left for it there."""
+        return self._matching.of(wishes)
+
+    def usage(self, task: Task, node: Node) -> list[tuple[int, int]]:
+        """For each class of which a pod would get volumes on a node: bytes asked for, and bytes that there are. Free
+        volumes alone count where it would get any."""
+        plan = [(claim.wish, volume) for claim, volume in self.choices.plan(task, node) if claim.wish is not None]
+        found: dict[str, tuple[int, int]] = {}
+        for wish, volume in plan:
+            asked, there = found.get(wish.class_name, (0, 0))
+            if volume is not None:
+                found[wish.class_name] = (asked + wish.size, there + volume.traits.size)
+            elif not any(taken for _, taken in plan):
+                capacity = self.offers.capacity(wish, node.labels)
+                if capacity is not None:
+                    found[wish.class_name] = (asked + wish.size, capacity)
+        return list(found.values())
+
+    # ------------------------------------------------------------------ classes
+
+    def users_of_class(self, name: str) -> Users:
+        """The pods with claims for volumes of a class, while these have none."""
+        waiting = [c for c in self.claims.values() if c.wish is not None and c.wish.class_name == name]
+        for claim in waiting:
+            self._identify(claim)
+        return tuple(user for claim in waiting for user in claim.users)
+
+
+def _share_texts(claim: Claim, volume: Volume) -> None:
+    """What both say of each other is kept once."""
+    if claim.volume_name == volume.name:
+        claim.volume_name = volume.name
+    if volume.claim == claim.key:
+        volume.claim = claim.key
+    if volume.claim_uid == claim.uid:
+        volume.claim_uid = claim.uid
+
+
+def _forget_needs(claim: Claim) -> None:
+    """Its pods may share it with others now, or no longer."""
+    for user in claim.users:
+        user.match_version = -1

@@ -1,4 +1,6 @@
-"""What a job knows about the objects that its PodGroup is derived from (spec 10). `cache.derived` maintains it."""
+"""What a job knows about the objects that its PodGroup is derived from (spec 10). `cache.derived` maintains these
+records.
+"""
 
 from typing import TYPE_CHECKING
 
@@ -32,7 +34,7 @@ class Derived:
         self.labels: dict[str, str] = {}
         self.about: Reference | None = None  # the subject of its events
         self.obstacle = ""  # why it has no PodGroup
-        self.is_missing = False  # whether that is an object that does not exist
+        self.is_missing = False  # whether the obstacle is an object that does not exist
         self.note = ""
         self.needs_admission = False  # its user has stated `minResources`
         self.is_evicted_whole = False

@@ -1,6 +1,6 @@
 """The pause of all evictions and force deletions.
 
-It is an annotation on the Queue `root`, which always exists, belongs to no Helm release, and is the same for all
+The pause is an annotation on the Queue `root`, which always exists, belongs to no Helm release, and is the same for all
 replicas and shards. `Evictor` enforces it in the scheduler, and `Cluster.evict` in the controllers.
 """
 

@@ -1,8 +1,10 @@
-"""A form: what a pod requires of a node, without its labels. A shape: a form, and what depends on other objects.
+"""Forms and shapes, which group pods that have the same scheduling requirements.
 
-Pods of one template share a form, so a filter or score is computed once for all of them. Labels are not part of it,
-since every pod of a job controller has a unique index label; which of the selectors in use they match is the second
-part of a shape (docs/design.md#shapes). The third is what its claims need, since each pod may have claims of its own.
+A form is what a pod's spec requires of a node. Pods of one template share a form, so a filter or score is computed once
+for all of them. Labels are not part of a form, since every pod of a job controller has a unique index label.
+
+A shape has three parts: a form, the label selectors in use that the pod matches, and what the pod's claims need, since
+each pod may have claims of its own (docs/design.md#shapes).
 """
 
 from collections.abc import Callable, Hashable
@@ -28,13 +30,12 @@ DEVICES: Final = "devices"
 
 @mypyc_attr(weakrefs=True)
 class Form:
-    """What a pod's spec asks of a node. Interned; identity is equality. `spec` is the pod spec of the first pod seen
-    with this form.
+    """What a pod's spec asks of a node. Pods with equal requirements share one instance.
 
-    `extra` holds what enabled plugins declared with `shape_key`; `pinned` is what of it is about CPUs that the kubelet
-    pins, None for most pods. `limits` is what of it device plugins read. `needs_unbuilt` is always "".
-    If devices count in `request`, `asked` is the form without them.
-    Plugins keep compiled rules here with `compiled`, so a rule is parsed once per form.
+    `spec` is the spec of the first pod seen with this form. `extra` holds the keys that enabled plugins declared with
+    `shape_key`. `pinned` is the entry of `extra` about CPUs that the kubelet pins, None for most pods, and `limits` is
+    the entry that device plugins read. `needs_unbuilt` is always "". If `request` includes devices, `asked` is the form
+    without those devices. Plugins cache parsed rules with `compiled`, so a rule is parsed once per form.
     """
 
     def __init__(self, namespace: str, request: Request, spec: PodSpec, extra: tuple[Hashable, ...]) -> None:
@@ -53,7 +54,7 @@ class Form:
         return self if self.asked is None else self.asked
 
     def compiled[T](self, make: Callable[[Form], T]) -> T:
-        """`make(self)`, called once per form; `make` is a module-level function."""
+        """Return `make(self)`, computed once per form and cached. `make` must be a module-level function."""
         try:
             found: T = self._compiled[make]
         except KeyError:
@@ -63,10 +64,14 @@ class Form:
 
 @mypyc_attr(weakrefs=True)
 class Shape:
-    """A form, with the selectors that its pods match and what their claims need. `match` is the set of registered
-    selectors (by number) that the pod's labels meet; `need` is None for a pod without volume claims, and `devices` for
-    one without resource claims. `needs` has these and any others by kind of held resource. `of_queue` has
-    what plugins with a `queue_key` read of the pod's queue, and `exposure` what the rules on node health read."""
+    """A class of pods that share filter results and scores: a form, the selectors that the pods match, and what their
+    claims need.
+
+    `match` has the numbers of the registered selectors that the pod's labels meet. `need` is None for a pod without
+    volume claims, and `devices` is None for one without resource claims. `needs` has all needs by kind of held
+    resource. `of_queue` has what plugins with a `queue_key` read of the pod's queue, and `exposure` has what the rules
+    on node health read.
+    """
 
     __slots__ = (
         "__weakref__",

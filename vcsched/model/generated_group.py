@@ -11,12 +11,12 @@ _LABELS: Final = (keys.PREEMPTABLE, keys.COOLDOWN_TIME)
 
 
 def labels(of_pod: Mapping[str, str]) -> dict[str, str]:
-    """Return the labels that are copied."""
+    """Return the labels that a generated PodGroup copies from its pod."""
     return {name: of_pod[name] for name in _LABELS if name in of_pod}
 
 
 def annotations(of_pod: Mapping[str, str]) -> dict[str, str]:
-    """Return the annotations that are copied."""
+    """Return the annotations that a generated PodGroup copies from its pod."""
     budget = keys.JDB_MIN_AVAILABLE if keys.JDB_MIN_AVAILABLE in of_pod else keys.JDB_MAX_UNAVAILABLE
     return {name: of_pod[name] for name in (*_LABELS, keys.REVOCABLE_ZONE, budget) if name in of_pod}
 

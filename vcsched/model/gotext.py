@@ -14,12 +14,14 @@ _INT = re.compile(r"[+-]?[0-9]{1,400}", re.ASCII)
 
 
 def parse_bool(text: str) -> bool | None:
-    """True and False as Go writes them: `1 t T TRUE true True` and their opposites."""
+    """Parse a boolean as Go does (`1 t T TRUE true True` and their opposites). Return None for any other text."""
     return _BOOL.get(text)
 
 
 def parse_int(text: str, bits: int = 64) -> int | None:
-    """A decimal integer with an optional sign that fits in so many bits."""
+    """Parse a decimal integer with an optional sign. Return None if the text is invalid or the number does not fit in
+    `bits` bits.
+    """
     if not _INT.fullmatch(text):
         return None
     number = int(text)
@@ -27,7 +29,9 @@ def parse_int(text: str, bits: int = 64) -> int | None:
 
 
 def parse_duration(text: str) -> float | None:
-    """Seconds of a duration such as `1h2m3s`, `300ms` or `-1.5h`; without a unit only `0` can be read."""
+    """Parse a Go duration such as `1h2m3s`, `300ms` or `-1.5h` into seconds. Return None if the text is invalid. Only
+    `0` needs no unit.
+    """
     try:
         return duration.parse_duration(text)
     except ValueError:

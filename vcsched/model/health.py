@@ -13,7 +13,9 @@ PODS_FAIL: Final = "pods keep failing there"
 
 
 class Health(NamedTuple):
-    """A node with a `fault` is tried last, or not at all if it `is_set_aside`. `maintenance` has not ended yet."""
+    """The health of a node. A node with a `fault` is tried last, or not at all if `is_set_aside` is true. `maintenance`
+    is its current or upcoming maintenance window.
+    """
 
     fault: str = ""
     is_set_aside: bool = False
@@ -21,7 +23,7 @@ class Health(NamedTuple):
     is_in_maintenance: bool = False
 
     def marks(self) -> dict[str, str]:
-        """Return the states that lists of nodes show, each with its cause or its times."""
+        """Return the health states to show in a list of nodes, each with its cause or its times."""
         marks = {SET_ASIDE if self.is_set_aside else "tried last": self.fault} if self.fault else {}
         if self.maintenance is not None:
             marks[IN_MAINTENANCE if self.is_in_maintenance else "maintenance due"] = self.maintenance.words()
@@ -36,9 +38,12 @@ HEALTHY: Final = Health()
 
 
 class Exposure(NamedTuple):
-    """The part of a shape that the rules on health read: on which nodes the pod's predecessors failed, which of those
-    keep rejecting them, and the start of the latest maintenance that is too near for it. It `may_outlast` later ones if
-    its run time is unknown."""
+    """The part of a pod's shape that the rules on node health read.
+
+    `failed_on` has the nodes on which the pod's predecessors failed, and `barred_from` the ones among them that keep
+    rejecting such pods. `runs_into` is the start of the latest maintenance before which the pod cannot finish.
+    `may_outlast` is true if the pod's run time is unknown, so that it may also run into later ones.
+    """
 
     failed_on: frozenset[str] = frozenset()
     barred_from: frozenset[str] = frozenset()

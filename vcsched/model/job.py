@@ -1,8 +1,8 @@
 """A job: one PodGroup and its pods (spec 01 §3).
 
-A job exists from its first pod or PodGroup until both are gone. It is scheduled only while it is attached, which
-means that it has a PodGroup (or is the group of pods without one) and that its queue exists. A job with a `denial` is
-attached only to be charged. Counts and flags are changed by `cache.accounting` only.
+A job exists from its first pod or PodGroup until both are gone. It is scheduled only while it is attached, which means
+that it has a PodGroup (or is the group of pods without one) and that its queue exists. A job with a `denial` is
+attached only to be charged. Counts and flags are changed by `cache.sums.accounting` only.
 """
 
 from dataclasses import dataclass
@@ -27,13 +27,18 @@ if TYPE_CHECKING:
     from vcsched.model.waiting.notes import Invalid, LastReport
 
 Contribution = tuple[tuple[int, int, float], ...]
-"""What a job adds to its queue's reserved sums (`cache.sums.contributions`): (which sum, column, amount); above 0."""
+"""What a job adds to its queue's reserved sums (`cache.sums.contributions`), as entries (which sum, column, amount).
+All amounts are positive.
+"""
 
 
 @dataclass(frozen=True, slots=True)
 class Deferral:
-    """Why a job does not evict yet, as found at the unix time `at`. It is tried again at `until`, and waits until
-    `latest` at most. `spares` is the work, as in `Loss`, for whose sake a job within its queue's share waits."""
+    """The reason why a job postpones evicting other pods.
+
+    The decision was made at the unix time `at`. The job tries again at `until`, and waits no longer than `latest`. For
+    a job within its queue's share, `spares` is the victims' work (measured as in `Loss`) that waiting saves.
+    """
 
     at: float
     until: float
@@ -46,7 +51,9 @@ class Deferral:
         return self.note.sentence
 
     def holds(self, now: float) -> bool:
-        """Return whether it is current. The search confirms it twice a minute for as long as it is."""
+        """Return whether the deferral still applies. It expires after a minute unless the victim search, which checks
+        twice a minute, renews it.
+        """
         return now < min(self.until, self.at + 60)
 
 
@@ -58,7 +65,11 @@ class Reserved(NamedTuple):
 
 
 class Job:
-    """One gang. `row` is its row in the job table; `counts` tasks per status, then best-effort pending ones."""
+    """A PodGroup with its pods, scheduled as one gang.
+
+    `row` is its row in the job table. `counts` has the number of tasks in each status, followed by the number of
+    pending best-effort tasks.
+    """
 
     __slots__ = (
         "allocated_hypernode",
@@ -143,7 +154,7 @@ class Job:
         self.uid = ""
         self.created = 0.0  # when it began to wait for resources: not before `released`
         self.awaited: Why | None = None  # the other jobs for which it is kept out of its queue
-        self.released = 0.0  # the unix time at which that ended
+        self.released = 0.0  # the unix time at which it stopped waiting for other jobs
         self.queued_since = 0.0  # `created` of the job that it replaces
         self.queue: Queue | None = None  # set while attached
         self.named_queue = ""  # the queue that it asks for; "" while it lacks its PodGroup
@@ -152,7 +163,7 @@ class Job:
         self.queue_name = ""  # the named queue or, with a denial, the one that its started pods count against
         self.priority = 0
         self.priority_class = ""
-        self.is_over_protected_share = False  # its next pods alone are; see `plugins._automatic.protected_share`
+        self.is_over_protected_share = False  # applies to its next pods only; see `plugins._automatic.protected_share`
         self.preemptable = False
         self.waiting_time: float | None = None  # seconds
         self.min_available = 0
@@ -183,7 +194,7 @@ class Job:
         self.gated_count = 0
         self.releasing_placed = 0  # releasing tasks that are on a node
         self.whole_with = 0  # the highest minimum that has been on nodes, as the API server shows them; 0: none
-        self.partially_bound = False  # it holds room and lacks its minimum: to be completed before others start
+        self.partially_bound = False  # holds resources below its minimum; is completed before others start
         self.is_recovering = False  # it restarts after a disruption, and counts as partially bound even without a pod
         self.keeps_place = False  # it has made way as a broken gang, and reserves before younger jobs of its queue
         self.release_note: Why | None = None  # what becomes of the survivors of a broken gang
@@ -210,7 +221,7 @@ class Job:
 
     @property
     def retry_at(self) -> float:
-        """The end of `pause`."""
+        """The time at which the job's `pause` ends."""
         return self.pause.until
 
     @retry_at.setter
@@ -219,19 +230,19 @@ class Job:
 
     @property
     def owner(self) -> str:
-        """The name of the controller that made its pods; "" if there is none."""
+        """The name of the controller that created the job's pods; "" if there is none."""
         pod = next((task.pod.metadata for task in self.tasks.values()), None)
         return next((owner.name for owner in pod.owner_references if owner.controller), "") if pod is not None else ""
 
     @property
     def work_kind(self) -> str:
-        """The kind of work of its first pod, which stands for all."""
+        """The job's kind of work, such as batch or service, taken from its first pod."""
         for task in self.tasks.values():
             return task.work_kind
         return BATCH
 
     def is_service(self) -> bool:
-        """Whether its pods serve and are replaced."""
+        """Return whether the job is a service, whose pods run indefinitely and are replaced when they end."""
         return self.work_kind == SERVICE
 
     # -- counting predicates (spec 01 §3.5)
@@ -245,7 +256,9 @@ class Job:
         return self.phase in ("", "Pending")
 
     def is_indivisible(self) -> bool:
-        """Whether its group of Kubernetes asks that all pods be evicted together, also those above the minimum."""
+        """Return whether the job's Kubernetes PodGroup asks that all pods be evicted together, including pods above the
+        minimum.
+        """
         return self.derived is not None and self.derived.is_evicted_whole
 
     def counts_of_existing(self) -> Counts:
@@ -259,36 +272,41 @@ class Job:
         return readiness.counted(self.counts) >= self.min_available
 
     def has_started(self) -> bool:
-        """Whether its minimum has nodes. `is_ready` also counts pending pods that ask for nothing: it is right for the
-        gang's turn, and wrong for those who ask whether their pods run."""
+        """Return whether the job's minimum number of pods have nodes.
+
+        Use this to ask whether the pods run. `is_ready` also counts pending pods without requests, which is right only
+        for placing the gang.
+        """
         return readiness.ready(self.counts) >= self.min_available
 
     def is_all_pending(self) -> bool:
-        """Whether all its pods are pending, so that it holds nothing."""
+        """Return whether all of the job's pods are pending, so that it holds no resources."""
         return len(self.pending) == len(self.tasks)
 
     def is_waiting(self) -> bool:
-        """Whether it has pods without a node, or lacks pods, and has not ended."""
+        """Return whether the job has not ended, and has pods without a node or too few pods."""
         return (bool(self.pending) or not self.is_ready()) and self.phase != "Completed"
 
     def is_pipelined(self) -> bool:
         return readiness.counted(self.counts) + readiness.waiting(self.counts) >= self.min_available
 
     def is_whole(self) -> bool:
-        """Whether the gang has all its minima: of pods, of roles and of sub-groups."""
+        """Return whether the gang has all its minima: of pods, of roles and of sub-groups."""
         if readiness.counted(self.counts) < self.min_available:
             return False
         return not (self.role_minimum or self.policies) or (self.roles_ready() and self.groups_reach("is_ready"))
 
     def note_if_whole(self) -> None:
-        """Record in `whole_with` that the API server shows the minimum on nodes, if it does."""
+        """Raise `whole_with` to the job's minimum if the API server shows that many pods on nodes."""
         least = max(1, self.min_available)  # 0 where the PodGroup is still to come
         if least > self.whole_with and readiness.shown(self.counts) >= least:
             self.whole_with = least
 
     def precedence(self) -> float:
-        """Return the priority up to which other jobs wait for a partially bound gang. All do for a later stage, which
-        only takes what was held for it."""
+        """Return the highest priority of jobs that must wait for this gang while it is partially bound. That is the
+        gang's own priority, or infinity if it awaits a later stage, because that stage only takes resources that were
+        held for it.
+        """
         return inf if self.partially_bound and self.awaits_stage else float(self.priority)
 
     def missing_pods(self) -> int:
@@ -296,16 +314,16 @@ class Job:
         return self.min_available - readiness.counted(self.counts) - readiness.waiting(self.counts)
 
     def is_partial_gang(self) -> bool:
-        """Whether the gang lacks one of its minima, while it holds resources or is recovering."""
+        """Return whether the gang lacks one of its minima, while it holds resources or is recovering."""
         return (readiness.holding(self.counts) > 0 or self.is_recovering) and not self.is_whole()
 
     def is_starving(self) -> bool:
-        """Best-effort pending tasks do not count here."""
+        """Return whether the job is below its minimum, counting pipelined tasks but not pending best-effort ones."""
         return readiness.waiting(self.counts) + readiness.ready(self.counts) < self.min_available
 
     @property
     def already_scheduled(self) -> int:
-        """Tasks that were scheduled, those leaving their node included (spec 03 §16.1)."""
+        """The number of tasks that have been scheduled, including those that are terminating (spec 03 §16.1)."""
         return readiness.scheduled(self.counts) + self.releasing_placed
 
     # -- roles (spec 01 §3.6)
@@ -316,16 +334,16 @@ class Job:
 
     @property
     def roles_enforced(self) -> bool:
-        """Role minima are off when minMember is below their sum."""
+        """Whether the minima of roles apply. They do not if `minMember` is below their sum."""
         return self.min_available >= self.role_minimum_total
 
     @property
     def enforced_roles(self) -> dict[str, int]:
-        """The minima of roles that count."""
+        """The minimum of each role; empty if role minima are not enforced."""
         return self.role_minimum if self.roles_enforced else {}
 
     def roles_valid(self) -> bool:
-        """Whether every role with a minimum has enough tasks that are or may become part of the gang."""
+        """Return whether every role with a minimum has enough tasks that are or may become part of the gang."""
         if not self.role_minimum or not self.roles_enforced:
             return True
         return all(
@@ -341,7 +359,7 @@ class Job:
         return self._roles_reach(pipelined=True)
 
     def role_ready_count(self, role: str) -> int:
-        """Tasks of a role that hold room, have succeeded, or are pending without requests."""
+        """Return how many tasks of a role hold resources, have succeeded, or are pending without requests."""
         counts = self.role_counts.get(role)
         return readiness.counted(counts) if counts else 0
 
@@ -375,11 +393,13 @@ class Job:
     # -- sub-groups (spec 01 §3.6, last paragraph)
 
     def group_minimums(self) -> dict[str, int]:
-        """Policy name -> minSubGroups, for policies that have one."""
+        """Return `minSubGroups` by the name of each sub-group policy that sets it."""
         return {p.name: p.min_sub_groups for p in self.policies if p.min_sub_groups}
 
     def groups_reach(self, test: str) -> bool:
-        """Whether each policy has enough sub-jobs for which the method named `test` holds."""
+        """Return whether each sub-group policy has its minimum number of sub-jobs that pass a test. `test` names a
+        method of `SubJob`, or is "exists".
+        """
         if not self.policies:
             return True
         minimums = self.group_minimums()

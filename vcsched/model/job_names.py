@@ -13,9 +13,9 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
 
 ANOTHER_JOB = "another job"
-"""Stands for a name that the caller may not see."""
+"""The text shown in place of a job name that the caller may not see."""
 LONGEST_USER = 253
-"""Longer user names are cut, because `fairshare` stores them in a ConfigMap, whose size is limited."""
+"""The length at which user names are cut, because `fairshare` stores them in a ConfigMap, whose size is limited."""
 
 
 def kind_and_name(job: Job) -> tuple[str, str]:
@@ -33,7 +33,9 @@ def kind_and_name(job: Job) -> tuple[str, str]:
 
 
 def named_after(kind: str, meta: ObjectMeta) -> tuple[str, str]:
-    """Return the kind and name of the controller of a PodGroup or pod, or else its own."""
+    """Return the kind and name of the controller of a PodGroup or pod. Without a controller, return the object's own
+    kind and name.
+    """
     for owner in meta.owner_references:
         if owner.controller:
             # In its Volcano mode, a LeaderWorkerSet lets each leader own a PodGroup.
@@ -42,7 +44,7 @@ def named_after(kind: str, meta: ObjectMeta) -> tuple[str, str]:
 
 
 def called(job: Job) -> str:
-    """Return "namespace/name" with the name of `kind_and_name`."""
+    """Return "namespace/name" for a job, with the name by which its user knows it (see `kind_and_name`)."""
     return f"{job.namespace}/{kind_and_name(job)[1]}"
 
 

@@ -41,11 +41,12 @@ _read = lru_cache(maxsize=1024)(parse_duration)
 
 
 class Lengths:
-    """Recent run times and the credit of namespaces. `estimates` has the `runningEstimate` of vcjobs, by
-    `scoped_uid`, and `last_charge` returns what a finished pod has freed.
+    """Records recent run times of jobs, predicts when pods end, and tracks whose estimates are trusted.
 
-    `credit_changes` grows whenever a namespace loses or regains its credit, or the time limit of a running job changes.
-    `finished` has the jobs whose end the last call of `observe` saw.
+    A namespace has credit while its estimates are trusted. `estimates` has the `runningEstimate` of vcjobs by
+    `scoped_uid`, and `last_charge` returns what a finished pod has freed. `credit_changes` grows whenever a namespace
+    loses or regains its credit, or the time limit of a running job changes. `finished` has the jobs whose end the last
+    call of `observe` saw.
     """
 
     def __init__(self, estimates: Mapping[str, str], last_charge: Callable[[Task], Request]) -> None:
@@ -58,8 +59,9 @@ class Lengths:
         self.finished: list[Job] = []
 
     def observe(self, jobs: Iterable[Job], now: float, faults: ObjectFaults) -> None:
-        """Record the run times of those of these changed jobs that have just finished, and restore credit that is
-        due."""
+        """Record the run times of the jobs in `jobs` that have just finished, and trust the estimates of namespaces
+        again whose penalty has expired.
+        """
         for namespace in [namespace for namespace, until in self._no_credit.items() if until <= now]:
             del self._no_credit[namespace]
             self.credit_changes += 1
@@ -90,8 +92,9 @@ class Lengths:
             self._alike.popitem(last=False)
 
     def note_overrun(self, task: Task, now: float, *, strict: bool = False) -> None:
-        """Withdraw the credit of a pod's namespace if the pod, which has run until now, has outrun its estimate. With
-        `strict` there is no tolerance."""
+        """Stop trusting the estimates of a pod's namespace if the pod, which has run until `now`, has exceeded its
+        estimate. With `strict` there is no tolerance.
+        """
         estimate, started = self.estimate_s(task), _started(task)
         if estimate is None or started is None:
             return
@@ -101,7 +104,7 @@ class Lengths:
             self._no_credit[task.namespace] = now + NO_CREDIT_S
 
     def next_credit_at(self) -> float | None:
-        """Return the unix time at which the next namespace regains its credit, or None if all have it."""
+        """Return the next unix time at which a namespace's estimates are trusted again, or None if all are trusted."""
         return min(self._no_credit.values(), default=None)
 
     @property
@@ -142,12 +145,12 @@ class Lengths:
         return end
 
     def known_ends(self, tasks: Collection[Task], now: float, *, learned: bool) -> dict[Task, float]:
-        """Return `known_end` for those of these pods that have one."""
+        """Return `known_end` for each of the pods whose end is known."""
         tasks = tasks if learned else self.declaring(tasks)
         return {task: end for task in tasks if (end := self.known_end(task, now, learned=learned)) is not None}
 
     def declaring(self, tasks: Collection[Task]) -> Collection[Task]:
-        """Return those of these pods that may declare a run time. Most do not, and this is faster than `said_s`."""
+        """Return the pods that may declare a run time. Most pods do not, and this check is faster than `said_s`."""
         if self._estimates:
             return tasks
         return [
@@ -198,8 +201,9 @@ class Lengths:
         return max(ran_s, AT_LEAST_S) * chance / (1 - chance)
 
     def said_s(self, task: Task) -> float | None:
-        """Return a pod's declared run time in seconds, or None. An estimate counts only while its namespace has
-        credit."""
+        """Return a pod's declared run time in seconds, or None. An estimate counts only while its namespace is trusted
+        to estimate well.
+        """
         deadline = task.pod.spec.active_deadline_seconds
         estimate = None if task.namespace in self._no_credit else self.estimate_s(task)
         limit = task.limit_s or None
@@ -223,8 +227,9 @@ class Lengths:
 
 
 def never_ends(task: Task) -> bool:
-    """Return whether waiting for a pod to end is pointless: it is a service, or a session without a stated run time,
-    or `cache.lingering` has given up on its termination."""
+    """Return whether waiting for a pod to end is pointless. That is so for a service, for an interactive pod without a
+    stated run time, and for a pod that is stuck terminating (see `cache.gangs.lingering`).
+    """
     if task.status == RELEASING:
         return task.lingers
     if task.work_kind == INTERACTIVE:
@@ -234,7 +239,9 @@ def never_ends(task: Task) -> bool:
 
 
 def likely_ends(task: Task, waiting: Job, now: float) -> bool:
-    """Return whether a pod's end is likely enough to keep a quota or a cap for a job that waits for it."""
+    """Return whether a pod is likely enough to end that the quota or cap it occupies should be reserved for the job
+    `waiting`.
+    """
     return task.created > now - max(LASTING_S, (now - waiting.created) / 2) and not never_ends(task)
 
 

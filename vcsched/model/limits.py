@@ -55,7 +55,9 @@ def pod_excess(pod: Pod) -> str:
 
 
 def without_constraints(pod: Pod) -> Pod:
-    """Return the pod without what is evaluated against nodes: all that is needed of one that is never placed."""
+    """Return a copy of the pod without its node selector, affinity, tolerations and spread constraints. A pod that will
+    never be placed does not need them.
+    """
     spec = replace(pod.spec, node_selector={}, affinity=None, tolerations=(), topology_spread_constraints=())
     return replace(pod, spec=spec)
 
@@ -110,7 +112,9 @@ def _node_affinity(affinity: NodeAffinity) -> list[Size]:
 
 
 def _selectors(name: str, selectors: list[LabelSelector | None], keys: int, values: int) -> list[Size]:
-    """Return the sizes of label selectors, in sum, on top of `keys` and `values`."""
+    """Return the total numbers of keys and values in label selectors, added to `keys` and `values`, each with its
+    limit.
+    """
     for selector in selectors:
         if selector is not None:
             keys += len(selector.match_labels) + len(selector.match_expressions)

@@ -7,11 +7,11 @@ if TYPE_CHECKING:
     from vcsched.kube.objects import Node
 
 FRESH_S = 300.0
-"""Older measurements are ignored."""
+"""The age in seconds beyond which a measurement is ignored."""
 
 
 class NodeLoad(NamedTuple):
-    """Percent of the machine in use, as a mean over some minutes; `measured` is a unix time."""
+    """A node's cpu and memory usage in percent, averaged over some minutes. `measured` is a unix time."""
 
     cpu: float
     memory: float

@@ -44,7 +44,7 @@ def window_of(annotations: dict[str, str]) -> Window | None:
 
 
 def maintenance_flaw(annotations: dict[str, str]) -> str:
-    """Return what is wrong with the annotation, or ""."""
+    """Return why a node's maintenance annotation is invalid, or "" if it is valid or absent."""
     if MAINTENANCE not in annotations or window_of(annotations) is not None:
         return ""
     return (

@@ -15,7 +15,7 @@ _NAME = re.compile(r"[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?", re.ASCII)
 
 @lru_cache(maxsize=8192)
 def is_qualified_name(text: str) -> bool:
-    """Whether `text` may be the key of a label, as `zone` and `topology.kubernetes.io/zone` may."""
+    """Return whether `text` is a valid label key, such as `zone` or `topology.kubernetes.io/zone`."""
     domain, slash, name = text.rpartition("/")
     if slash and (len(domain) > 253 or not _DOMAIN.fullmatch(domain)):
         return False

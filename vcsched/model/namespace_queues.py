@@ -20,8 +20,9 @@ _OWN_NAMESPACE: Final = "namespace/"
 
 
 class Verdict(NamedTuple):
-    """`top` is the cluster Queue above a NamespaceQueue, "" if there is none. `reason` is "" if it is ready, and
-    `message` says what to change if not."""
+    """Whether a NamespaceQueue may be used. `top` is the cluster Queue above it, or "" if there is none. `reason` is ""
+    if the NamespaceQueue is ready; otherwise `message` says what to change.
+    """
 
     top: str
     is_authorized: bool
@@ -44,8 +45,10 @@ def parent_name(obj: NamespaceQueue) -> str:
 
 
 def judge(objects: Mapping[str, NamespaceQueue], queues: Mapping[str, Queue], has_tree: bool) -> dict[str, Verdict]:
-    """Judge all NamespaceQueues. Where siblings together ask for more than their parent has, the older ones are ready.
-    `has_tree` says whether the capacity plugin runs with a hierarchy, and without proportion."""
+    """Decide for each NamespaceQueue whether it is authorized and ready. Where siblings together ask for more than
+    their parent has, the older ones are ready. `has_tree` says whether the capacity plugin runs with a hierarchy, and
+    without proportion.
+    """
     chains = {key: _ancestors(key, objects) for key in objects}
     verdicts: dict[str, Verdict] = {}
     promised: dict[tuple[str, str, str], float] = {}  # (parent, field, resource) -> sum of its ready children
@@ -75,7 +78,9 @@ def judge(objects: Mapping[str, NamespaceQueue], queues: Mapping[str, Queue], ha
 
 
 def _ancestors(key: str, objects: Mapping[str, NamespaceQueue]) -> list[str]:
-    """Return the names above a NamespaceQueue, up to the first that is no NamespaceQueue or closes a cycle."""
+    """Return the names of a NamespaceQueue's ancestors, up to the first that is not a NamespaceQueue or that closes a
+    cycle.
+    """
     chain, seen = [parent_name(objects[key])], {key}
     while chain[-1] in objects and chain[-1] not in seen:
         seen.add(chain[-1])
@@ -100,7 +105,9 @@ def _authorized(
 
 
 def _excess(spec: QueueSpec, parent: str, above: list[QueueSpec], promised: dict[tuple[str, str, str], float]) -> str:
-    """Return which amount of a spec exceeds what the queues above allow. If none does, add them to `promised`."""
+    """Return a message if an amount in `spec` exceeds what the queues above allow. Otherwise add the spec's guarantee
+    and deserved amounts to `promised`, and return "".
+    """
     try:
         capability = resources.amounts(spec.capability)
         shares = {"guarantee": resources.amounts(spec.guarantee.resource), "deserved": resources.amounts(spec.deserved)}

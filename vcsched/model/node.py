@@ -33,7 +33,9 @@ class Node:
 
 
 def name_of(node: Node) -> str:
-    """Return a node's name. Columns of attributes are cached by their reader, so all users share this one."""
+    """Return a node's name. Attribute columns are cached per reader function, so all callers should use this
+    function.
+    """
     return node.name
 
 

@@ -28,7 +28,9 @@ RETRY_S: Final = 60.0
 
 
 class PluginError(ValueError):
-    """An answer of a plugin that cannot be used. Its traceback would not show the plugin."""
+    """Raised when a plugin returns an unusable result. It carries the plugin's name, which the traceback would not
+    show.
+    """
 
     def __init__(self, plugin: str, message: str) -> None:
         super().__init__(message)
@@ -36,15 +38,16 @@ class PluginError(ValueError):
 
 
 class QueueError(Exception):
-    """The fault of a job whose queue is stopped."""
+    """The error recorded on a job because an error has stopped its queue."""
 
 
 class ObjectFaults:
-    """The objects that have a fault. `new` has the errors that are not reported yet, and `retry_at` the steady time of
-    each reported object's next attempt.
+    """Tracks the jobs, queues and nodes that are stopped because their bookkeeping raised an error.
 
-    `stopped` has the queues and nodes, each with the type of its error; the message may name any team's objects. Those
-    `on_trial` are tried again in this session, and stay stopped until it has ended without their error.
+    `new` has the errors that are not reported yet, and `retry_at` the steady time of each reported object's next
+    attempt. `stopped` has the queues and nodes, each with only the type of its error, because the message may name any
+    team's objects. Objects in `on_trial` are tried again in this session, and stay stopped until the session has ended
+    without their error.
     """
 
     def __init__(self, queues: Mapping[str, Queue]) -> None:
@@ -56,8 +59,9 @@ class ObjectFaults:
         self.on_trial: dict[Queue | Node, None] = {}
 
     def isolate(self, subject: Job | Queue | Node | None) -> Isolation:
-        """Return a context that suppresses an exception, and stops this object because of it. Without an object, the
-        exception passes."""
+        """Return a context manager that catches an exception and stops `subject` because of it. If `subject` is None,
+        the exception propagates.
+        """
         return Isolation(self, subject)
 
     def isolate_pod(self, task: Task) -> Isolation:

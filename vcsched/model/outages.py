@@ -23,7 +23,9 @@ def unready_condition(obj: NodeObject) -> NodeCondition | None:
 
 
 def tolerated_outage_s(pod: Pod, *, is_unreachable: bool) -> float:
-    """Return how long a pod tolerates that its node is unreachable, or else not ready; 0 if it is terminating."""
+    """Return how many seconds a pod tolerates that its node is unreachable (with `is_unreachable`) or not ready. Return
+    0 for a terminating pod.
+    """
     taint = Taint(key=TAINT_UNREACHABLE if is_unreachable else TAINT_NOT_READY, effect=NO_EXECUTE)
     return 0.0 if pod.metadata.deletion_timestamp is not None else tolerated_s(taint, pod.spec.tolerations)
 
@@ -37,6 +39,8 @@ def outage_of(node: Node) -> str:
 
 
 def closure_of(node: Node) -> str:
-    """Return why a node takes no pods: its outage, or that the scheduler passes it over. It is "" for other nodes."""
+    """Return why a node takes no pods: it is not ready, cordoned, in maintenance or set aside. Return "" if it takes
+    pods.
+    """
     health = node.health
     return outage_of(node) or (IN_MAINTENANCE if health.is_in_maintenance else SET_ASIDE if health.is_set_aside else "")

@@ -33,7 +33,7 @@ from vcsched.model.gotext import parse_bool, parse_duration, parse_int
 DEFAULT_PRIORITY = 1
 
 RELEASE: Final = "gang"
-"""Stands for the evicting action where a gang releases its own nodes."""
+"""The name recorded as the evicting action when a gang evicts its own pods to release their nodes."""
 PEER_DISRUPTED: Final = "PeerDisrupted"
 GANG_RESTARTED: Final = "GangRestarted"
 
@@ -41,13 +41,13 @@ GANG_RESTARTED: Final = "GangRestarted"
 
 
 def job_key(pod: Pod) -> str:
-    """The "namespace/name" of the PodGroup a pod names, or ""."""
+    """Return the "namespace/name" of the PodGroup a pod names, or ""."""
     group = pod.metadata.annotations.get(GROUP_NAME)
     return f"{pod.metadata.namespace}/{group}" if group else ""
 
 
 def stop_reason(pod: Pod) -> str:
-    """Return the reason for which a rule of its queue ends a pod, or ""."""
+    """Return the reason for which a rule of the pod's queue stops the pod, or "" if none does."""
     for each in pod.status.conditions:
         if each.type == STOPPED and each.status == "True":
             return each.reason
@@ -55,26 +55,30 @@ def stop_reason(pod: Pod) -> str:
 
 
 def charged_queue(pod: Pod) -> str | None:
-    """The queue that a scheduler has recorded on a pod: "" if it counts against none, and None without a record."""
+    """Return the queue that a scheduler has recorded on a pod: "" if it counts against none, and None without a
+    record.
+    """
     return next((each.message for each in pod.status.conditions if each.type == CHARGED_TO), None)
 
 
 def bare_group_name(pod: Pod) -> str:
-    """The name of the group of a pod that names none: pods with one controlling owner share one."""
+    """Return the generated group name for a pod that names no PodGroup. Pods with one controller get the same name."""
     return generated_name(_controller(pod) or pod.metadata.uid)
 
 
 def bare_group_minimum(pod: Pod) -> int:
-    """How many pods of its owner must start together, as a pod without PodGroup says; 1 if it has no owner or says
-    nothing (spec 08 §1.3)."""
+    """Return the gang size that an annotation states on a pod without a PodGroup; 1 if the pod has no controller or no
+    valid annotation (spec 08 §1.3).
+    """
     text = pod.metadata.annotations.get(GROUP_MIN_MEMBER)
     said = parse_int(text, 32) if text and _controller(pod) else None
     return 1 if said is None or said < 0 else said
 
 
 def bare_group_flaw(pod: Pod) -> str:
-    """What is wrong with the minimum that a pod without PodGroup says, or "". Somebody wants a gang: its pods must not
-    start one by one because of a slip of the pen."""
+    """Return why the gang size annotation of a pod without a PodGroup is invalid, or "". The user wants a gang, so a
+    typing error must not let the pods start one by one.
+    """
     text = pod.metadata.annotations.get(GROUP_MIN_MEMBER)
     if not text or not _controller(pod):
         return ""
@@ -85,18 +89,18 @@ def bare_group_flaw(pod: Pod) -> str:
 
 
 def _controller(pod: Pod) -> str:
-    """The UID of the pod's controlling owner, or ""."""
+    """Return the UID of the pod's controlling owner, or ""."""
     return next((owner.uid for owner in pod.metadata.owner_references if owner.controller), "")
 
 
 def role(pod: Pod) -> str:
-    """The role of a pod in its gang, such as `worker`, or ""."""
+    """Return the role of a pod in its gang, such as `worker`, or ""."""
     meta = pod.metadata
     return meta.annotations.get(TASK_SPEC) or meta.labels.get(TASK_SPEC) or ""
 
 
 def name_index(name: str) -> int | None:
-    """The index of a pod in its role: the number at the end of `llama-worker-7`; None for other names."""
+    """Return the index of a pod in its role: the number at the end of `llama-worker-7`; None for other names."""
     parts = name.split("-")
     return parse_int(parts[-1]) if len(parts) >= 3 else None
 
@@ -105,7 +109,9 @@ def name_index(name: str) -> int | None:
 
 
 def task_priority(pod: Pod) -> int:
-    """The annotation if it is a 32-bit integer, else the pod's priority, else 1."""
+    """Return a pod's priority within its job: the task priority annotation if it is a 32-bit integer, or else
+    `spec.priority`, or else 1.
+    """
     text = pod.metadata.annotations.get(TASK_PRIORITY)
     said = parse_int(text, 32) if text else None
     if said is not None:
@@ -114,23 +120,26 @@ def task_priority(pod: Pod) -> int:
 
 
 def preemptable(pod: Pod) -> bool:
-    """Whether the pod may be a victim: the annotation, or else the label. An unreadable value means no, neither means
-    yes."""
+    """Return whether a pod may be evicted, according to its `preemptable` annotation or else its label. The default is
+    True, and an unreadable value means False.
+    """
     return _preemptable(pod.metadata, True)
 
 
 def group_preemptable(meta: ObjectMeta) -> bool:
-    """As `preemptable` for a PodGroup, but neither means no."""
+    """Return whether a PodGroup's annotation, or else its label, marks it as preemptable. The default is False."""
     return _preemptable(meta, False)
 
 
 def is_gang_victim(group: Object | None) -> bool:
-    """Whether the gang actions may evict pods of a PodGroup: as `preemptable`, so neither means yes."""
+    """Return whether the gang actions may evict pods of a PodGroup, according to its `preemptable` annotation or label.
+    The default is True.
+    """
     return group is None or _preemptable(group.metadata, True)
 
 
 def revocable_zone(meta: ObjectMeta) -> str:
-    """`*` for a pod or PodGroup that may use nodes which can be taken away, else "". Labels do not count."""
+    """Return `*` if a pod or PodGroup may use revocable nodes, and otherwise "". Only annotations count, not labels."""
     said = meta.annotations.get(REVOCABLE_ZONE)
     if said is not None:
         return "*" if said == "*" else ""
@@ -149,28 +158,32 @@ def disruption(pod: Pod) -> str:
 
 
 def is_ready(pod: Pod) -> bool:
-    """Whether the pod's condition `Ready` is true."""
+    """Return whether the pod's condition `Ready` is true."""
     return any(each.type == POD_READY and each.status == "True" for each in pod.status.conditions)
 
 
 def is_disrupted(pod: Pod) -> bool:
-    """Whether the pod ends by a disruption: its own, or by the verdict of the retry controller that of a peer."""
+    """Return whether a pod ends because of a disruption, either of the pod itself or, as the retry controller has
+    recorded, of another pod of its gang.
+    """
     follows = any(c.type == OWN_FAILURE and c.reason in (PEER_DISRUPTED, GANG_RESTARTED) for c in pod.status.conditions)
     return follows or bool(disruption(pod))
 
 
 def makes_way(pod: Pod) -> bool:
-    """Whether a scheduler evicts the pod to make room for others."""
+    """Return whether a scheduler evicts the pod to make room for others."""
     return disruption(pod) == REASON_PREEMPTION
 
 
 def is_released(pod: Pod) -> bool:
-    """Whether the pod is evicted because its own gang is below its minimum."""
+    """Return whether the pod is evicted because its own gang is below its minimum."""
     return any(each.type == EVICTED_FOR and each.reason == RELEASE for each in pod.status.conditions)
 
 
 def is_counted_success(pod: Pod) -> bool:
-    """Whether a pod has succeeded while its Job tracks it. Kubernetes then does not replace even an evicted one."""
+    """Return whether a pod has succeeded while its Job still tracks it. Kubernetes then counts it as a success and does
+    not replace it, even if it was evicted.
+    """
     return pod.status.phase == "Succeeded" and JOB_TRACKING in pod.metadata.finalizers
 
 
@@ -180,7 +193,9 @@ def was_stopped(pod: Pod) -> bool:
 
 
 def ends_in_s(pod: Pod, now: float) -> float:
-    """How many seconds a pod has left to end, once it was told to; 0 if it should have ended by now."""
+    """Return how many seconds of its grace period a terminating pod has left; 0 if none are left or the pod is not
+    terminating.
+    """
     at = pod.metadata.deletion_timestamp
     return max(0.0, at.timestamp() - now) if at is not None else 0.0
 
@@ -189,7 +204,7 @@ def ends_in_s(pod: Pod, now: float) -> float:
 
 
 def group_waiting_time_s(meta: ObjectMeta) -> float | None:
-    """How long a PodGroup may wait, in seconds; None if there is no readable value above 0."""
+    """Return how long a PodGroup may wait, in seconds; None if there is no readable value above 0."""
     for key in (SLA_WAITING_TIME, SLA_WAITING_TIME_SHORT):
         text = meta.annotations.get(key)
         seconds = parse_duration(text) if text else None
@@ -199,11 +214,11 @@ def group_waiting_time_s(meta: ObjectMeta) -> float | None:
 
 
 def gates(pod: Pod) -> tuple[str, ...]:
-    """The names of the gates that keep a pod from being scheduled."""
+    """Return the names of the gates that keep a pod from being scheduled."""
     asked = pod.spec.scheduling_gates
     return tuple([gate.name for gate in asked]) if asked else ()
 
 
 def is_daemon(pod: Pod) -> bool:
-    """Whether a pod comes with its node: that of a DaemonSet, or a static one."""
+    """Return whether a pod belongs to a DaemonSet or is a static pod."""
     return any(owner.kind in ("DaemonSet", "Node") for owner in pod.metadata.owner_references)

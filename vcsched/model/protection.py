@@ -18,8 +18,9 @@ SYSTEM_CLASSES: Final = frozenset({"system-cluster-critical", "system-node-criti
 
 
 def stated_protection(task: Task, *, by_group: bool) -> str:
-    """Return the name of the protection that a pod asks for, or "". With `by_group`, that of its PodGroup counts too,
-    as it does for the gang actions."""
+    """Return the annotation or priority class that protects a pod from eviction, or "". With `by_group`, its PodGroup's
+    annotation counts too, as it does for the gang actions.
+    """
     if not task.preemptable or (by_group and task.job is not None and not is_gang_victim(task.job.obj)):
         return f'{PREEMPTABLE}: "false"'
     name = task.pod.spec.priority_class_name
@@ -27,21 +28,29 @@ def stated_protection(task: Task, *, by_group: bool) -> str:
 
 
 def is_reclaimable(task: Task) -> bool:
-    """Return whether reclaim may consider a pod, as far as its annotation and its queue's own share decide that."""
+    """Return whether reclaim may consider a pod as a victim: the pod is preemptable or has lost its protection
+    (`is_exposed`), and its queue's own share does not shelter it.
+    """
     return (task.preemptable or task.is_exposed) and not task.is_sheltered
 
 
 def is_waived(victim: Task, evictor: Job | None) -> bool:
-    """Return whether a pod's protections do not hold against a job: the pod is exposed, and the job reclaims."""
+    """Return whether `evictor` may ignore the victim's protection from eviction. It may if the victim is exposed
+    (`Task.is_exposed`) and belongs to another queue.
+    """
     return (
         victim.is_exposed and evictor is not None and victim.job is not None and evictor.queue is not victim.job.queue
     )
 
 
 def protected_units(job: Job, protects: Callable[[Task], object], pending: Sequence[Task] = ()) -> list[list[Task]]:
-    """Return the placed pods of a job, and those of `pending`, that a protection covers. A gang cannot lose a part of
-    its minimum, so one protected pod covers that minimum, which is the first unit. Each further one is a unit too.
-    The pods of the job's fullest nodes come first, so that a share which covers only some leaves whole nodes."""
+    """Return the pods of a job that are protected from eviction, grouped into units that are protected together. Placed
+    pods and `pending` are considered.
+
+    A gang cannot lose part of its minimum, so one protected pod protects the whole minimum, which is the first unit.
+    Each further protected pod is a unit of its own. Pods on the job's fullest nodes come first, so that whole nodes are
+    left over if a share covers only some units.
+    """
     placed = [task for task in job.tasks.values() if task.status in HOLDING]
     protected = {task for task in (*placed, *pending) if protects(task)}
     if not protected:

@@ -8,7 +8,7 @@ from vcsched.model.amounts.resources import Amounts, amounts
 
 
 class Qos(IntEnum):
-    """In the order in which pods are evicted: those without guarantees first."""
+    """The quality of service classes, in the order in which their pods are evicted."""
 
     BEST_EFFORT = 0
     BURSTABLE = 1
@@ -16,8 +16,11 @@ class Qos(IntEnum):
 
 
 def qos(pod: Pod) -> Qos:
-    """Guaranteed: every container has limits of cpu and memory and asks for just that; best effort: none asks
-    for anything. Pod-level resources, if present, count in place of the containers'. Raises `QuantityError`."""
+    """Return a pod's quality of service class. Raises `QuantityError`.
+
+    A pod is guaranteed if every container has cpu and memory limits equal to its requests, and best effort if no
+    container has requests or limits. Pod-level resources, if present, count in place of the containers'.
+    """
     asked = guaranteed = False
     spec = pod.spec
     of_containers = [container.resources for container in (*spec.init_containers, *spec.containers)]
@@ -32,5 +35,5 @@ def qos(pod: Pod) -> Qos:
 
 
 def _both(listed: Amounts) -> Amounts:
-    """Cpu and memory, if there is any."""
+    """Return the cpu and memory entries that are not 0."""
     return {name: listed[name] for name in (CPU, MEMORY) if listed.get(name)}

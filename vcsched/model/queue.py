@@ -62,7 +62,9 @@ class Queue:
         return self.obj.spec.weight
 
     def is_open(self, stateless_is_closed: bool) -> bool:
-        """Whether the queue admits jobs. A queue without a state counts as open, unless Volcano's rule is on."""
+        """Return whether the queue admits jobs. A queue without a state counts as open, unless `stateless_is_closed`
+        selects Volcano's rule.
+        """
         return self._state == OPEN or (not self._state and not stateless_is_closed)
 
     @override
@@ -80,13 +82,18 @@ def lineage(queue: Queue | None, queues: Mapping[str, Queue], default_parent: st
 
 
 def with_named_parents(queue: Queue | None, queues: Mapping[str, Queue]) -> list[Queue]:
-    """Return a queue and those from which it inherits annotations. The root is one only where a spec names it."""
+    """Return a queue and the ancestors from which it inherits annotations. The root is included only if a `spec.parent`
+    names it.
+    """
     return lineage(queue, queues, "")
 
 
 class Queues:
-    """The queues of several parts, each once. `rows` has a bit for the row of each: of hundreds that wait few may get a
-    turn, and that tells where they are without a look at any."""
+    """The union of several collections of queues.
+
+    `rows` is a bit set of the queues' rows. Hundreds of queues may wait while only a few get a turn, and the bit set
+    finds them without visiting each queue.
+    """
 
     __slots__ = ("_parts", "rows")
 
@@ -108,7 +115,7 @@ class Queues:
 
 
 def rows_of(queues: Iterable[Queue]) -> int:
-    """A bit for the row of each."""
+    """Return a bit set of the rows of these queues."""
     if isinstance(queues, Queues):
         return queues.rows
     rows = 0

@@ -14,7 +14,9 @@ KEYS: Final = (DEFAULT_TIME_LIMIT, MAX_TIME_LIMIT, IDLE_WARN_AFTER, IDLE_END_AFT
 
 
 class QueueTimes(NamedTuple):
-    """Seconds, or infinity for a setting that is off. `default_s` is at most `max_s`."""
+    """The time limits and idle times of a queue, in seconds; infinity for a setting that is off. `default_s` is at most
+    `max_s`.
+    """
 
     default_s: float = inf
     max_s: float = inf
@@ -32,7 +34,7 @@ def queue_times(lineage: Sequence[Mapping[str, str]]) -> QueueTimes:
 
 
 def unreadable_times(annotations: Mapping[str, str]) -> list[str]:
-    """Return a sentence for each of these settings that cannot be read."""
+    """Return a message for each time limit or idle time annotation that cannot be parsed."""
     return [
         f"annotation {key} is {annotations[key][:80]!r} and is ignored; use a duration such as 30m, 12h or 7d"
         for key in KEYS

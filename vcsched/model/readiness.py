@@ -19,38 +19,39 @@ Counts = list[int]
 
 
 def holding(counts: Counts) -> int:
-    """Tasks that hold room on a node for this scheduler."""
+    """Return the number of tasks that hold resources on a node."""
     return counts[ALLOCATED] + counts[BINDING] + counts[BOUND] + counts[RUNNING]
 
 
 def ready(counts: Counts) -> int:
-    """Tasks that count for the minimum: holding or succeeded."""
+    """Return the number of tasks that count towards the gang's minimum: they hold resources or have succeeded."""
     return counts[BOUND] + counts[BINDING] + counts[RUNNING] + counts[ALLOCATED] + counts[SUCCEEDED]
 
 
 def shown(counts: Counts) -> int:
-    """Tasks that count for the minimum and are on nodes, as the API server shows them."""
+    """Return the number of tasks that the API server shows as bound, running or succeeded."""
     return counts[BOUND] + counts[RUNNING] + counts[SUCCEEDED]
 
 
 def counted(counts: Counts) -> int:
-    """Tasks that count for the minimum: those of `ready` (repeated here for speed) and pending ones without
-    requests."""
+    """Return the number of tasks that hold resources, have succeeded, or are pending without requests. The sum of
+    `ready` is repeated here for speed.
+    """
     return counts[BOUND] + counts[BINDING] + counts[RUNNING] + counts[ALLOCATED] + counts[SUCCEEDED] + counts[STATUSES]
 
 
 def waiting(counts: Counts) -> int:
-    """Tasks promised room that is being freed."""
+    """Return the number of pipelined tasks, which wait for resources that are being freed."""
     return counts[PIPELINED]
 
 
 def valid(counts: Counts) -> int:
-    """Tasks that are or can still become part of the gang."""
+    """Return the number of tasks that are or can still become part of the gang."""
     return ready(counts) + counts[PIPELINED] + counts[PENDING]
 
 
 def scheduled(counts: Counts) -> int:
-    """Tasks that are or have been on a node and are not being deleted."""
+    """Return the number of tasks that are or have been on a node and are not being deleted."""
     return counts[RUNNING] + counts[BOUND] + counts[FAILED] + counts[SUCCEEDED]
 
 

@@ -1,4 +1,4 @@
-"""What a job has asked of a node autoscaler, and what came of it. `autoscaling` decides on it."""
+"""The state of a job's requests to a node autoscaler. The package `autoscaling` makes the decisions."""
 
 from enum import Enum
 from math import ceil, inf
@@ -11,9 +11,13 @@ if TYPE_CHECKING:
     from vcsched.model.waiting.notes import Why
 
 BACK_OFF: Final = BackOff(300.0, 1800.0)
-"""The pauses after attempts that cost nothing. Autoscalers repeat no refusal of a pod within five minutes."""
+"""The pauses after failed attempts that left no new nodes empty. Autoscalers do not repeat their refusal of a pod
+within five minutes.
+"""
 WASTE_PAUSE_S: Final = 900.0
-"""The pause after an attempt that has kept bought nodes empty. Each further one makes it eight times as long."""
+"""The pause after a failed attempt that kept new nodes empty. Each further attempt of that kind makes the pause eight
+times as long.
+"""
 DAY_S: Final = 86_400.0
 
 
@@ -52,7 +56,9 @@ def pause_end(steady: float, failures: int, wasteful: int) -> float:
 
 
 class ScaleUp:
-    """The attempts of one pending job. Only `enter` changes its phase. Times are steady unless they end in `_at`."""
+    """The state of one pending job's attempts to get nodes from an autoscaler. Only `enter` changes the phase. Times
+    are steady times, unless their names end in `_at`.
+    """
 
     def __init__(self, *, has_started: bool) -> None:
         self.phase = Phase.IDLE
@@ -62,7 +68,7 @@ class ScaleUp:
         self.due = inf  # when it is judged again although it has not changed
 
         # What it needs, and what keeps it from asking.
-        self.task: Task | None = None  # one of its dearest pods
+        self.task: Task | None = None  # one of its most expensive pods
         self.pods = 0  # how many of those it needs
         self.amounts: tuple[tuple[int, float], ...] = ()  # by column: what all its needed pods request
         self.by_type: dict[int, float] = {}  # by column: what it may get of the GPU types that capabilities limit
@@ -80,7 +86,7 @@ class ScaleUp:
         self.asked_at = inf
         self.answered_at = -inf  # earlier answers have been dealt with
         self.active_at = -inf  # when its nodes were last on their way; infinity while they are
-        self.refusal = ""  # the text of one
+        self.refusal = ""  # the text of the autoscaler's refusal
         self.is_ordered = False
         self.granted: list[Task] = []  # the pods that capabilities allow to ask
         self.running = 0  # its pods on nodes when the deadline was set
@@ -104,17 +110,19 @@ class ScaleUp:
 
     @property
     def awaits(self) -> bool:
-        """Whether it waits for nodes and evicts nobody. After a failure it does so only for an order."""
+        """Whether the job waits for new nodes instead of evicting pods. After a failed attempt, it waits only if nodes
+        have been ordered.
+        """
         return self.phase is Phase.ORDERED or (self.is_open and not self.cause)
 
     @property
     def holds(self) -> bool:
-        """Whether the nodes that arrive are kept for it, if it is a gang."""
+        """Whether arriving nodes are held for the job, provided that it is a gang."""
         return self.is_open and (self.is_ordered or bool(self.types))
 
     @property
     def has_turn(self) -> bool:
-        """Whether capabilities have allowed its first attempt to start."""
+        """Whether the queues' capabilities have allowed the job's first attempt to start."""
         return bool(self.granted) and not (self.has_started or self.cause)
 
     @property
@@ -140,7 +148,7 @@ class ScaleUp:
         return True
 
     def fail(self, cause: str, steady: float) -> None:
-        """Let go, and begin a pause."""
+        """End the attempt as failed, which releases its nodes, and start a pause."""
         self.enter(Phase.PAUSED)
         self.cause, self.failures = cause, self.failures + 1
         self.due = self.paused_until = pause_end(steady, self.failures, len(self.wasteful))
@@ -150,6 +158,6 @@ class ScaleUp:
         self.paused_until, self.due = min(at, self.paused_until), min(at, self.due)
 
     def forget(self) -> None:
-        """Forget all failures, because their cause may be gone. It then asks like a new job."""
+        """Clear all failures, because their cause may be gone. The job then asks for nodes like a new job."""
         self.cause, self.failures, self.wasteful, self.sizes, self.headroom = "", 0, set(), {}, None
         self.end_pause()

@@ -1,7 +1,7 @@
 """Task statuses and the answers that filters give (spec 01 §2.6, §10).
 
-Statuses are small integers, so that they index lists of counts; `DUMP_CODE` has the numbers of the
-reference's dump. A `Fit` says why one task does not fit one node.
+Statuses are small integers, so that they index lists of counts; `DUMP_CODE` has the numbers of Volcano's dump. A `Fit`
+says why one task does not fit one node.
 """
 
 from typing import TYPE_CHECKING, Final, NamedTuple
@@ -35,7 +35,7 @@ _FINISHED = {"Succeeded": SUCCEEDED, "Failed": FAILED}
 
 
 def status_of(pod: Pod) -> int:
-    """The status that the API object alone gives (spec 01 §2.6)."""
+    """Return the task status that follows from the pod object alone (spec 01 §2.6)."""
     phase = pod.status.phase
     if phase in _FINISHED:
         return _FINISHED[phase]
@@ -58,8 +58,9 @@ SKIP: Final = 5
 
 
 class Fit(NamedTuple):
-    """One reason why a task does not fit; `None` instead of a `Fit` means that it fits. One that `stands` is good until
-    something about the pod itself changes, so it is not asked for again before."""
+    """One reason why a task does not fit a node. Filters return `None` instead if the task fits. With `stands`, the
+    answer is valid until the pod itself changes, so the filter is not called again before that.
+    """
 
     code: int
     reason: str
@@ -67,15 +68,15 @@ class Fit(NamedTuple):
 
     @staticmethod
     def unschedulable(reason: str) -> Fit:
-        """It does not fit now; evicting pods from the node may help."""
+        """Return the result for a task that does not fit now, but might after evictions from the node."""
         return Fit(UNSCHEDULABLE, reason)
 
     @staticmethod
     def unresolvable(reason: str) -> Fit:
-        """It does not fit, and evicting pods does not help."""
+        """Return the result for a task that does not fit, even after evictions from the node."""
         return Fit(UNRESOLVABLE, reason)
 
     @staticmethod
     def error(reason: str) -> Fit:
-        """The filter failed; the task counts as not fitting."""
+        """Return the result for a filter that has failed. The task counts as not fitting."""
         return Fit(ERROR, reason)

@@ -17,7 +17,9 @@ _ALPHABET = "bcdfghjklmnpqrstvwxz2456789"
 
 
 def assignment(job_key: str, policies: tuple[SubGroupPolicy, ...], labels: Mapping[str, str]) -> tuple[str, str, int]:
-    """(policy name, sub-job key, match index) of a pod with these labels; ("", job key, 0) for the default one."""
+    """Return the sub-group of a pod with these labels, as (policy name, sub-job key, match index). The default sub-job
+    is ("", job key, 0).
+    """
     for policy in policies:
         values = _match(policy, labels)
         if values is not None:
@@ -26,7 +28,9 @@ def assignment(job_key: str, policies: tuple[SubGroupPolicy, ...], labels: Mappi
 
 
 def _match(policy: SubGroupPolicy, labels: Mapping[str, str]) -> tuple[str, ...] | None:
-    """The values of the policy's keys, or None. A policy without keys never matches."""
+    """Return the pod's values for the policy's `matchLabelKeys`, or None if the pod does not match the policy. A policy
+    without keys never matches.
+    """
     if not policy.match_label_keys:
         return None
     if policy.label_selector is not None and not _rule(policy.label_selector).matches(labels):

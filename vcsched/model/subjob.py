@@ -16,8 +16,9 @@ if TYPE_CHECKING:
 
 
 class SubJob:
-    """A sub-group of a gang. Tasks by uid, counts per status; `policy` is "" for the default sub-job. `collected` of
-    the succeeded pods in `counts` have been deleted."""
+    """A sub-group of a gang. `tasks` is by uid and `counts` by status. `policy` is "" for the default sub-job.
+    `collected` is how many of the succeeded pods in `counts` have been deleted.
+    """
 
     __slots__ = (
         "allocated_hypernode", "collected", "counts", "job", "key", "match_index",
@@ -61,8 +62,9 @@ class SubJob:
         return self.min_available - self._counted() - readiness.waiting(self.counts)
 
     def _counted(self) -> int:
-        """Return how many pods count for the minimum. Pods that it lacks altogether may be among those that succeeded
-        before a restart, whose sub-groups are not known."""
+        """Return how many pods count towards the sub-group's minimum. Pods that succeeded before a scheduler restart
+        have no known sub-group, so they are assumed to make up for pods that this one lacks.
+        """
         counted, restored = readiness.counted(self.counts), self.job.restored
         if restored and self.policy:
             counted += min(restored, max(0, self.min_available - readiness.valid(self.counts)))

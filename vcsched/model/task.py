@@ -1,6 +1,6 @@
 """A task: one pod as the scheduler sees it (spec 01 §2).
 
-Status, node and flags are changed by `cache.accounting` only, because every sum depends on them.
+Status, node and flags are changed by `cache.sums.accounting` only, because every sum depends on them.
 """
 
 from dataclasses import dataclass
@@ -32,12 +32,13 @@ Counts = list[int]  # tasks per status, then best-effort pending tasks
 @mypyc_attr(weakrefs=True)
 @dataclass(frozen=True, slots=True, eq=False, weakref_slot=True)
 class Request:
-    """What a pod asks for, interned. Values are integral floats in the unit of their column.
+    """The resource requests of a pod. Equal requests share one instance. Values are integral floats in the unit of
+    their column.
 
-    `items` holds (column, value) for every key of the request, also keys whose value is 0, with cpu and
-    memory first; `best_effort` is true when nothing but pods is asked. If what a pending pod takes of devices depends
-    on its node, these are the least amounts, and `most` has the largest. GPU types are in `items`, but not in
-    `by_name`, where each GPU counts once.
+    `items` holds (column, value) for every requested resource, even if the value is 0, with cpu and memory first.
+    `best_effort` is true if only `pods` is requested. If the devices that a pending pod takes depend on its node, the
+    values are lower bounds, and `most` has the upper bounds. GPU types are in `items`, but not in `by_name`, where each
+    GPU counts once.
     """
 
     items: tuple[tuple[int, float], ...]
@@ -49,7 +50,7 @@ class Request:
     types: RequestTypes | None = None
 
     def get(self, name: str) -> float:
-        """The amount of a resource; 0 when it is not asked for."""
+        """Return the amount of a resource; 0 when it is not asked for."""
         if self.types is not None and name in self.types.amounts:
             return self.types.amounts[name]
         return self.by_name.get(name, 0.0)
@@ -63,7 +64,7 @@ class Request:
         return self if self.types is None else self.types.plain
 
     def as_pending(self) -> Request:
-        """Return the request without the GPU type that only the pod's node has decided."""
+        """Return the request as it was before placement, without a GPU type that follows only from the pod's node."""
         return self if self.types is None else self.types.pending or self
 
     def as_demand(self) -> Request:
@@ -73,7 +74,9 @@ class Request:
 
 class RequestTypes:
     """The GPU types of a request. `scope` has the columns of the types that the pod can use, and `amounts` what it is
-    charged by name. The methods of `Request` return the other three."""
+    charged by name. `plain`, `pending` and `demand` are what `Request.without_types`, `as_pending` and `as_demand`
+    return.
+    """
 
     __slots__ = ("amounts", "demand", "pending", "plain", "scope")
 
@@ -107,8 +110,9 @@ class Attempt(NamedTuple):
 
 @mypyc_attr(serializable=True)
 class Task:
-    """One pod. `form` is what it requires of a node (see `model.form`); `node` is set while it uses or is promised
-    room there."""
+    """A pod as the scheduler sees it. `form` is what it requires of a node (see `model.form`). `node` is set while it
+    is placed or pipelined there.
+    """
 
     __slots__ = (
         "after_eviction",
@@ -200,8 +204,8 @@ class Task:
         self.priority = 1
         self.preemptable = True
         self.work_kind = BATCH
-        self.is_exposed = False  # to reclaim, despite its protections; see `plugins._automatic.protected_share`
-        self.is_sheltered = False  # from reclaim, as a notebook within its queue's own share; see the same
+        self.is_exposed = False  # reclaim ignores its protections; see `plugins._automatic.protected_share`
+        self.is_sheltered = False  # safe from reclaim, as is a notebook within its queue's own share
         self.flaw = ""  # why its pod cannot be read and is not scheduled
         self.gated = False  # held back, by gates or by its flaw
         self.gates: tuple[str, ...] = ()
@@ -210,14 +214,12 @@ class Task:
         self.write = 0  # number of the bind or eviction in flight
         self.assumed = False  # status is ours, not yet the API server's
         self.held: tuple[HeldResource, ...] = ()  # the kinds of things that it holds besides plain amounts
-        self.cpus: Chosen | None = (
-            None  # that the kubelet will pin for it on its node; `resources.numa.nodes` chooses them
-        )
+        self.cpus: Chosen | None = None  # that the kubelet will pin for it; see `resources.numa.nodes`
         self.cards: CardAssignment | None = None  # its parts of shared devices; `resources.shared_gpus` follows them
         self.volume_claims: tuple[Claim, ...] = ()  # of its volumes; `resources.volumes` finds them
-        self.disks: tuple[tuple[str, str], ...] = ()  # that it names itself, as `Claim.handle`
+        self.disks: tuple[tuple[str, str], ...] = ()  # its inline disks, in the form of `Claim.handle`
         self.devices: PodClaims | None = None  # its resource claims; `resources.devices` finds them
-        self.marked: WrittenCondition | None = None  # what the pod was last told about its waiting
+        self.marked: WrittenCondition | None = None  # the condition last written to the pending pod
         self.show(pod)
 
     @property
@@ -226,7 +228,9 @@ class Task:
         return self.shape.match if self.match_version >= 0 else None
 
     def show(self, pod: Pod) -> None:
-        """Take a version of the API object, and what is asked of thousands of waiting pods in a session."""
+        """Store a new version of the pod object, and cache the fields that sessions read for thousands of
+        pending pods.
+        """
         self.pod = pod
         self.saved_minute: float | None = None  # see `work.saved_minute`
         self.nominated = pod.status.nominated_node_name
@@ -235,7 +239,9 @@ class Task:
 
     @property
     def has_foreign_gate(self) -> bool:
-        """Whether a flaw, or a gate other than that of its queue, stops the task (spec 04 §2.8)."""
+        """Whether the task is held back because its pod is invalid or has a scheduling gate other than the queue
+        allocation gate (spec 04 §2.8).
+        """
         return self.gated and (self.flaw != "" or self.gates != (QUEUE_ALLOCATION_GATE,))
 
     @override

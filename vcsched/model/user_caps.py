@@ -20,7 +20,9 @@ _NAME: Final = re.compile(r"([\w./-]{1,317})(:[\w.-]{1,253})?", re.ASCII)
 
 
 def gpu_counts(text: str) -> dict[str, int] | None:
-    """Return the numbers in a list of GPU caps by resource, or None if it is unreadable. A bare number is NVIDIA's."""
+    """Parse a list of GPU caps into counts by resource. Return None if the text is invalid. A bare number means
+    `nvidia.com/gpu`.
+    """
     found: dict[str, int] = {}
     for entry in text.split(","):
         name, equals, count = [each.strip() for each in entry.rpartition("=")]
@@ -32,7 +34,7 @@ def gpu_counts(text: str) -> dict[str, int] | None:
 
 
 def gpus_text(counts: Mapping[str, int]) -> str:
-    """Return the text that `gpu_counts` reads."""
+    """Format GPU caps as the text that `gpu_counts` parses."""
     if counts.keys() == {NVIDIA_GPU}:
         return str(counts[NVIDIA_GPU])
     return ",".join([f"{name}={counts[name]}" for name in sorted(counts)])

@@ -50,7 +50,9 @@ def minute_of(when: float) -> float:
 
 
 def saved_minute(task: Task) -> float:
-    """Return `minute_of` a pod's start or checkpoint. It orders victims, so it is cached until the pod changes."""
+    """Return the minute (see `minute_of`) of a pod's start or last checkpoint. Victims are sorted by this value, so it
+    is cached until the pod changes.
+    """
     if task.saved_minute is None:
         task.saved_minute = minute_of(saved_at(task))
     return task.saved_minute
@@ -77,7 +79,7 @@ def dominant_share(request: Request, total: list[float], index: Mapping[str, int
 
 
 def hours_lost(tasks: Iterable[Task], now: float) -> tuple[float, float]:
-    """Return the GPU-hours and the CPU-hours that these pods lose."""
+    """Return the GPU-hours and the CPU-hours of work that are lost if these pods are evicted now."""
     gpu_hours = cpu_hours = 0.0
     for task, when in saved_together(tasks).items():
         hours = max(0.0, now - when) / 3600
@@ -126,8 +128,9 @@ def scheduled_at(task: Task) -> datetime | None:
 
 
 def _asked_runtime_s(task: Task, queues: Mapping[str, Queue]) -> float:
-    """Return the longest of the minimum run times that a pod, its PodGroup and its queue state. A queue without one
-    has that of its parent."""
+    """Return the longest of the minimum run times that a pod, its PodGroup and its queue state. A queue that states
+    none inherits its parent's.
+    """
     job = task.job
     longest = _stated_s(task.pod.metadata.annotations) or 0.0
     if job is None:
@@ -146,7 +149,7 @@ def has_other_terms(old: Mapping[str, str], new: Mapping[str, str]) -> bool:
 
 
 def flaw_of_terms(annotations: Mapping[str, str], now: float) -> str:
-    """Return what is wrong with the `TERMS` among these annotations, or ""."""
+    """Return why one of the eviction annotations (`TERMS`) is invalid, or "" if all are valid."""
     for name, meaning in (KEEP_BROKEN_GANG, "true"), (SAFE_TO_FORCE_DELETE, "false"):
         if name in annotations and parse_bool(annotations[name]) is None:
             return f"annotation {name} is {annotations[name][:80]!r} and is read as {meaning}; use true or false"
@@ -192,7 +195,7 @@ def _duration_s(text: str) -> float | None:
 
 @lru_cache(maxsize=4096)
 def unix_time(text: str) -> float:
-    """Return the seconds of a time such as 2026-01-31T09:00:00Z; 0 if it cannot be read."""
+    """Parse a time such as 2026-01-31T09:00:00Z into a unix time. Return 0 if the text is invalid."""
     try:
         when = datetime.fromisoformat(text)
     except ValueError:

@@ -29,13 +29,16 @@ _STATED: Final = {each: each for each in (BATCH, SERVICE, INTERACTIVE)}  # so th
 _SERVICE_OWNERS: Final = frozenset(
     {"DaemonSet", "ReplicaSet", "ReplicationController", "StatefulSet", "Node", "LeaderWorkerSet"}
 )
-"""A Node owns the mirror pods of its static pods, and a LeaderWorkerSet the placeholders of its workers."""
+"""The kinds of owners whose pods count as services. A Node owns the mirror pods of its static pods, and a
+LeaderWorkerSet the placeholders of its workers.
+"""
 _SESSION_LABELS: Final = frozenset({keys.HUB_USER, keys.NOTEBOOK_NAME, keys.DEV_WORKSPACE_NAME})
 
 
 def work_kind_of(meta: ObjectMeta, owners: Sequence[Workload] = ()) -> str:
-    """Return the kind of work of a pod: that of its annotation, or else what its labels and its controller imply.
-    `owners` are the workloads above it, as far as they are watched."""
+    """Return a pod's kind of work, as its annotation states it, or else as its labels and its controller imply.
+    `owners` are the watched workloads above the pod.
+    """
     if stated := _STATED.get(meta.annotations.get(keys.WORK_KIND, "")):
         return stated
     labels = meta.labels
@@ -58,7 +61,9 @@ def is_session(labels: Mapping[str, str]) -> bool:
 
 
 def is_spare_pod(task: Task) -> bool:
-    """Return whether a pod only keeps a place for others, as one of a service with a negative priority does."""
+    """Return whether a pod only holds spare capacity for other pods: it belongs to a service and has a negative
+    priority.
+    """
     return task.work_kind == SERVICE and (task.pod.spec.priority or 0) < 0
 
 
@@ -70,7 +75,7 @@ def _runs_jobs(api_version: str, kind: str) -> bool:
 
 
 def work_kind_flaw(annotations: Mapping[str, str]) -> str:
-    """Return what is wrong with the annotation that states the kind, or ""."""
+    """Return why the work kind annotation is invalid, or "" if it is valid or absent."""
     if (text := annotations.get(keys.WORK_KIND)) is None or text in _STATED:
         return ""
     return f"annotation {keys.WORK_KIND} is {text[:80]!r} and is ignored; use {BATCH}, {SERVICE} or {INTERACTIVE}"

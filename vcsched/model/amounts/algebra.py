@@ -1,7 +1,7 @@
-"""Arithmetic of amounts by name, one object at a time; an absent resource is 0.
+"""Arithmetic on dictionaries from resource name to amount. An absent resource counts as 0.
 
-What is asked of many rows at once is done on columns instead. Nothing here changes its arguments, except
-`add_into`. Spec 01 §1.4-1.5.
+These functions handle one object at a time; computations over many rows use columns instead. Only `add_into` changes an
+argument. Spec 01 §1.4-1.5.
 """
 
 from collections.abc import Mapping
@@ -15,12 +15,12 @@ AmountsView = Mapping[str, float]
 
 @lru_cache(maxsize=4096)
 def tolerance(name: str) -> float:
-    """Smaller differences are ignored; it is 0.1 in the specification's unit."""
+    """Return the difference below which two amounts of a resource count as equal: 0.1 in the specification's unit."""
     return 0.1 / scale(name)
 
 
 def add(left: AmountsView, right: AmountsView) -> Amounts:
-    """Sum; has every resource of either."""
+    """Return the sum, which has every resource that either side has."""
     total = dict(left)
     add_into(total, right)
     return total
@@ -33,7 +33,7 @@ def add_into(total: Amounts, more: AmountsView) -> None:
 
 
 def set_max(left: AmountsView, right: AmountsView) -> Amounts:
-    """The larger of each; a scalar that only one side has keeps its value."""
+    """Return the larger amount of each resource. A scalar resource that only one side has keeps its value."""
     top = dict(left)
     for name, amount in right.items():
         if name in (CPU, MEMORY):
@@ -44,5 +44,5 @@ def set_max(left: AmountsView, right: AmountsView) -> Amounts:
 
 
 def is_empty(held: AmountsView) -> bool:
-    """Whether all amounts except pods are 0."""
+    """Return whether all amounts except pods are 0."""
     return all(name == PODS or amount < tolerance(name) for name, amount in held.items())

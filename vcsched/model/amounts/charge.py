@@ -19,7 +19,7 @@ class Charge(NamedTuple):
         return self.least != self.most
 
     def times(self, fewest: int, greatest: int) -> Charge:
-        """Return the charge for a number of these that is between two counts."""
+        """Return the total charge of at least `fewest` and at most `greatest` copies of this charge."""
         least = {name: amount * fewest for name, amount in self.least.items()}
         return Charge(least, {name: amount * greatest for name, amount in self.most.items()})
 

@@ -1,4 +1,4 @@
-"""Limits: whether a request still fits below one, and the message if not.
+"""Checks whether a request still fits within a limit, and builds the message if it does not.
 
 Only requested resources are compared: a queue that is over its memory limit still admits a job that requests only
 cpu. The comparison is exact, and `pods` is not limited. Spec 05 §1.1 (`FIT`), §17.2.
@@ -20,12 +20,14 @@ class Excess(NamedTuple):
 
     @property
     def missing(self) -> float:
-        """By how much the limit would have to be raised."""
+        """The amount by which the limit would have to be raised."""
         return self.taken + self.asked - self.limit
 
 
 def excesses(asked: Mapping[str, float], taken: Callable[[str], float], limit: Callable[[str], float]) -> list[Excess]:
-    """The resources that do not fit, in the order of `asked`; `taken` and `limit` are asked by name."""
+    """Return the resources whose request exceeds what is left of the limit, in the order of `asked`. `taken` and
+    `limit` return the usage and the limit for a resource name.
+    """
     found = []
     for name, amount in asked.items():
         if name == PODS or amount <= 0:
@@ -37,5 +39,7 @@ def excesses(asked: Mapping[str, float], taken: Callable[[str], float], limit: C
 
 
 def listed(text: str, word: str, found: Iterable[Excess]) -> str:
-    """Volcano's text: `queue resource quota insufficient: insufficient cpu, insufficient memory`."""
+    """Return Volcano's message that lists exceeded resources, such as `queue resource quota insufficient: insufficient
+    cpu, insufficient memory`.
+    """
     return f"{text}: " + ", ".join(f"{word} {excess.name}" for excess in found)

@@ -18,34 +18,36 @@ UNLIMITED = sys.float_info.max
 """The amount that stands for "no limit"."""
 
 MOST = 2.0**50
-"""Larger amounts are cut to this one, which is a pebibyte in bytes. Floats are exact up to eight times as much."""
+"""The largest amount that is counted: a pebibyte, in bytes. Larger ones are capped. Floats are exact up to eight times
+this value.
+"""
 
 _GRAMMAR = re.compile(
     r"(?P<sign>[+-]?)(?P<digits>\d+\.?\d*|\.\d+)(?:(?P<binary>[KMGTPE]i)|(?P<decimal>[numkMGTPE])|[eE](?P<power>[+-]?\d+))?",
     re.ASCII,
 )
 _LONGEST = 1000
-"""Longer texts are refused: no amount needs them, and arithmetic with large numbers is slow."""
+"""The longest quantity text that is accepted. No amount needs more, and arithmetic with large numbers is slow."""
 BINARY = {"Ki": 1, "Mi": 2, "Gi": 3, "Ti": 4, "Pi": 5, "Ei": 6}
 DECIMAL = {"n": -9, "u": -6, "m": -3, "k": 3, "M": 6, "G": 9, "T": 12, "P": 15, "E": 18}
 
 
 class QuantityError(ValueError):
-    """A text that is no quantity; the message names the text and what would be accepted."""
+    """Raised for a text that is not a valid quantity. The message quotes the text and says what would be accepted."""
 
 
 def milli(quantity: Quantity) -> int:
-    """Thousandths of a quantity, rounded away from zero, within 64 bits. Raises `QuantityError`."""
+    """Return a quantity in thousandths, rounded away from zero and capped at 64 bits. Raises `QuantityError`."""
     return _milli(quantity if isinstance(quantity, str) else _text(quantity))
 
 
 def whole(quantity: Quantity) -> int:
-    """A quantity as an integer, rounded away from zero, within 64 bits. Raises `QuantityError`."""
+    """Return a quantity as an integer, rounded away from zero and capped at 64 bits. Raises `QuantityError`."""
     return _whole(quantity if isinstance(quantity, str) else _text(quantity))
 
 
 def exact(quantity: Quantity) -> Fraction:
-    """A quantity as it is written, neither rounded nor bounded. Raises `QuantityError`."""
+    """Return the exact value of a quantity, neither rounded nor capped. Raises `QuantityError`."""
     return _exact(quantity if isinstance(quantity, str) else _text(quantity))
 
 
@@ -75,7 +77,7 @@ def _scaled(text: str, factor: int) -> int:
 
 
 def _ratio(text: str, factor: int) -> tuple[int, int]:
-    """A quantity times `factor` as a fraction with a positive bottom."""
+    """Return a quantity times `factor`, as a numerator and a positive denominator."""
     parts = _GRAMMAR.fullmatch(text) if len(text) <= _LONGEST else None
     if parts is None:
         shown = text if len(text) <= 40 else text[:40] + "…"

@@ -17,7 +17,7 @@ class Unit(Enum):
 
 
 def render(amount: float, unit: Unit) -> str:
-    """An amount as canonical quantity text (`1500m`, `4`, `2Gi`); a fraction is cut towards zero."""
+    """Format an amount as a canonical quantity (`1500m`, `4`, `2Gi`). A fraction is truncated towards zero."""
     number = int(amount) if abs(amount) < MOST else clamp(int(max(MIN_INT, min(MAX_INT, amount))))
     if unit is Unit.MILLI:
         return _decimal_text(number, -3)
@@ -27,7 +27,7 @@ def render(amount: float, unit: Unit) -> str:
 
 
 def human(amount: float, unit: Unit) -> str:
-    """An amount for people: short before exact (`4`, `500m`, `2Gi`, `1.5Gi`), `unlimited` for no limit."""
+    """Format an amount briefly for people, rounding if needed: `4`, `500m`, `2Gi`, `1.5Gi`, or `unlimited`."""
     if abs(amount) >= UNLIMITED:
         return "unlimited"
     if unit is Unit.MILLI:
@@ -44,7 +44,7 @@ def human(amount: float, unit: Unit) -> str:
 
 
 def _decimal_text(number: int, power: int) -> str:
-    """`number` x 10^`power` with the largest suffix that is exact."""
+    """Format `number` x 10^`power` with the largest decimal suffix that keeps it exact."""
     if number == 0:
         return "0"
     while power < 18 and number % 1000 == 0:

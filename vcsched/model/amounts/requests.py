@@ -24,7 +24,7 @@ _SCORER_DEFAULTS: Amounts = {CPU: DEFAULT_CPU, MEMORY: DEFAULT_MEMORY}
 
 
 def pod_request(pod: Pod) -> Amounts:
-    """The request of the pod, with `pods: 1` for itself, in the order of `resources.rank`.
+    """Return a pod's effective resource requests, including `pods: 1`, in the order of `amounts.resources.rank`.
 
     Raises `QuantityError` naming the field and the value.
     """
@@ -34,7 +34,7 @@ def pod_request(pod: Pod) -> Amounts:
 
 
 def nonzero_request(pod: Pod) -> tuple[float, float]:
-    """Cpu (milli) and memory (bytes) for the scorers, which assume a minimum for every container.
+    """Return a pod's cpu (milli) and memory (bytes) for the scorers, which assume a minimum for every container.
 
     A container without a request for cpu counts 100m, one without a request for memory 200 MiB; an explicit 0 stays
     0. With pod-level requests, that holds only for a resource which the pod does not request at all. Raises
@@ -49,8 +49,12 @@ def nonzero_request(pod: Pod) -> tuple[float, float]:
 
 
 def asked_by(pod: Pod) -> Hashable:
-    """Everything that the functions above read, equal for pods of one template. None if the kubelet reports other
-    resources for a container than it requests, or any for the pod level, or if the status has extra resources."""
+    """Return a cache key of all fields that `pod_request` and `nonzero_request` read. Pods of one template have equal
+    keys.
+
+    Return None if the result also depends on the pod's status: the kubelet reports other resources than a container
+    requests, or reports pod-level resources, or the status lists extra resources.
+    """
     spec, status = pod.spec, pod.status
     if not (
         _is_as_asked(spec.containers, status.container_statuses)
@@ -81,14 +85,14 @@ def _is_as_asked(containers: Iterable[Container], statuses: tuple[ContainerStatu
 
 
 def _holds_what_it_asks(state: ContainerStatus, container: Container) -> bool:
-    """Whether the report agrees with the spec."""
+    """Return whether the resources that the kubelet reports for a container equal the container's requests."""
     asked = container.resources.requests
     held = state.resources.requests if state.resources is not None else asked
     return held == asked and state.allocated_resources in ({}, asked)
 
 
 def is_restartable(container: Container) -> bool:
-    """Whether an init container is a sidecar, which keeps running beside the containers."""
+    """Return whether an init container is a sidecar, which keeps running beside the containers."""
     return container.restart_policy == "Always"
 
 
@@ -125,7 +129,7 @@ def _total(pod: Pod, defaults: Amounts) -> Amounts:
 def _running(
     container: Container, reported: Mapping[str, ContainerStatus], with_spec: bool, defaults: Amounts
 ) -> Amounts:
-    """The resources of a running container: the larger of its request and what the kubelet reports."""
+    """Return the resources of a running container: the larger of its request and what the kubelet reports."""
     state = reported.get(container.name)
     if state is None or state.resources is None or _holds_what_it_asks(state, container):
         return _asked(container, defaults)
@@ -156,7 +160,7 @@ def _is_pod_level(name: str) -> bool:
 
 
 def _pod_level(requests: Mapping[str, Quantity], status: PodStatus, with_spec: bool) -> Amounts:
-    """The pod-level requests: for each, the larger of the spec and what the kubelet reports."""
+    """Return the pod-level requests: for each, the larger of the spec and what the kubelet reports."""
     asked = _read({name: value for name, value in requests.items() if _is_pod_level(name)}, "spec.resources.requests")
     if status.resources is None:
         return asked
@@ -168,7 +172,9 @@ def _pod_level(requests: Mapping[str, Quantity], status: PodStatus, with_spec: b
 
 
 def resize_is_infeasible(pod: Pod) -> bool:
-    """Whether the kubelet has reported that a resize is impossible; the spec then does not count."""
+    """Return whether the kubelet has reported that a pod's resize is infeasible. The requests in the spec then do not
+    count.
+    """
     for condition in pod.status.conditions:
         if condition.type == POD_RESIZE_PENDING:
             return condition.reason == REASON_RESIZE_INFEASIBLE

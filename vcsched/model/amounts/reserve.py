@@ -1,4 +1,5 @@
-"""What is reserved for a job when it is admitted; from the next session on `cache.sums.contributions` has it.
+"""The resources that are reserved in a queue when a job is admitted. From the next session on,
+`cache.sums.contributions` counts them.
 
 A queue must not admit more gangs than it can start, so the minimum of an admitted gang counts as used before its pods
 exist. Nothing is reserved for pods with scheduling gates. Spec 01 §3.7, spec 05 §1.2.
@@ -15,13 +16,15 @@ if TYPE_CHECKING:
 
 
 def admission_minimum(job: Job, job_table: Sums) -> Amounts:
-    """The job's minimum without the requests of its gated pods."""
+    """Return the resources to reserve when a job is admitted: its `minResources` without the requests of its gated
+    pods.
+    """
     minimum = job.min_resources or {}
     return ungate(minimum, job_table.amounts_of("gated", job.row)) if job.gated_count else minimum
 
 
 def ungate(wanted: Amounts, gated: Amounts) -> Amounts:
-    """`wanted` without what gated pods ask; unchanged if these request no resources."""
+    """Return `wanted` minus the requests of gated pods, but not below 0."""
     if not gated or is_empty(gated):
         return wanted
     return {name: max(0.0, amount - gated.get(name, 0.0)) for name, amount in wanted.items()}

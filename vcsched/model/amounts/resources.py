@@ -50,7 +50,9 @@ _NATIVE = {CPU: Kind.CPU, MEMORY: Kind.MEMORY, PODS: Kind.PODS, EPHEMERAL_STORAG
 
 @lru_cache(maxsize=4096)
 def column(name: str) -> Kind | None:
-    """How a resource of this name is counted; None if it is not: `storage`, `requests.cpu`, `count/…`."""
+    """Return how a resource is counted, or None for names that are not counted, such as `storage`, `requests.cpu` and
+    `count/…`.
+    """
     if name in _NATIVE:
         return _NATIVE[name]
     if name.startswith("count/"):
@@ -66,28 +68,34 @@ def column(name: str) -> Kind | None:
 
 
 def _is_extended(name: str) -> bool:
-    """Whether this names an extended resource such as `nvidia.com/gpu`, whose quota is written `requests.NAME`."""
+    """Return whether this names an extended resource such as `nvidia.com/gpu`, whose quota is written
+    `requests.NAME`.
+    """
     return "/" in name and not name.startswith("requests.") and is_qualified_name("requests." + name)
 
 
 @lru_cache(maxsize=4096)
 def scale(name: str) -> float:
-    """Factor from our unit to the specification's: 1000 for byte-like scalars, else 1."""
+    """Return the factor from vcsched's unit of a resource to the specification's: 1000 for byte-like scalars,
+    else 1.
+    """
     return 1000.0 if column(name) is Kind.BYTES else 1.0
 
 
 def rank(name: str) -> tuple[int, str]:
-    """Sort key of the order in which resources are named: cpu, memory, then by name."""
+    """Return the sort key by which resources are listed: cpu, memory, and then by name."""
     return (0 if name == CPU else 1 if name == MEMORY else 2, name)
 
 
 def in_order(names: Iterable[str]) -> list[str]:
-    """These names in the order of `rank`."""
+    """Return resource names sorted by `rank`: cpu, memory, and then by name."""
     return sorted(names, key=rank)
 
 
 def dearest_first(asked: Mapping[str, float]) -> list[str]:
-    """The requested resources without `pods`: GPUs, other devices, and then memory and cpu."""
+    """Return the names of the requested resources, most valuable first: GPUs, other devices, memory, cpu. `pods` is
+    left out.
+    """
     return [name for name in _dearest_first(tuple(asked)) if asked[name] > 0]
 
 
@@ -97,12 +105,12 @@ def _dearest_first(names: tuple[str, ...]) -> list[str]:
 
 
 def dearness(name: str) -> tuple[bool, bool, tuple[int, str]]:
-    """Sort key that is highest for GPUs, and then for other devices."""
+    """Return a sort key for how valuable a resource is: highest for GPUs, and then for other devices."""
     return split_name(name)[0].endswith("/gpu"), "/" in name, rank(name)
 
 
 def amounts(quantities: Mapping[str, Quantity]) -> Amounts:
-    """A resource list as amounts, in the order of `rank`. Raises `QuantityError` naming the resource."""
+    """Parse a resource list into amounts, in the order of `rank`. Raises `QuantityError`, which names the resource."""
     return dict(_amounts(tuple(quantities.items())))
 
 
@@ -135,18 +143,18 @@ def _amounts(listed: tuple[tuple[str, Quantity], ...]) -> Amounts:
 
 
 def quantities(held: Mapping[str, float]) -> dict[str, str]:
-    """Amounts as a resource list of canonical quantities; cpu and memory always stand in it."""
+    """Return amounts as a resource list of canonical quantities, which always includes cpu and memory."""
     return {name: quantity_text.render(held.get(name, 0.0), unit) for name, unit in units(held)}
 
 
 def units(names: Iterable[str]) -> list[tuple[str, Unit]]:
-    """These resources, cpu and memory in the order of `rank`, each with the unit of its quantities."""
+    """Return (name, unit) for cpu, memory and the named resources, in the order of `rank`."""
     return [(name, _unit(name)) for name in in_order({CPU, MEMORY, *names})]
 
 
-@lru_cache(maxsize=1024)  # all who wait are told the same few amounts
+@lru_cache(maxsize=1024)  # the messages of pending jobs repeat the same few amounts
 def human(name: str, amount: float) -> str:
-    """One amount as people write it: `4`, `500m` of cpu, `5.5` devices, `2Gi`."""
+    """Format an amount of a resource for people: `4`, `500m` of cpu, `5.5` devices, `2Gi`."""
     if f".{DEVICE_CLASS_PREFIX}" in name and amount and not amount % (1000 << 20):  # a device capacity in bytes
         return quantity_text.human(amount / 1000, Unit.BYTES)
     if "/" in name and abs(amount) < 10_000 and _unit(name) is Unit.MILLI:
@@ -155,7 +163,7 @@ def human(name: str, amount: float) -> str:
 
 
 def spell(held: Mapping[str, float]) -> str:
-    """Amounts as the scheduler's texts spell them: `cpu 2000.00, memory 4096.00, nvidia.com/gpu 1000.00`."""
+    """Format amounts as Volcano's messages do: `cpu 2000.00, memory 4096.00, nvidia.com/gpu 1000.00`."""
     every = {CPU: 0.0, MEMORY: 0.0, **held}
     return ", ".join(f"{name} {_decimals(every[name] * scale(name))}" for name in in_order(every))
 

@@ -1,4 +1,4 @@
-"""The resource columns of GPU types, and which column decides about a job's share."""
+"""The resource columns that count GPUs by type, and which column is compared with a queue's share for a job."""
 
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -14,15 +14,21 @@ if TYPE_CHECKING:
 
 
 class TypeColumn(NamedTuple):
-    """A column that counts a part of the column `base`: the single types whose columns are `members`."""
+    """Describes a column that counts only some GPU types of a resource. `base` is the column of the whole resource, and
+    `members` are the columns of the single types that are included.
+    """
 
     base: int
     members: frozenset[int]
 
 
 class TypeColumns:
-    """The columns of GPU types. `typed` has the column of each type, and of each set of types to which pods are
-    confined. `of_base` has each resource's single types. Both are empty with one type that no queue names."""
+    """An index of the resource columns that count GPUs by type.
+
+    `typed` describes the column of each type, and of each set of types to which pods are confined. `of_base` maps the
+    column of a resource to the columns of its single types. Both are empty if the cluster has only one type and no
+    queue names that type.
+    """
 
     def __init__(self, space: Space, names: Sequence[str] = ()) -> None:
         self._space = space
@@ -36,7 +42,7 @@ class TypeColumns:
             self.of_base[base] = members.union(self.of_base.get(base, ()))
 
     def base_of(self, column: int) -> int:
-        """Return the resource of a type's column, and any other column itself."""
+        """Return the column of the whole resource for a GPU type's column. Any other column is returned unchanged."""
         return self.typed[column].base if column in self.typed else column
 
     def members(self, column: int) -> frozenset[int]:
@@ -62,8 +68,9 @@ class TypeColumns:
         return any(share[column] > 0 for column in self.members(base))
 
     def main(self, wanted: dict[int, float]) -> dict[int, float]:
-        """Return the amounts by which a job's share is judged: its GPUs, or else its other devices, or else all. The
-        CPUs of a GPU job come with the node."""
+        """Return the amounts that are compared with a queue's share for a job: its GPUs, or else its other devices, or
+        else all its resources. The CPUs of a GPU job are left out, because they come with the node.
+        """
         names = self._space.names
         devices = {column: amount for column, amount in wanted.items() if "/" in names[column]}
         if len(devices) < 2:
@@ -78,8 +85,10 @@ class TypeColumns:
         return summed
 
     def within_limits(self, requested: FloatArray, most: FloatArray, total: FloatArray) -> FloatArray:
-        """Return requests (float64[C, rows]) without what the limits in `most` rule out through other columns. A limit
-        on a resource also bounds each type, and those on the types bound their sum. `total` is the cluster's size."""
+        """Return requests (float64[C, rows]), capped by the limits that `most` sets on related columns. A limit on a
+        resource also bounds each of its GPU types, and the limits on the types bound their sum. `total` is the
+        cluster's size.
+        """
         cut = requested.copy()
         for column in (*self.typed, *self.of_base):
             members, base = list(self.members(column)), self.base_of(column)

@@ -1,1 +1,1 @@
-"""Rules of Kubernetes about where a pod may stand, one file a concept, as pure functions."""
+"""Kubernetes' rules on where a pod may run, as pure functions, with one file for each concept."""

@@ -13,7 +13,7 @@ RESTART_ALL = "RestartAllContainersOnContainerExits"
 HOST_NETWORK_IN_USER_NAMESPACE = "UserNamespacesHostNetworkSupport"
 POST_QUANTUM_CERTIFICATE = "PodCertificateMLDSA"
 OPTIONAL_NODE_OPERATIONS = "DRAOptionalNodeOperations"
-"""Needed by a device with `skipNodeOperations`, and not by a pod."""
+"""The feature that a node must declare for a device with `skipNodeOperations`. No pod spec requires it."""
 
 
 def required_features(spec: PodSpec) -> tuple[str, ...]:

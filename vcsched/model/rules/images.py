@@ -15,22 +15,23 @@ _MAX_SCORE = 100
 
 
 def image_name(name: str) -> str:
-    """The name of an image as nodes report it: with the tag `latest` if it has neither tag nor digest."""
+    """Return the name of an image as nodes report it: with the tag `latest` if it has neither tag nor digest."""
     return name if name.rfind(":") > name.rfind("/") else name + ":latest"
 
 
 def wanted_images(spec: PodSpec) -> tuple[str, ...]:
-    """The images of a pod, one for each container that runs one."""
+    """Return the images of a pod, one for each container that runs one."""
     return tuple(image_name(container.image) for container in (*spec.init_containers, *spec.containers))
 
 
 def spread_size(size_bytes: int, nodes_having: int, nodes: int) -> int:
-    """The weighted size of an image on a node, in bytes; `nodes` is the number of nodes of the session."""
+    """Return the weighted size of an image on a node, in bytes; `nodes` is the number of nodes of the session."""
     return int(size_bytes * (nodes_having / nodes))
 
 
 def locality_score(spread_sizes: Iterable[int], containers: int) -> int:
-    """Score 0..100 of a node that has images of these `spread_size`s, for a pod of so many containers.
+    """Return a node's image locality score, from 0 to 100. `spread_sizes` has the `spread_size` of each of the pod's
+    images that the node has.
 
     `containers` counts init containers too and is at least 1.
     """

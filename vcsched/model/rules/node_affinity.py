@@ -38,7 +38,7 @@ class Term(NamedTuple):
     names: tuple[Requirement, ...]
 
     def matches(self, labels: Labels, name: str) -> bool:
-        """Whether a node meets all conditions."""
+        """Return whether a node meets all conditions."""
         get = labels.get
         return all(part.accepts(get(part.key)) for part in self.labels) and all(
             part.accepts(name) for part in self.names
@@ -48,8 +48,8 @@ class Term(NamedTuple):
 class NodeRule(NamedTuple):
     """The node selector and node affinity of a pod.
 
-    `terms` is None where there is no required affinity; empty, it matches no node. `pinned` are the only
-    node names the required terms can match, None where they do not name any.
+    `terms` is None if there is no required affinity; an empty tuple matches no node. `pinned` are the only node names
+    the required terms can match, None where they do not name any.
     """
 
     selector: tuple[Requirement, ...]
@@ -81,19 +81,19 @@ class NodeRule(NamedTuple):
         return tuple(sorted({part.key for part in parts}))
 
     def matches(self, labels: Labels, name: str) -> bool:
-        """Whether the pod may run on a node with these labels and this name."""
+        """Return whether the pod may run on a node with these labels and this name."""
         get = labels.get
         if not all(part.accepts(get(part.key)) for part in self.selector):
             return False
         return self.terms is None or any(term.matches(labels, name) for term in self.terms)
 
     def score(self, labels: Labels, name: str) -> int:
-        """The sum of the weights of the preferred terms that a node meets."""
+        """Return the sum of the weights of the preferred terms that a node meets."""
         return sum(weight for weight, term in self.preferred if term.matches(labels, name))
 
 
 def node_rule(spec: PodSpec) -> NodeRule:
-    """The rule of a pod."""
+    """Compile the node selector and node affinity of a pod spec into a rule."""
     selector = tuple(requirement(key, IN, (value,)) for key, value in sorted(spec.node_selector.items()))
     affinity = spec.affinity.node_affinity if spec.affinity is not None else None
     if affinity is None:
@@ -117,13 +117,13 @@ def node_rule(spec: PodSpec) -> NodeRule:
 
 
 def required_rule(required: NodeSelector) -> NodeRule:
-    """The rule of a node selector that stands alone, as that of a volume."""
+    """Compile a node selector that is not part of a pod, such as a volume's, into a rule."""
     terms = tuple(_term(term) for term in required.node_selector_terms if not is_empty(term) and not problem(term))
     return NodeRule((), terms, (), "", None)
 
 
 def rule_of(form: Form) -> NodeRule:
-    """The rule of a form, made once."""
+    """Return the node selector and node affinity of a form as a rule, which is cached on the form."""
     rule: NodeRule = form.compiled(_rule)
     return rule
 
@@ -133,12 +133,12 @@ def _rule(form: Form) -> NodeRule:
 
 
 def is_empty(term: NodeSelectorTerm) -> bool:
-    """Whether a term has no conditions; such a term matches no node."""
+    """Return whether a term has no conditions; such a term matches no node."""
     return not term.match_expressions and not term.match_fields
 
 
 def problem(term: NodeSelectorTerm) -> str:
-    """Why a term cannot be read, or ""."""
+    """Return why a term cannot be read, or ""."""
     for index, part in enumerate(term.match_expressions):
         if why := flaw(part.key, part.operator, part.values, NODE_OPERATORS):
             return f"matchExpressions[{index}]: {why}"
@@ -149,7 +149,9 @@ def problem(term: NodeSelectorTerm) -> str:
 
 
 def readers(nodes: Any, rows: Any = None) -> tuple[Reader, Reader]:
-    """Return `label` and `name` for `evaluate`, from the `Nodes` of a filter or from `rows` of the cluster state."""
+    """Return the `label` and `name` callbacks that `evaluate` takes. They read the `Nodes` given to a filter, or the
+    given `rows` of the cluster state.
+    """
 
     def accepted(column: Any, part: Requirement) -> Any:
         return (column if rows is None else column.select(rows)).where(part.accepts)
@@ -158,7 +160,7 @@ def readers(nodes: Any, rows: Any = None) -> tuple[Reader, Reader]:
 
 
 def evaluate(rule: NodeRule, everything: Any, label: Reader, name: Reader) -> Any:
-    """`matches` on many nodes at once (or one, with plain booleans).
+    """Return a mask of the nodes that a rule matches. For a single node, plain booleans can serve as masks.
 
     `everything` is a mask that is true for each node asked; `label` and `name` give the mask of the nodes
     whose label or name a requirement accepts. Masks are combined with `&` and `|`.
@@ -175,7 +177,7 @@ def evaluate(rule: NodeRule, everything: Any, label: Reader, name: Reader) -> An
 
 
 def evaluate_score(rule: NodeRule, everything: Any, label: Reader, name: Reader) -> Any:
-    """`score` on many nodes at once: the weights of the preferred terms, summed as numbers."""
+    """Return, for many nodes at once, the sum of the weights of the preferred terms that each node meets."""
     total = everything * 0
     for weight, term in rule.preferred:
         total = total + weight * _evaluate_term(term, everything, label, name)
@@ -200,7 +202,7 @@ def _compiled(parts: tuple[NodeSelectorRequirement, ...]) -> tuple[Requirement, 
 
 
 def _pinned(terms: tuple[NodeSelectorTerm, ...]) -> frozenset[str] | None:
-    """The node names that the terms allow, if every term names nodes; None if some term names none."""
+    """Return the node names that the terms allow, if every term names nodes; None if some term names none."""
     named: set[str] = set()
     for term in terms:
         pins = [set(p.values) for p in term.match_fields if p.key == NAME_FIELD and p.operator == IN]

@@ -22,7 +22,8 @@ _NO_GROUPS = NodeGroupAffinity()
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Rule:
-    """What the filter and the score read of a queue. Queues with the same affinity and no limits share one instance.
+    """A queue's node group affinity, as the filter and the score use it. Queues with the same affinity and no limits
+    share one instance.
 
     `limited` is the name of the queue if it has limits. A queue that `is_invalid` gets no node.
     """

@@ -1,7 +1,8 @@
-"""NUMA: which CPUs a pod gets on a node whose kubelet pins CPUs and lines them up (spec 07 §1.6-1.7).
+"""NUMA: which CPUs a pod gets on a node whose kubelet pins CPUs and aligns them with NUMA nodes (spec 07 §1.6-1.7).
 
 The kubelet chooses for itself when the pod starts, and a pod for which it finds no CPUs that suit its policy fails.
-Here is the same choice, so that pods go only where it will succeed, and so that the next pod finds the others whole.
+This module repeats the kubelet's choice, so that pods go only where they will be admitted, and so that the remaining
+NUMA nodes stay whole for the next pod.
 
 A set of CPUs is a number with one bit a CPU.
 """
@@ -16,7 +17,7 @@ NEVER = 1 << 30  # no number of NUMA nodes is enough
 
 
 class Place(NamedTuple):
-    """Where a CPU is; cores have numbers of their own in each socket."""
+    """The position of a CPU in a machine. Core numbers are unique only within a socket."""
 
     numa: int
     socket: int
@@ -33,14 +34,14 @@ class Layout:
         self.every = set_of(places)
         self.numa = _grouped({cpu: place.numa for cpu, place in places.items()})
         self.ids = tuple(sorted({place.numa for place in places.values()}))
-        """The NUMA nodes of `numa`, as the machine calls them."""
+        """The machine's id of each NUMA node, in the order of `numa`."""
         sockets = sorted({place.socket for place in places.values()})
         self._sockets = _grouped({cpu: place.socket for cpu, place in places.items()})
         cores = _grouped({cpu: (place.socket, place.core) for cpu, place in places.items()})
         self._cores = tuple((sockets.index(places[next(members(core))].socket), core) for core in cores)
 
     def touched(self, cpus: int) -> int:
-        """How many NUMA nodes some of these CPUs are in."""
+        """Return how many NUMA nodes contain at least one of these CPUs."""
         return sum(1 for numa in self.numa if numa & cpus)
 
     def localities(self, *, with_sockets: bool) -> list[tuple[list[int], int]]:
@@ -50,8 +51,9 @@ class Layout:
         return [([number for number, numa in nodes if numa & cpus], cpus) for cpus in dict.fromkeys(sets)]
 
     def narrowest(self, free: int, count: int) -> Sequence[int] | None:
-        """The fewest NUMA nodes that have so many free CPUs together, the first ones among equals; None: not even all
-        have."""
+        """Return the CPU sets of the fewest NUMA nodes that together have `count` free CPUs, preferring lower ids.
+        Return None if the machine has too few free CPUs.
+        """
         room = [(numa & free).bit_count() for numa in self.numa]
         size = _fewest(room, count)
         if size == NEVER:
@@ -65,11 +67,13 @@ class Layout:
         return chosen
 
     def least(self, count: int) -> int:
-        """How many NUMA nodes so many CPUs take on an empty machine."""
+        """Return the fewest NUMA nodes that `count` CPUs need on an empty machine."""
         return _fewest([numa.bit_count() for numa in self.numa], count)
 
     def take(self, free: int, count: int) -> int:
-        """So many of the free CPUs, which must be there: whole sockets, then whole cores, then what is in use."""
+        """Choose `count` of the free CPUs: whole sockets first, then whole cores, then single CPUs of partly used
+        cores. `free` must have enough CPUs.
+        """
         taken = 0
         for socket in self._sockets:
             if not socket & ~free and socket.bit_count() <= count:
@@ -84,7 +88,9 @@ class Layout:
         return taken | self._pick(free & ~taken, taken, count) if count else taken
 
     def _pick(self, free: int, taken: int, count: int) -> int:
-        """Single CPUs, where most of a socket was taken before, and fewest are left."""
+        """Choose `count` single CPUs. Prefer the socket with the most CPUs in `taken`, and then the socket and core
+        with the fewest free CPUs.
+        """
 
         def preference(place: int) -> tuple[int, int, int]:
             socket, core = self._cores[place]
@@ -111,12 +117,14 @@ class Cpus(NamedTuple):
     reserved: int  # for the kubelet itself; may be free
 
     def without(self, taken: int) -> Cpus:
-        """The same with fewer free."""
+        """Return a copy in which the CPUs in `taken` are not free."""
         return self._replace(free=self.free & ~taken) if self.free and taken else self
 
 
 class Given(NamedTuple):
-    """The CPUs of a pod; `refused` names the container that there are none for."""
+    """The CPUs assigned to a pod. If the assignment failed, `refused` names the container for which there are no
+    suitable CPUs.
+    """
 
     cpus: int
     refused: str = ""
@@ -131,8 +139,9 @@ def give(
     spare: bool = False,
     ending: Container[str] = (),
 ) -> Given:
-    """CPUs for containers, each with its name and a number of CPUs, under the policy of a kubelet. `spare`: under
-    best-effort a container for which there are too few gets none, and the pod is not refused.
+    """Assign CPUs to containers as a kubelet with this topology policy would. Each container is a pair of name and
+    number of CPUs. With `spare` and the best-effort policy, a container for which too few CPUs are free is skipped, and
+    the pod is not refused.
 
     The CPUs of the init containers named in `ending` can be used again by later containers, which must then span their
     NUMA nodes. The pod keeps those that are not used again, too.
@@ -163,14 +172,14 @@ def _spanning(layout: Layout, free: int, count: int, reusable: int) -> Sequence[
 
 
 def _most(layout: Layout, policy: str, count: int) -> int:
-    """How many NUMA nodes the CPUs of a container may be in."""
+    """Return how many NUMA nodes the CPUs of a container may be in."""
     if policy == SINGLE:
         return 1
     return layout.least(count) if policy == RESTRICTED else len(layout.numa)
 
 
 def _fewest(room: Sequence[int], count: int) -> int:
-    """How many of these are needed for so many, the largest first."""
+    """Return how many entries of `room`, largest first, are needed to add up to `count`; `NEVER` if all are too few."""
     for number, most in enumerate(sorted(room, reverse=True), start=1):
         count -= most
         if count <= 0:
@@ -182,7 +191,7 @@ def _fewest(room: Sequence[int], count: int) -> int:
 
 
 def set_of(cpus: Iterable[int]) -> int:
-    """The set of these CPUs."""
+    """Return the bit set of these CPU numbers."""
     return _union(1 << cpu for cpu in cpus)
 
 
@@ -194,7 +203,7 @@ def _union(sets: Iterable[int]) -> int:
 
 
 def members(cpus: int) -> Iterator[int]:
-    """The CPUs of a set, in ascending order."""
+    """Yield the CPU numbers of a bit set, in ascending order."""
     while cpus:
         lowest = cpus & -cpus
         yield lowest.bit_length() - 1
@@ -202,18 +211,18 @@ def members(cpus: int) -> Iterator[int]:
 
 
 def _grouped(key_of: Mapping[int, object]) -> tuple[int, ...]:
-    """Sets of the CPUs with the same key, in the order of their keys."""
+    """Group CPUs by their key, and return a bit set for each group, in the order of the keys."""
     groups: dict[object, int] = {}
     for cpu, key in key_of.items():
         groups[key] = groups.get(key, 0) | 1 << cpu
     return tuple(groups[key] for key in sorted(groups))  # type: ignore[type-var]
 
 
-MOST_CPUS = 4096  # a set with a higher number is a slip of the pen, and would take all memory
+MOST_CPUS = 4096  # a set with a higher number is a typing error, and would take all memory
 
 
 def read_set(text: str) -> int:
-    """A set such as "0,2-4"; ValueError tells what is wrong."""
+    """Parse a CPU list such as "0,2-4" into a bit set. Raises ValueError for an invalid text."""
     cpus = 0
     for part in text.split(",") if text.strip() else ():
         first, dash, last = part.strip().partition("-")
@@ -227,7 +236,7 @@ def read_set(text: str) -> int:
 
 
 def write_set(cpus: int) -> str:
-    """The set as text, such as "0,2-4"."""
+    """Format a bit set of CPUs as a list such as "0,2-4"."""
     parts = []
     while cpus:
         first = (cpus & -cpus).bit_length() - 1

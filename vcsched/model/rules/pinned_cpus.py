@@ -1,6 +1,6 @@
-"""Pinned CPUs: what a pod wants of NUMA nodes, and what it is told about those that it gets (spec 07 §1.4-1.6).
+"""Pinned CPUs: what a pod wants of NUMA nodes, and the annotations that record which it gets (spec 07 §1.4-1.6).
 
-It wants a policy, which it may name, and CPUs for the containers whose CPUs the kubelet will pin.
+A pod may name a topology policy, and needs CPUs for the containers whose CPUs the kubelet will pin.
 
 Only Guaranteed pods get CPUs of their own, and of their containers only those that ask for whole ones. A pod with
 pod-level resources gets none.
@@ -25,9 +25,12 @@ Containers = tuple[tuple[str, int], ...]
 
 
 class Wanted:
-    """`policy` is "" where the pod names none, and that of its node holds. Containers have their names and numbers of
-    CPUs. `inits` are the init containers, which the kubelet serves first, and `ending` names those that are no
-    sidecars. There is one object for all pods that want the same, so that it is found quickly in a dictionary."""
+    """The NUMA policy and the pinned CPUs that a pod needs. Equal needs share one instance, for fast lookups.
+
+    `policy` is "" if the pod names none, so that its node's policy applies. `containers` and `inits` are pairs of
+    container name and number of CPUs; the kubelet serves the init containers first. `ending` names the init containers
+    that are not sidecars.
+    """
 
     __slots__ = ("__weakref__", "containers", "ending", "inits", "policy")
 
@@ -49,7 +52,9 @@ _interned: WeakValueDictionary[tuple[str, Containers, Containers, frozenset[str]
 
 
 def wanted_by(pod: Pod) -> Wanted | None:
-    """None: it takes its CPUs where there are some, on every node."""
+    """Return the NUMA policy and pinned CPUs that a pod needs, or None if it needs neither and can use any CPUs of any
+    node.
+    """
     spec = pod.spec
     for container in spec.containers:
         if not container.resources.limits:
@@ -81,7 +86,7 @@ def _pinned(containers: Iterable[Container]) -> Containers:
 
 
 def annotations_of(layout: Layout, cpus: int) -> dict[str, str]:
-    """What stands on a pod: its CPUs, and how many of them are in each NUMA node."""
+    """Return the pod annotations that record its CPUs, and how many of them are in each NUMA node."""
     counts = {str(i): (numa & cpus).bit_count() for i, numa in zip(layout.ids, layout.numa, strict=True)}
     decision = {"numa": {numa: {CPU: str(count)} for numa, count in counts.items() if count}}
     return {TOPOLOGY_DECISION: json.dumps(decision, separators=(",", ":")), NUMA_CPUS: write_set(cpus)}

@@ -21,7 +21,7 @@ from vcsched.model.rules.selectors import (
 )
 
 FindNamespaces = Callable[[LabelRule], frozenset[str]]
-"""The names of the namespaces whose labels match a rule."""
+"""A function that returns the names of the namespaces whose labels match a rule."""
 
 
 class PodTerm(NamedTuple):
@@ -59,11 +59,11 @@ class PodAffinityRule:
         return conjunction(term.selector for term in self.affinity)
 
     def matches_itself(self, namespace: str, labels: Labels) -> bool:
-        """Whether a pod matches its own required affinity terms, so that the first such pod may start alone."""
+        """Return whether a pod matches its own required affinity terms, so that the first such pod may start alone."""
         return self.together.selects(namespace, labels)
 
     def with_heaviest(self, most: float) -> PodAffinityRule:
-        """The same rule with no more than so many preferred terms: those that weigh most."""
+        """Return the rule with at most `most` preferred terms, keeping the ones with the highest absolute weight."""
         if len(self.preferred) <= most:
             return self
         heaviest = sorted(self.preferred, key=lambda term: -abs(term.weight))[: int(most)]
@@ -76,7 +76,7 @@ class PodAffinityRule:
 
 
 def pod_affinity_rule(spec: PodSpec, namespace: str, find_namespaces: FindNamespaces) -> PodAffinityRule:
-    """The terms of a pod of this namespace."""
+    """Compile the affinity and anti-affinity terms of a pod in this namespace."""
     near = (spec.affinity and spec.affinity.pod_affinity) or PodAffinity()
     far = (spec.affinity and spec.affinity.pod_anti_affinity) or PodAffinity()
 
@@ -95,7 +95,9 @@ def pod_affinity_rule(spec: PodSpec, namespace: str, find_namespaces: FindNamesp
 
 
 def pod_term(term: PodAffinityTerm, owner_namespace: str, find_namespaces: FindNamespaces, weight: int) -> PodTerm:
-    """One term as a value. Without namespaces and a namespace selector it applies to the owner's namespace."""
+    """Compile one affinity term. A term with neither namespaces nor a namespace selector applies to the owner's
+    namespace.
+    """
     namespaces: frozenset[str] | None = frozenset(term.namespaces)
     by_labels = False
     if term.namespace_selector is not None:

@@ -22,7 +22,7 @@ class Port(NamedTuple):
 
 
 def wanted_ports(spec: PodSpec) -> tuple[Port, ...]:
-    """The host ports a pod asks for, sorted, without doubles."""
+    """Return the host ports that a pod requests, sorted and without duplicates."""
     sidecars = (container for container in spec.init_containers if is_restartable(container))
     return tuple(
         sorted(
@@ -46,13 +46,13 @@ class HostPorts:
         self._users: dict[tuple[str, int], dict[str, int]] = {}
 
     def add(self, ports: Iterable[Port]) -> None:
-        """A pod with these ports has come."""
+        """Record that a pod uses these ports."""
         for port in ports:
             users = self._users.setdefault((port.protocol, port.number), {})
             users[port.address] = users.get(port.address, 0) + 1
 
     def remove(self, ports: Iterable[Port]) -> None:
-        """A pod with these ports, added before, is gone."""
+        """Release the ports of a pod that was added before."""
         for port in ports:
             users = self._users[port.protocol, port.number]
             users[port.address] -= 1
@@ -62,7 +62,7 @@ class HostPorts:
                 del self._users[port.protocol, port.number]
 
     def clashes(self, ports: Iterable[Port]) -> bool:
-        """Whether a pod with these ports cannot come."""
+        """Return whether one of these ports conflicts with a port in use."""
         for port in ports:
             users = self._users.get((port.protocol, port.number))
             if users and (port.address == ANY or ANY in users or port.address in users):

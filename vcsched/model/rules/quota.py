@@ -22,7 +22,7 @@ _NATIVE = (CPU, MEMORY, EPHEMERAL_STORAGE)
 
 
 class Traits(NamedTuple):
-    """What scopes select pods by. None means unknown, and matches no scope."""
+    """The properties of a pod by which ResourceQuota scopes select it. None means unknown, and matches no scope."""
 
     priority_class: str | None = None
     is_best_effort: bool | None = None
@@ -42,7 +42,7 @@ def read(quantities: Mapping[str, Quantity]) -> Amounts:
 
 
 def charged_as(name: str) -> str:
-    """Return the name under which `pod_usage` has what a quota's entry limits; "" if the entry limits no pods.
+    """Return the key of `pod_usage` that a ResourceQuota entry limits, or "" if the entry does not apply to pods.
 
     `cpu` means `requests.cpu`. Extended resources can be limited only with that prefix.
     """
@@ -98,7 +98,7 @@ def _total(spec: PodSpec, side: str) -> Amounts:
 
 
 def traits_of(spec: PodSpec) -> Traits:
-    """Return what scopes see of a pod."""
+    """Return the properties of a pod by which ResourceQuota scopes select it."""
     listed = [container.resources for container in (*spec.init_containers, *spec.containers)]
     listed += [spec.resources] if spec.resources is not None else []
     asked = [read(side) for each in listed for side in (each.requests, each.limits)]
@@ -126,7 +126,9 @@ def selects_by_class(quota: ResourceQuota) -> bool:
 
 
 def of_template(quotas: Iterable[ResourceQuota], spec: PodSpec) -> dict[str, ResourceQuota]:
-    """Return by name the quotas that apply to a future pod, also if admission gives it a default priority class."""
+    """Return, by name, the quotas that are certain to apply to a future pod, even if admission gives the pod a default
+    priority class.
+    """
     traits = traits_of(spec)._replace(priority_class=spec.priority_class_name or None)
     return {each.metadata.name: each for each in quotas if applies(each, traits)}
 
@@ -158,7 +160,9 @@ def shortfall_amounts(quotas: Mapping[str, ResourceQuota], spec: PodSpec) -> str
 
 
 def too_small(quotas: Mapping[str, ResourceQuota], spec: PodSpec, count: int) -> str:
-    """Say which quota refuses so many equal pods even while it is unused; "" if none."""
+    """Return a message that names a quota which is too small for `count` copies of a pod even when unused; "" if there
+    is none.
+    """
     for name, entry, asked, hard in _charges(quotas, [spec]):
         if count * asked > hard:
             return _allows_only(name, quotas[name], entry)

@@ -1,4 +1,4 @@
-"""Whether the ResourceQuotas of a namespace have room for the whole gang of a batch/v1 Job, judged by its template."""
+"""Checks by its template whether the whole gang of a batch/v1 Job fits the ResourceQuotas of its namespace."""
 
 import copy
 
@@ -22,7 +22,9 @@ def missing_pods(job: Obj) -> int:
 
 
 class QuotaRoom:
-    """The ResourceQuotas and LimitRanges of a namespace, and what is promised to pods that do not exist yet."""
+    """Checks batch/v1 Jobs against the ResourceQuotas and LimitRanges of a namespace, and tracks the quota that is
+    reserved for pods that do not exist yet.
+    """
 
     def __init__(self, quotas: list[Obj], ranges: list[Obj]) -> None:
         self._quotas, self._ranges = msgspec.convert(quotas, list[ResourceQuota]), ranges

@@ -24,14 +24,14 @@ Labels = Mapping[str, str]
 
 
 class Requirement(NamedTuple):
-    """One condition on one label; `values` is sorted and has no doubles."""
+    """One condition on one label. `values` is sorted and has no duplicates."""
 
     key: str
     operator: str
     values: tuple[str, ...] = ()
 
     def accepts(self, value: str | None) -> bool:
-        """Whether a label with this value (None: absent) meets the condition."""
+        """Return whether a label with this value (None: absent) meets the condition."""
         operator = self.operator
         if operator == IN:
             return value in self.values
@@ -48,12 +48,12 @@ class Requirement(NamedTuple):
 
 
 def requirement(key: str, operator: str, values: Iterable[str] = ()) -> Requirement:
-    """A requirement in canonical form; `flaw` says whether it makes sense."""
+    """Return a requirement in canonical form. It is not validated; `flaw` does that."""
     return Requirement(key, operator, tuple(sorted(set(values))))
 
 
 def flaw(key: str, operator: str, values: tuple[str, ...], operators: tuple[str, ...]) -> str:
-    """Why a requirement with these parts is invalid, or ""; `operators` are the ones allowed."""
+    """Return why a requirement with these parts is invalid, or ""; `operators` are the ones allowed."""
     if operator not in operators:
         return f"operator is {operator!r}; it must be one of {', '.join(operators)}"
     if not is_qualified_name(key):
@@ -73,7 +73,7 @@ class LabelRule(NamedTuple):
     requirements: tuple[Requirement, ...] | None
 
     def matches(self, labels: Labels) -> bool:
-        """Whether an object with these labels matches."""
+        """Return whether an object with these labels matches."""
         if self.requirements is None:
             return False
         for condition in self.requirements:  # noqa: SIM110 (`all` costs twice as much, and every pair is compared)
@@ -82,7 +82,7 @@ class LabelRule(NamedTuple):
         return True
 
     def joined(self, more: Iterable[Requirement]) -> LabelRule:
-        """This rule and further requirements together."""
+        """Return a rule that has this rule's requirements and those in `more`."""
         if self.requirements is None:
             return NOBODY
         return LabelRule(tuple(sorted({*self.requirements, *more})))
@@ -93,7 +93,7 @@ EVERYBODY = LabelRule(())
 
 
 def problem(selector: LabelSelector | None) -> str:
-    """Why a label selector cannot be read, or ""."""
+    """Return why a label selector cannot be read, or ""."""
     if selector is None:
         return ""
     for key in selector.match_labels:
@@ -106,7 +106,7 @@ def problem(selector: LabelSelector | None) -> str:
 
 
 def compile_label_selector(selector: LabelSelector | None) -> LabelRule:
-    """The rule of a selector; null and unreadable selectors match nothing, an empty one everything."""
+    """Compile a label selector. A null or invalid selector matches nothing, and an empty one matches everything."""
     if selector is None or problem(selector):
         return NOBODY
     pairs = (requirement(key, IN, (value,)) for key, value in selector.match_labels.items())
@@ -115,13 +115,14 @@ def compile_label_selector(selector: LabelSelector | None) -> LabelRule:
 
 
 def compile_pairs(pairs: Labels) -> LabelRule:
-    """The rule of a plain map of labels, as Services and ReplicationControllers have it."""
+    """Compile a selector that is a plain map of labels, as in Services and ReplicationControllers."""
     return EVERYBODY.joined(requirement(key, IN, (value,)) for key, value in pairs.items())
 
 
 class Selector(NamedTuple):
-    """Pods by namespace and labels. Hashable; equal selectors match the same pods. `namespaces` None: every
-    namespace."""
+    """Selects pods by namespace and labels. `namespaces` is None for all namespaces. Selectors are hashable, and equal
+    ones match the same pods.
+    """
 
     namespaces: frozenset[str] | None
     rule: LabelRule
@@ -132,18 +133,19 @@ class Selector(NamedTuple):
         return self.rule.requirements is None or self.namespaces == frozenset()
 
     def matches(self, labels: Labels) -> bool:
-        """Whether the labels match; the namespace is not compared."""
+        """Return whether the labels match; the namespace is not compared."""
         return self.rule.matches(labels)
 
     def selects(self, namespace: str, labels: Labels) -> bool:
-        """Whether a pod with this namespace and these labels matches."""
+        """Return whether a pod with this namespace and these labels matches."""
         return (self.namespaces is None or namespace in self.namespaces) and self.rule.matches(labels)
 
     @property
     def index_key(self) -> tuple[str, str] | None:
         """A label pair that every matching pod has, used as an index key; None if there is no such pair.
 
-        Of several the longest value is taken, as the likeliest to be rare: `job-4711` before `web`.
+        If there are several pairs, the one with the longest value is taken, because it is the most likely to be rare:
+        `job-4711` before `web`.
         """
         pairs = [
             (part.key, part.values[0])
@@ -154,7 +156,7 @@ class Selector(NamedTuple):
 
 
 def conjunction(selectors: Iterable[Selector]) -> Selector:
-    """A selector for the pods that match all of these; without any, for every pod."""
+    """Return a selector for the pods that match all of `selectors`. With no selectors, it matches every pod."""
     namespaces: frozenset[str] | None = None
     rule = EVERYBODY
     for selector in selectors:

@@ -37,7 +37,7 @@ BoolArray = npt.NDArray[np.bool_]
 
 
 class Constraint(NamedTuple):
-    """One constraint of a pod. Hashable.
+    """One topology spread constraint of a pod. Hashable.
 
     `selector` matches the pods that are counted, and `rule` tells whether the new pod would count too. They differ
     only for an empty label selector, which counts no pods although every pod matches it.
@@ -52,15 +52,15 @@ class Constraint(NamedTuple):
     honors_taints: bool = False  # only nodes whose taints the pod tolerates are counted on
 
     def counts_itself(self, labels: Labels) -> bool:
-        """Whether the pod being placed adds to the count of its domain."""
+        """Return whether the pod being placed adds to the count of its domain."""
         return self.rule.matches(labels)
 
 
 class Spread(NamedTuple):
-    """The constraints of a pod. Hashable.
+    """The topology spread constraints of a pod. Hashable.
 
-    `needs_all_keys`: soft scoring ignores nodes without one of the topology keys; the default constraints do not.
-    `error` says which constraint cannot be read, or is "".
+    With `needs_all_keys`, scoring ignores nodes that lack one of the topology keys; it is false for the default
+    constraints. `error` says which constraint cannot be read, or is "".
     """
 
     hard: tuple[Constraint, ...] = ()
@@ -70,7 +70,9 @@ class Spread(NamedTuple):
 
 
 def spread_of(spec: PodSpec, namespace: str, labels: Labels, default: LabelRule) -> Spread:
-    """The constraints of a pod with these labels; without any, those by `default` (see `default_rule`)."""
+    """Return the topology spread constraints of a pod. A pod that declares none gets default soft constraints over the
+    pods that `default` selects (see `default_rule`).
+    """
     declared = spec.topology_spread_constraints
     if not declared:
         return Spread(soft=_default_constraints(namespace, default), needs_all_keys=False)
@@ -82,7 +84,7 @@ def spread_of(spec: PodSpec, namespace: str, labels: Labels, default: LabelRule)
 
 
 def default_rule(services: Iterable[Labels], owner: LabelSelector | Labels | None) -> LabelRule:
-    """The pods against which a pod without constraints is spread.
+    """Return the rule that selects the pods among which a pod without spread constraints is spread.
 
     `services` are the selectors of the Services that select the pod, `owner` that of the
     ReplicationController, ReplicaSet or StatefulSet which controls it. An empty rule means: no spreading.
@@ -128,7 +130,7 @@ def _constraint(said: TopologySpreadConstraint, namespace: str, labels: Labels) 
 
 
 def least_count(counts: Sequence[int] | IntArray, min_domains: int) -> int:
-    """The smallest count per domain, from which the skew is measured.
+    """Return the smallest count per domain, from which the skew is measured.
 
     With fewer domains than `minDomains` it is 0.
     """
@@ -138,30 +140,32 @@ def least_count(counts: Sequence[int] | IntArray, min_domains: int) -> int:
 
 
 def fits_skew(count: IntArray, counts_itself: bool, least: int, max_skew: int) -> BoolArray:
-    """Whether a domain with `count` pods can take one more within the skew (arrays or numbers)."""
+    """Return whether a domain with `count` pods can take one more within the skew (arrays or numbers)."""
     return count + int(counts_itself) - least <= max_skew
 
 
 def topology_weight(size: int) -> float:
-    """How much one pod in a domain weighs when there are `size` domains among the candidates."""
+    """Return how much one pod in a domain weighs when there are `size` domains among the candidates."""
     return math.log(size + 2)
 
 
 def weighed(counts: IntArray, weight: float, max_skew: int) -> FloatArray:
-    """What one constraint adds to the raw score of a node, from the number of pods in its domain; higher is worse."""
+    """Return what one constraint adds to a node's raw score, from the number of pods in the node's domain. Higher is
+    worse.
+    """
     return np.multiply(counts, weight, dtype=np.float64) + float(max_skew - 1)
 
 
 def whole(total: FloatArray) -> FloatArray:
-    """Raw scores in whole numbers. Halves are rounded up, as in the scheduler of Kubernetes, and not to the even
-    number."""
+    """Round raw scores to whole numbers. Halves are rounded up, as in kube-scheduler, and not to the even number."""
     cut = np.trunc(total)
     cut += total - cut >= 0.5
     return cut
 
 
 def final_scores(raw: FloatArray, ignored: BoolArray) -> FloatArray:
-    """Scores 0..100 of the candidates, the highest for the lowest raw score; 0 for ignored ones.
+    """Normalize the raw scores of candidate nodes to 0..100. The lowest raw score gives the highest result, and ignored
+    nodes get 0.
 
     `raw` holds whole numbers, none below 0.
     """

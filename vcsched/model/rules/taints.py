@@ -27,12 +27,12 @@ UNSCHEDULABLE = Taint(key=TAINT_UNSCHEDULABLE, effect=NO_SCHEDULE)
 
 
 def tolerations_of(form: Form) -> tuple[Toleration, ...]:
-    """The part of a form that the functions here read."""
+    """Return the tolerations of a form's pods."""
     return form.spec.tolerations
 
 
 def tolerates(toleration: Toleration, taint: Taint) -> bool:
-    """Whether this toleration covers this taint."""
+    """Return whether this toleration covers this taint."""
     if toleration.effect and toleration.effect != taint.effect:
         return False
     if toleration.operator == "Exists":
@@ -53,12 +53,12 @@ def _int64(text: str) -> int | None:
 
 
 def without_comparisons(tolerations: tuple[Toleration, ...]) -> tuple[Toleration, ...]:
-    """The tolerations whose operator is neither `Lt` nor `Gt`."""
+    """Return the tolerations whose operator is neither `Lt` nor `Gt`."""
     return tuple(toleration for toleration in tolerations if toleration.operator not in _COMPARISONS)
 
 
 def is_tolerated(taint: Taint, tolerations: Iterable[Toleration]) -> bool:
-    """Whether some toleration covers this taint."""
+    """Return whether some toleration covers this taint."""
     return any(tolerates(toleration, taint) for toleration in tolerations)
 
 
@@ -71,7 +71,7 @@ def tolerated_s(taint: Taint, tolerations: Iterable[Toleration]) -> float:
 
 
 def untolerated(taints: Iterable[Taint], tolerations: Iterable[Toleration]) -> Taint | None:
-    """The first taint that keeps a pod with these tolerations off the node, or None."""
+    """Return the first taint that keeps a pod with these tolerations off the node, or None."""
     allowed = tuple(tolerations)
     for taint in taints:
         if taint.effect in (NO_SCHEDULE, NO_EXECUTE) and not is_tolerated(taint, allowed):
@@ -80,11 +80,11 @@ def untolerated(taints: Iterable[Taint], tolerations: Iterable[Toleration]) -> T
 
 
 def tolerates_unschedulable(tolerations: Iterable[Toleration]) -> bool:
-    """Whether a pod with these tolerations may run on a node marked unschedulable."""
+    """Return whether a pod with these tolerations may run on a node marked unschedulable."""
     return is_tolerated(UNSCHEDULABLE, tolerations)
 
 
 def count_unpreferred(taints: Iterable[Taint], tolerations: Iterable[Toleration]) -> int:
-    """The number of PreferNoSchedule taints that are not tolerated."""
+    """Return the number of PreferNoSchedule taints that are not tolerated."""
     allowed = tuple(t for t in tolerations if t.effect in ("", PREFER_NO_SCHEDULE))
     return sum(taint.effect == PREFER_NO_SCHEDULE and not is_tolerated(taint, allowed) for taint in taints)

@@ -15,11 +15,13 @@ _PLACED_BY_KUEUE = (
     keys.KUEUE_SLICE_TOPOLOGY_REQUIRED,
     keys.KUEUE_UNCONSTRAINED,
 )
-"""Kueue has admitted a pod without any of these by quota alone, and has chosen no domain for it."""
+"""The annotations for which Kueue chooses a topology domain. It admits a pod that has none of them by quota alone."""
 
 
 class Levels(NamedTuple):
-    """The node label of which some pods must share one value, and the one of which they should. "" for none."""
+    """The topology levels requested for a set of pods, as node label keys. The pods must share one value of `required`,
+    and should share one of `preferred`. "" means no request.
+    """
 
     required: str = ""
     preferred: str = ""
@@ -30,7 +32,8 @@ class Levels(NamedTuple):
 
 
 class PodRequest(NamedTuple):
-    """What one pod requests: for its gang, for the pods of its role or `podset_group`, and for its segment.
+    """The topology that one pod requests: for its gang, for the pods of its role or `podset_group`, and for its
+    segment.
 
     `flaw` says why the annotations cannot be used, or is "".
     """
@@ -44,8 +47,9 @@ class PodRequest(NamedTuple):
 
 
 def request_of(pod: Mapping[str, str], group: Mapping[str, str]) -> PodRequest:
-    """Return the request in the annotations of a pod. Those of its group apply where the pod has none. A pod that
-    Kueue has placed requests nothing, because its node selector names its domain."""
+    """Return the request in the annotations of a pod. The annotations of its group apply where the pod has none. A pod
+    that Kueue has placed requests nothing, because its node selector names its domain.
+    """
     if keys.KUEUE_WORKLOAD in pod and any(key in pod for key in _PLACED_BY_KUEUE):
         pod = group = {}
     return _read(tuple([pod.get(key, group.get(key)) for key in keys.TOPOLOGY_ANNOTATIONS]))

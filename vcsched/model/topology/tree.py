@@ -77,7 +77,9 @@ class DomainTree:
         tier_names: dict[str, int] | None = None,
         flaws: list[str] | None = None,
     ) -> None:
-        """`domains` are linked to their children, without cycles. `rows` are those of all nodes in a table of `n`."""
+        """Build the tree. `domains` must be linked to their children, without cycles. `rows` are the rows of all nodes,
+        in a node table of `n` rows.
+        """
         self.root = Domain(ROOT, root_tier, "the cluster")
         for domain in domains:
             if domain.parent is None:
@@ -109,7 +111,7 @@ class DomainTree:
         return len(self.domains) == 1
 
     def best_of(self, indexes: IntArray, fitting: FloatArray) -> Domain:
-        """Return the one of these domains that fits most; of equal ones, the widest."""
+        """Return the domain among `indexes` with the highest value in `fitting`. Ties go to the highest tier."""
         return self.domains[int(indexes[np.lexsort((-self.tier_of[indexes], -fitting[indexes]))[0]])]
 
     def sums(self, by_row: Any) -> FloatArray:
@@ -134,9 +136,12 @@ class DomainTree:
         return mask
 
     def within_named(self, name: str) -> BoolArray:
-        """Return a mask of the domains that a tier's name allows. Branches of different depth may give it to different
-        tiers, so it selects the domains that carry it and those inside them. Lower domains count too, and unnamed ones
-        of its lowest tier."""
+        """Return a mask of the domains that a job may use if it names this tier.
+
+        Branches of different depth may use one name for different tiers, so the mask has every domain with that tier
+        name, and all domains inside those. It also has all domains below the lowest tier with that name, and the
+        unnamed domains of that tier.
+        """
         mask = self._named.get(name)
         if mask is None:
             lowest = self.tier_names[name]
@@ -161,7 +166,9 @@ class DomainTree:
         return min([self.domains[index] for index in holding], key=_lowest_first, default=self.root)
 
     def common_ancestor(self, a: str, b: str) -> str:
-        """Return the name of the lowest domain above two named ones. An empty name gives the other one."""
+        """Return the name of the lowest domain that contains the domains `a` and `b`. If one name is empty, return the
+        other.
+        """
         if not a or not b:
             return a or b
         one, other = self.by_name.get(a, self.root), self.by_name.get(b, self.root)

@@ -86,11 +86,13 @@ ERROR: Final[str] = _code(
 )
 
 OF_RESOURCES: Final = (LIMIT, SHARE, QUOTA, NO_ROOM, TOPOLOGY, HELD)
-"""The codes of refusals that go stale, so that a diagnosis judges the job again from the current state."""
+"""The codes of refusals that depend on current usage and so go stale. For these, a diagnosis judges the job again from
+the current state.
+"""
 
 
 def nodes_help(code: str) -> bool:
-    """Return whether more nodes could start a job with this code. They do not for a code of a custom plugin."""
+    """Return whether more nodes could start a job with this code. Return False for a code of a custom plugin."""
     return code in CODES and CODES[code].nodes_help
 
 

@@ -4,7 +4,7 @@ import re
 from typing import Final
 
 DASH: Final = " — "
-"""Stands between Volcano's text and our sentence."""
+"""The separator between Volcano's text and vcsched's sentence."""
 
 _DETAILS: Final = re.compile(r"(?<= can possibly be assigned to )[^,]*|\d[\d.,]*")
 

@@ -7,14 +7,19 @@ from vcsched.model.waiting.codes import DEPENDENCY, INVALID
 from vcsched.model.waiting.notes import Message
 
 AS_CAUSE: Final[dict[Message, str]] = {}
-"""How an obstacle of the job `{name}` is worded for the jobs behind it. The default is `{name}: ` and the sentence."""
+"""For each message, its wording when it explains to a dependent job why the job `{name}` cannot start. The default is
+`{name}: ` and the sentence.
+"""
 FOR_SUBMIT: Final[dict[Message | None, str]] = {}
-"""How an obstacle is worded for a job that `submit` has not created yet, which has an option and no annotation."""
+"""For each message, its wording in `submit`, where the job does not exist yet and the advice names an option instead of
+an annotation.
+"""
 
 
 def _stuck_on(problem: str, option: str = "change --after") -> Message:
-    """Return the message for a dependency with a problem, and record its other wordings. Without an `option`, the
-    problem has all the advice."""
+    """Return the message for a job that waits for a dependency with this `problem`, and register its variants in
+    `AS_CAUSE` and `FOR_SUBMIT`. `option` is the advice for `submit`; if it is empty, `problem` must contain all advice.
+    """
 
     def wording(who: str, advice: str) -> str:
         return who + " waits for {job}, " + problem + (f", or {advice}" if option else "")

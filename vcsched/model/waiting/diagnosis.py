@@ -9,9 +9,12 @@ if TYPE_CHECKING:
 
 
 class Diagnosis:
-    """`causes` must all be removed before the job starts; the most lasting one is first, and gives the code. `scopes`
-    say what they refer to, and `notes` add pauses and whatever stops an eviction. Without causes, nothing is known
-    against the job. `key` and `sentence` are built on first use, so the lists must be complete by then."""
+    """Everything that is known about why one job is pending.
+
+    All `causes` must be removed before the job starts. The most lasting cause is first, and gives the code. Without
+    causes, no obstacle is known. `scopes` say what the causes refer to, and `notes` add pauses and whatever prevents an
+    eviction. `key` and `sentence` are built on first use, so the lists must be complete by then.
+    """
 
     __slots__ = ("_key", "_sentence", "asks", "causes", "notes", "scopes")
 
@@ -39,18 +42,18 @@ class Diagnosis:
 
     @property
     def key(self) -> str:
-        """A value that changes when pods have to be told again."""
+        """A value that changes whenever the conditions of the job's pods must be rewritten."""
         if not self._key:
             self._key = "; ".join([part.obstacle for part in self.causes + self.scopes + self.notes if part.brief])
         return self._key
 
     @property
     def context(self) -> str:
-        """A value that changes when the PodGroup has to be told again although `key` is the same."""
+        """A value that changes whenever the PodGroup's condition must be rewritten although `key` is unchanged."""
         return self.causes[0].context if self.causes else ""
 
     def repeats(self, said: LastReport) -> bool:
-        """Return whether this has been reported already, apart from its numbers."""
+        """Return whether this diagnosis equals the last report, apart from its numbers."""
         return said.obstacle == self.key and said.context == self.context
 
     @property
@@ -60,7 +63,9 @@ class Diagnosis:
 
     @property
     def reason(self) -> str:
-        """The reason for a Kubernetes condition: that of the first cause which no node would remove, if any."""
+        """The reason for a Kubernetes condition. It comes from the first cause that more nodes would not remove, or
+        else from the first cause.
+        """
         return codes.as_reason(next((cause.stage for cause in self.causes if not cause.is_lack_of_nodes), self.code))
 
     def _written(self, *, is_brief: bool) -> str:

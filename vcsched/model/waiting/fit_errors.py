@@ -11,7 +11,7 @@ from vcsched.columns.table import BoolArray
 from vcsched.model.waiting.notes import Why
 
 INSUFFICIENT = "Insufficient "
-"""Begins the reason of a node that has too little of the resource named after it."""
+"""The prefix of the reason for a node that has too little of a resource. The resource's name follows."""
 
 
 def histogram(counts: dict[str, int]) -> str:
@@ -20,7 +20,9 @@ def histogram(counts: dict[str, int]) -> str:
 
 
 class Excluded(NamedTuple):
-    """The rows that filters of the node object refused, at this position of the node log and in this epoch."""
+    """The nodes that filters on the Node object have refused, as a mask over rows. `position` and `epoch` identify the
+    state of the node log at that time.
+    """
 
     mask: BoolArray
     position: int
@@ -29,13 +31,15 @@ class Excluded(NamedTuple):
 
 
 class FitRecord:
-    """The reasons of `n` examined nodes. `counts` has the number of nodes for each, in Volcano's order of checks.
-    `unresolvable[row]` marks nodes where eviction cannot help.
+    """Why a task fits none of `n` examined nodes.
 
-    In `decisive`, a node that is `excluded` counts under that reason even if it is also full, and the reasons of the
-    other nodes come first. `closed_to_job` are the rows that only a job filter refused, such as a reservation, for
-    `job_reasons`. `at_limit` are those of them that a limit of the queue refuses, whatever else does.
-    `unmet` is what a pre-filter found wrong with the pod, whatever the node is.
+    `counts` has the number of nodes for each reason, in Volcano's order of checks. `unresolvable[row]` marks nodes
+    where eviction cannot help. `decisive` counts differently: a node in `excluded` counts under the reason for its
+    exclusion even if it is also full, and the reasons of the other nodes come first.
+
+    `closed_to_job` has the rows that only a job filter, such as a reservation, has refused, and `job_reasons` has the
+    reasons. `at_limit` has the rows among them that a limit of the queue refuses, even if something else does too.
+    `unmet` is what a pre-filter found wrong with the pod, regardless of the node.
     """
 
     __slots__ = (
@@ -105,8 +109,9 @@ class FitRecord:
         return self._copy(self.n, {}, hypernode)
 
     def with_limits(self, reasons: dict[int, str]) -> FitRecord:
-        """Return a copy in which limits refuse these rows. If that leaves none to other job filters, it drops their
-        reasons."""
+        """Return a copy that records the rows refused by queue limits, with the reason for each row. If these are all
+        rows in `closed_to_job`, their reasons replace those of the other job filters.
+        """
         copy = self._copy(self.n, {}, self.hypernode)
         copy.at_limit = frozenset(reasons)
         if copy.at_limit == self.closed_to_job:

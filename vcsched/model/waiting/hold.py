@@ -1,4 +1,4 @@
-"""One entry of the list of holds, `cache.withheld`."""
+"""One entry of the list of holds in `cache.sums.withheld`."""
 
 from math import inf
 from typing import NamedTuple
@@ -11,9 +11,10 @@ class Hold(NamedTuple):
     """Resources that are withheld for `job`, which is None for a pod of another scheduler.
 
     `purpose` follows the job's name in a sentence, and `until` is the expected end as a unix time. `amounts`
-    (float64[rows, C]) are withheld on the nodes in `rows`; a hold without nodes counts against admission. Jobs above
-    `priority` ignore the hold, and so do those that are known to end by `due`. Against a hold that `is_firm`, only
-    the priorities of its own queue count. One that `is_of_capability` withholds nothing but a part of that.
+    (float64[rows, C]) are withheld on the nodes in `rows`; a hold without nodes counts against admission. Jobs with a
+    priority above `priority` ignore the hold, and so do jobs that are known to end by `due`. With `is_firm`, only jobs
+    of the holder's own queue can pass it by priority. With `is_of_capability`, the hold withholds only a part of the
+    queue's capability.
     """
 
     job: Job | None

@@ -71,7 +71,7 @@ AWAITS_OPERATOR: Final = Message(
 # ---------------------------------------------------------------- nodes, even when they are empty
 
 WITHOUT_VERDICT: Final[dict[Message, str]] = {}
-"""The wording of a `_never` message without its verdict, for a job that new nodes may still help."""
+"""For each `_never` message, its wording without "it can never start", for a job that new nodes may still help."""
 
 
 def _never(misfit: str) -> Message:

@@ -16,8 +16,11 @@ def _without_numbers(sentence: str) -> str:
 
 
 class Message:
-    """The template of one obstacle or note; see `messages`. A note has no code, and is left out for pods if its `brief`
-    is empty. With `asks_no_nodes`, more nodes do not help whatever the code says."""
+    """The template of a reason or a note about a pending job; see `messages`. Calling it with facts returns a `Why`.
+
+    A note has no code, and is left out of pod conditions if its `brief` is empty. `asks_no_nodes` means that more nodes
+    would not help, whatever the code says.
+    """
 
     def __init__(self, code: str, sentence: str, brief: str | None = None, *, asks_no_nodes: bool = False) -> None:
         self.code = code
@@ -33,7 +36,9 @@ class Message:
 
 
 class DomainNeed(NamedTuple):
-    """The domains of which a gang needs one, as the key of a tree and the arguments of `DomainTree.within`."""
+    """Identifies the topology domains of which a gang needs one: the key of a domain tree, and the arguments for
+    `DomainTree.within`.
+    """
 
     tree: tuple[str, ...]
     tier: int
@@ -46,8 +51,8 @@ class Why:
 
     `cause` identifies the obstacle within its code; by default the sentence does, without its numbers. `text` is
     Volcano's message for this case, if it has one. A built-in obstacle has the `message` and `facts` that it is made
-    of, and the message's brief form as its cause. When only `context` changes, the PodGroup is told again, and its pods
-    are not. `remark` has no effect.
+    of, and the message's brief form as its cause. When only `context` changes, the PodGroup's condition is rewritten,
+    but not those of its pods. `remark` has no effect.
     """
 
     stage: str = ""
@@ -111,7 +116,9 @@ class LastReport:
 
 
 class PodReport(NamedTuple):
-    """A diagnosis as pods get it: the `brief` text for their conditions, its key, and the `sentence` for events."""
+    """A diagnosis in the form that is written to pods: the `brief` text for their conditions, its key in `obstacle`,
+    and the `sentence` for events.
+    """
 
     brief: str = ""
     obstacle: str = ""

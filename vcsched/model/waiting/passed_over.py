@@ -16,11 +16,11 @@ if TYPE_CHECKING:
 
 
 class PassedOver:
-    """The passed-over `jobs` by key, with a cache of their summed minima.
+    """The admitted jobs that `allocate` could not start, by key, with a cache of the sums of their minimum resources.
 
-    Key of `asked`: priority and resource; sums of 0 are removed. It is built on first use, and updated whenever a job
-    is added, removed or changed. Sums are integers, because floats would keep rounding errors from huge minima of
-    deleted jobs.
+    The cache `asked` has the sums by priority and resource, without sums of 0. It is built on first use, and updated
+    whenever a job is added, removed or changed. Sums are integers, because floats would keep rounding errors from huge
+    minima of deleted jobs.
     """
 
     def __init__(self, job_table: Sums, faults: ObjectFaults) -> None:

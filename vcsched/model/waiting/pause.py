@@ -7,7 +7,9 @@ _MOST_DOUBLINGS: Final = 64  # a float overflows after 1,023
 
 
 class Pause(NamedTuple):
-    """Something is not tried again before the steady time `until`. `times` counts the failures in a row."""
+    """A pause before the next attempt, which lasts until the steady time `until`. `times` counts consecutive
+    failures.
+    """
 
     cause: str
     until: float

@@ -19,7 +19,9 @@ def counted(count: int, one: str) -> str:
 
 
 def as_datetime(at: float) -> datetime:
-    """Return a unix time in whole seconds. It may be any time, because trials and estimates reach far ahead."""
+    """Convert a unix time to a UTC datetime in whole seconds. It is capped at the year 9999, because trials and
+    estimates reach far ahead.
+    """
     return datetime.fromtimestamp(int(min(at, _LAST_S)), UTC)
 
 
@@ -36,12 +38,14 @@ def unit(resource: str) -> str:
 
 
 def units(resource: str) -> str:
-    """Return the plural of `unit`."""
+    """Return the plural name of a resource for use in a sentence, such as "GPUs"."""
     return resource if unit(resource) == resource else f"{unit(resource)}s"
 
 
 def as_holder(other: Job, namespace: str) -> str:
-    """Return `named`, but as "namespace/name", which stands out in the middle of a sentence."""
+    """Return how a message for `namespace` refers to a job that holds resources: as "namespace/name", which stands out
+    in a sentence. A job of another namespace is described only by its queue.
+    """
     return called(other) if other.namespace == namespace else named(other, namespace)
 
 

@@ -1,4 +1,4 @@
-"""The known workloads, and which gang they make of a pod (spec 10 §3, §8)."""
+"""An index of the watched workloads, and the rules that assign a pod to a derived gang (spec 10 §3, §8)."""
 
 from dataclasses import dataclass
 from sys import intern
@@ -85,7 +85,9 @@ class Workloads:
         return by_age[: composite.minimum]
 
     def member(self, pod: Pod) -> Member | None:
-        """Return a pod's place in a derived gang; None if its PodGroup, or the plain group of its owner, says all."""
+        """Return the derived gang and role of a pod. Return None if nothing needs to be derived, because the pod's
+        PodGroup, or the plain group of its owner's pods, already describes its gang.
+        """
         if has_podgroup(pod.metadata):
             return self._of_podgroup(pod) if self._reads_owners and has_role(pod.metadata) else None
         if self._reads_groups and (group := group_of(pod)) is not None:
@@ -192,8 +194,9 @@ def topology_of(chain: list[Workload]) -> dict[str, str]:
 
 
 def _adds_something(pod: Pod, origin: Workload, chain: list[Workload], *, is_own_job: bool) -> bool:
-    """Whether a derived gang differs from the group that the pod has without it. Gangs that the annotation
-    `group-min-member` forms stay as they are, unless an owner asks for a topology, a queue or a minimum run time."""
+    """Return whether a derived gang would differ from the group that the pod has without it. Gangs formed by the
+    annotation `group-min-member` stay as they are, unless an owner asks for a topology, a queue or a minimum run time.
+    """
     given = pod.metadata.annotations
     if topology_of(chain) or any(each.note for each in chain):
         return True
@@ -210,7 +213,9 @@ def _adds_something(pod: Pod, origin: Workload, chain: list[Workload], *, is_own
 
 
 def _of_labels(pod: Pod) -> Member | None:
-    """Return the place of a pod whose labels alone group it: one of `spark-submit`, or of a plain group of Kueue."""
+    """Return the gang membership of a pod that only its labels group, as with `spark-submit` or a plain pod group of
+    Kueue; otherwise None.
+    """
     meta = pod.metadata
     if meta.annotations.get(keys.KUEUE_FAST_ADMISSION) == "true":
         return None  # as in a StatefulSet, the others may be created only when this one runs
@@ -222,8 +227,11 @@ def _of_labels(pod: Pod) -> Member | None:
 
 
 def _of_unknown_owner(pod: Pod) -> Member | None:
-    """Return the place of a pod whose controller is a custom resource of an unknown kind. Such pods need not be alike:
-    each step of a workflow is a job, and the pods of other owners form one for each queue and priority class."""
+    """Return the gang membership of a pod whose controller is a custom resource of an unknown kind, or None.
+
+    The pods of such a controller need not be alike. Each step of a workflow is a job of its own, and the pods of other
+    owners form one job for each queue and priority class.
+    """
     meta = pod.metadata
     owner = next((each for each in meta.owner_references if each.controller), None)
     if owner is None or "." not in owner.api_version or (owner.api_version, owner.kind) in kinds.BY_KIND:

@@ -33,8 +33,9 @@ def roles_of(origin: Workload, tasks: list[Task]) -> list[Role]:
 
 
 def role_minima(job: Job, origin: Workload, roles: list[Role]) -> dict[str, int]:
-    """Return the minimum of each role. Placeholders count as pods. Where there are none, the gang never waits for a pod
-    that its operator creates only after others have a node."""
+    """Return the minimum of each role of a gang at its present stage. Placeholders count as pods. Without placeholders,
+    the gang never waits for a pod that its operator creates only after other pods have nodes.
+    """
     stages = job.stages
     goes_on = bool(job.pending) or readiness.holding(job.counts) > 0 or job.is_recovering
     is_over = stages is not None and (origin.is_stopped or not goes_on)

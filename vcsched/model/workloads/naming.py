@@ -9,7 +9,9 @@ from vcsched.model.workloads.membership import Member
 
 
 def describe(derived: Derived, member: Member) -> None:
-    """Name a gang after the outermost object that stands for it alone: a RayJob, but not a CronJob or Workflow."""
+    """Fill in the kind, name and event subject of a derived gang. They come from the outermost object that represents
+    only this gang: a RayJob, for example, but not a CronJob or Workflow.
+    """
     origin = member.origin
     source = kinds.BY_NAME.get(member.name[0])
     derived.kind, derived.name = source.kind if source is not None else "Pods", member.name[2]

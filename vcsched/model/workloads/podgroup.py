@@ -38,7 +38,9 @@ def described(workload: Workload) -> str:
 
 
 def leaves(workloads: Workloads, group: Workload, depth: int = 0) -> list[Workload]:
-    """Return the PodGroups in the gang of a group of Kubernetes. Raises `Obstacle`."""
+    """Return the Kubernetes PodGroups that make up a group's gang: the group itself, or the required descendants of a
+    composite. Raises `Obstacle`.
+    """
     if group.flaw:
         raise Obstacle(f"{described(group)}: {group.flaw}")
     if group.source != kinds.COMPOSITE.name:
@@ -117,7 +119,9 @@ def derive(job: Job, tasks: list[Task], member: Member, groups: list[Workload], 
 
 
 def is_of_operator(group: PodGroup) -> bool:
-    """Return whether an operator has created a PodGroup that has only a number of pods."""
+    """Return whether a PodGroup has an owner, such as an operator's object, and states neither minima of roles nor
+    sub-groups.
+    """
     return bool(group.metadata.owner_references) and not (group.spec.min_task_member or group.spec.sub_group_policy)
 
 
@@ -197,19 +201,24 @@ def _of_owner(
 
 
 def minimum_scale(member: Member) -> int:
-    """Return the minimum with which a service of independent replicas starts; 0 for any other gang."""
+    """Return the number of pods with which a Knative Revision or a RayService's cluster starts; 0 for any other
+    gang.
+    """
     origin = member.origin
     return origin.minimum if origin is not None and _is_scaled(origin, member.chain) else 0
 
 
 def _is_scaled(origin: Workload, chain: list[Workload]) -> bool:
-    """Return whether a gang is a Revision of Knative or the cluster of a RayService. It starts whole, and then goes on
-    serving with one replica of each role."""
+    """Return whether a gang is a Revision of Knative or the cluster of a RayService. Such a gang starts with its full
+    minimum, and then keeps serving with one replica of each role.
+    """
     return origin.source == "revision" or (bool(chain) and chain[-1].source == "rayservice")
 
 
 def _min_resources(job: Job, minimum: int, roles: dict[str, int]) -> Quantities:
-    """Return the requests of a gang's minimum. Pods that no role's minimum needs count as one of the largest role."""
+    """Return the total requests of a gang's minimum. Pods beyond the minima of the roles are assumed to be of the role
+    with the most pods.
+    """
     requests = {task.role: task.request for task in job.tasks.values()}
     counts = Counter({role: least for role, least in roles.items() if role in requests})
     counts[max(requests, key=lambda role: sum(job.role_counts[role]))] += max(0, minimum - sum(roles.values()))

@@ -44,7 +44,9 @@ def is_made_by_kuberay(group: PodGroup) -> bool:
 
 
 def completed(group: PodGroup, tasks: Iterable[Task], workloads: Workloads) -> PodGroup:
-    """Return a PodGroup of KubeRay with the minima of its RayCluster. That of a suspended one reserves nothing."""
+    """Return a copy of KubeRay's PodGroup with the minima of its RayCluster added. If the cluster is suspended, the
+    copy has no `minResources`.
+    """
     if (owner := workloads.controller(group)) is not None and owner.is_stopped:
         return replace(group, spec=replace(group.spec, min_resources=None))
     nodes = [task for task in tasks if task.role == task.pod.metadata.labels.get(keys.RAY_GROUP)]

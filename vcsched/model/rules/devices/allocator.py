@@ -1,8 +1,9 @@
 """The allocator: a depth-first search for devices on one node that satisfy all claims of a pod (spec 06 §2.17).
 
 Claims, requests, alternatives and devices are tried in the order that kube-scheduler uses, so both choose the same
-devices. The first free devices nearly always do. If they do not, a thorough search backtracks within the bounds of
-`pruning`, and is given up after a number of steps. It changes nothing: the caller counts the result as used.
+devices. The first free devices nearly always satisfy the claims. If they do not, a thorough search backtracks within
+the bounds of `pruning`, and is given up after a number of steps. The allocator changes no state: the caller records the
+result as used.
 """
 
 from collections.abc import Mapping, Sequence
@@ -39,7 +40,7 @@ class Pick(NamedTuple):
 
 
 class AllocationError(Exception):
-    """The search cannot tell whether the claims fit the node."""
+    """Raised when the search cannot determine whether the claims fit the node."""
 
 
 class TooManyStepsError(AllocationError):
@@ -116,7 +117,9 @@ class _Search:
         self._values: dict[tuple[int, int], list[DeviceAttribute | None]] = {}  # by claim and constraint
 
     def run(self) -> bool:
-        """Search. Unless the search is thorough, it raises `_DeadEndError` where it would have to revise a choice."""
+        """Return whether all requests can be satisfied, and fill `picks`. Unless the search is thorough, raise
+        `_DeadEndError` where a choice would have to be revised.
+        """
         for spec in self._specs:
             for option in spec.options:
                 if option.count is None:
@@ -151,7 +154,9 @@ class _Search:
         return result if isinstance(result, bool) else f"request {option.name}: {result}"
 
     def _all_for(self, option: Option) -> list[Device]:
-        """Return the devices of a request for all of them, which is known only while every pool is complete."""
+        """Return the devices for a request with allocation mode `All`. Raises `AllocationError` if a pool is incomplete
+        or invalid, or a selector fails.
+        """
         found = []
         for pool, devices in self._site:
             if pool.flaw:
@@ -206,7 +211,9 @@ class _Search:
         return within_constraints(devices, constraints, count + later), later
 
     def _matching(self, claim: int, option: Option) -> list[Device]:
-        """Return an option's candidates, or those that have the value of a `matchAttribute` which a pick has fixed."""
+        """Return an option's candidate devices. If an earlier pick has fixed the value of a `matchAttribute`, return
+        only the devices with that value.
+        """
         for index in option.constraints:
             name, values = self._specs[claim].obj.constraints[index].match_attribute, self._values.get((claim, index))
             if name and values:
@@ -243,7 +250,7 @@ class _Search:
     # ------------------------------------------------------------------ the search
 
     def _request(self, number: int) -> bool:
-        """Satisfy the requests from this one on."""
+        """Try to satisfy request `number` and all later ones, and return whether that succeeded."""
         if number == len(self._requests):
             return True
         claim, options = self._requests[number]
@@ -269,7 +276,9 @@ class _Search:
         return False
 
     def _devices(self, number: int, option: Option, devices: list[Device], missing: int, later: int) -> bool:
-        """Pick the missing devices of a request, with `later` devices left after them, and go on with the next one."""
+        """Pick `missing` more devices for a request, then continue with the next request; return whether all succeeded.
+        The last `later` devices are left for equal requests.
+        """
         claim = self._requests[number][0]
         for index in range(len(devices) - missing - later + 1):
             if not self._take(claim, option, devices[index]):
@@ -287,7 +296,7 @@ class _Search:
         return False
 
     def _beside(self, claim: int, option: Option, devices: list[Device]) -> list[Device]:
-        """Return those of the devices that the constraints allow beside the picked ones."""
+        """Return the devices that the claim's constraints allow together with the ones already picked."""
         if not option.constraints:
             return devices
         self._spend(len(devices) if self._equal else 0)
@@ -367,7 +376,9 @@ class _Search:
                 values.pop()
 
     def _needs_counters(self, device: Device) -> bool:
-        """Return False for a shared device whose first allocation has taken its counters already."""
+        """Return whether allocating a device consumes its counters. A shared device consumes them only with its first
+        allocation.
+        """
         return not (self._shares.get(device) or device.name in self._usage(device.pool).shares)
 
     def _counters_left(self, pool: Pool) -> dict[CounterName, int]:

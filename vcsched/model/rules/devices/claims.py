@@ -19,7 +19,9 @@ MOST_CONSUMERS = 256
 
 NO_STATUS = ResourceClaimStatus()
 OFF, VISIBLE, HIDDEN = range(3)
-"""Where a pod is: on no node, on one, or on one where filters do not see it because it is being evicted."""
+"""The placement of a pod with claims: on no node, on a node, or on a node but hidden from filters because it is being
+evicted.
+"""
 
 type Allocated = tuple[tuple[Pool, str, Share | None], ...]
 """Allocated devices by pool and name, each with its share unless it is exclusive."""
@@ -37,7 +39,8 @@ class Choice:
 
 
 class ResourceClaim:
-    """A claim that exists, or that a pod names. One that does not exist has the `spec` of its template, if known.
+    """The state of a ResourceClaim that exists or that a pod names. A claim that does not exist yet has the `spec` of
+    its template, if that is known.
 
     `allocated` has the devices in its status, and `held` those that count in the pools' usage now. `holders` are the
     uids of the pods that were given a node and are not bound yet. `visible` and `hidden` count its users on nodes.
@@ -109,7 +112,9 @@ class PodClaims:
 
     @property
     def is_shared(self) -> bool:
-        """Whether the node of another pod can decide where this one may go."""
+        """Whether another pod uses one of these claims, so that the other pod's node can restrict where this pod may
+        go.
+        """
         return any(len(claim.users) > 1 for claim in self.claims)
 
 

@@ -115,9 +115,7 @@ class Usage:
     __slots__ = ("consumed", "shares", "taken")
 
     def __init__(self) -> None:
-        self.taken: dict[
-            str, int
-        ] = {}  # exclusive allocations; two while a preemptor is pipelined on a victim's device
+        self.taken: dict[str, int] = {}  # exclusive allocations; 2 while a preemptor is pipelined on a victim's device
         self.shares: dict[str, int] = {}  # allocations of a part
         self.consumed: dict[tuple[str, str], int] = {}  # by device and capacity
 

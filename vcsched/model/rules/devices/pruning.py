@@ -12,8 +12,11 @@ if TYPE_CHECKING:
 
 
 class EqualRequests(NamedTuple):
-    """The requests that could swap exclusive devices with one request: the number of the last one before it, or -1, and
-    how many devices those after it need. In the first solution, such requests have their devices in ascending order."""
+    """Describes the requests that are interchangeable with one request, because they could swap exclusive devices.
+
+    `previous` is the number of the last such request before it, or -1. `later` is how many devices the ones after it
+    need. In the first solution, interchangeable requests have their devices in ascending order.
+    """
 
     previous: int
     later: int
@@ -53,7 +56,7 @@ def by_attribute(devices: list[Device], name: str) -> dict[DeviceAttribute | Non
 
 
 def within_constraints(devices: list[Device], constraints: Sequence[DeviceConstraint], count: int) -> list[Device]:
-    """Return those of the devices that can be among `count` of them which meet each constraint."""
+    """Return the devices that could belong to a set of `count` devices that meets each constraint."""
     for constraint in constraints:
         values = [device.attribute(constraint.match_attribute or constraint.distinct_attribute) for device in devices]
         sizes = Counter(values)

@@ -135,7 +135,8 @@ def _tolerates(toleration: DeviceToleration, taint: DeviceTaint) -> bool:
 
 
 class Spec:
-    """The spec of a claim. Interned, so identity is equality. `requests` has the options of each request, in order.
+    """The parsed spec of a ResourceClaim. Equal specs share one instance. `requests` has the options of each request,
+    in order.
 
     `written` has, by resource, the devices and capacities of the exact requests for a number of devices, without admin
     access. That is all that Volcano counts against the quota of a queue (spec 05 §10.2).

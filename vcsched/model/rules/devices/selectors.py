@@ -107,7 +107,9 @@ class Selector:
         return found
 
     def _run(self, program: Program, device: Device, values: tuple[Any, ...]) -> bool | str:
-        """Evaluate the expression. `values` are those of `program.reads`, and the program is given no others."""
+        """Evaluate the expression for a device. `values` has the value of each entry of `program.reads`; the program
+        sees no other attributes or capacities.
+        """
         self.evaluations += 1
         attributes, capacity = (device.obj.attributes, device.obj.capacity) if program.reads is None else ({}, {})
         for (is_capacity, name, _, _), value in zip(program.reads or (), values, strict=False):
@@ -133,14 +135,17 @@ def selector(expression: str) -> Selector:
 
 
 def joined(selectors: tuple[Selector, ...]) -> Selector | None:
-    """Return one selector that does the work of many, since starting the runtime costs more than a usual expression.
-    A few selectors are not joined, so that each is evaluated for its own kinds of devices."""
+    """Return one selector that is the conjunction of many, since starting the runtime costs more than a usual
+    expression. Return None if one is invalid or there are only a few, whose results are better cached separately.
+    """
     if len(selectors) <= FEW or any(each.flaw for each in selectors):
         return None
     return selector(_in_order([each.text for each in selectors]))
 
 
 def _in_order(texts: list[str]) -> str:
-    """Return a conjunction that ends at the first error, which `&&` does not. A line break ends a comment."""
+    """Return an expression that joins `texts` by AND and stops at the first error, which `&&` does not. Each text gets
+    a line break, to end a trailing comment.
+    """
     half = len(texts) // 2
     return f"({_in_order(texts[:half])}) ? ({_in_order(texts[half:])}) : false" if half else f"{texts[0]}\n"

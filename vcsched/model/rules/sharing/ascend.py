@@ -61,7 +61,9 @@ class _Registered(msgspec.Struct):
 
 
 class Ascend(Kind):
-    """One model of the device configuration. Its name is the model's `commonWord`."""
+    """The protocol of HAMi's device plugin for one Ascend model of the device configuration. `name` is the model's
+    `commonWord`.
+    """
 
     noun = "NPU"
     shares_within_pod = False
@@ -129,7 +131,9 @@ class Ascend(Kind):
         )
 
     def _trimmed(self, memory: int) -> tuple[int, str]:
-        """Return the memory and name of the smallest template that is large enough, or else those of a whole card."""
+        """Return the memory and name of the smallest template with at least `memory`. If none is large enough, return
+        the memory of a whole card and "".
+        """
         return next((each for each in self._templates if each[0] >= memory), (self._config.memory_allocatable, ""))
 
     @override

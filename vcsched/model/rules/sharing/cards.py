@@ -10,7 +10,7 @@ NO_MARKS: Final[frozenset[str]] = frozenset()
 
 
 class SharingError(ValueError):
-    """A registration, request or device configuration cannot be used; the text says why."""
+    """Raised when a node's card registration, a pod's request or the device configuration is invalid."""
 
 
 class Geometry(NamedTuple):
@@ -21,7 +21,9 @@ class Geometry(NamedTuple):
 
 
 class Card(NamedTuple):
-    """A card without its id, so that equal nodes have equal cards. `slots` is how many containers may share it."""
+    """The properties of one GPU or NPU. The card's id is left out, so that equal nodes have equal cards. `slots` is how
+    many containers may share it.
+    """
 
     model: str
     memory: int
@@ -35,8 +37,9 @@ class Card(NamedTuple):
 
 
 class ContainerRequest(NamedTuple):
-    """What one container requests: a number of cards, and of each `memory`, or else `percent` of it, and `cores`.
-    `position` is its index among the pod's regular containers."""
+    """What one container requests of shared devices: a number of `cards`, and on each of them `cores` and either
+    `memory` or a `percent` of its memory. `position` is the container's index among the pod's regular containers.
+    """
 
     cards: int
     memory: int = 0
@@ -51,8 +54,11 @@ class ContainerRequest(NamedTuple):
 
 
 class Request(NamedTuple):
-    """What a pod requests of one kind of device. It shares no card with pods that have one of its `marks`. With
-    `is_optional` it may also run on a node that gives the devices out whole, without the scheduler's choice."""
+    """What a pod requests of one kind of shared device.
+
+    The pod shares no card with pods that have one of its `marks`. With `is_optional`, it may also run on a node whose
+    device plugin hands out whole devices without the scheduler choosing them.
+    """
 
     kind: str
     parts: tuple[ContainerRequest, ...]
@@ -71,8 +77,10 @@ class Request(NamedTuple):
 
 
 class Grant(NamedTuple):
-    """What the container at the position `part` holds of one card. `label` is its MIG slot or template, and
-    `requested` the memory that it asked for where that is written to the pod."""
+    """The part of one card that is granted to a container. `part` is the container's position in the pod, and `label`
+    its MIG slot or template. `requested` is the memory that it asked for, for protocols that write this amount to the
+    pod.
+    """
 
     part: int
     memory: int
@@ -105,11 +113,11 @@ Picks = tuple[tuple[int, Grant], ...]
 Shares = tuple[tuple[str, Grant], ...]
 """Grants with the ids of their cards."""
 Cost = Callable[[Card, Use, Grant], float]
-"""Ranks the cards that could take a grant; the lowest is chosen."""
+"""A function that ranks the cards that could take a grant; the card with the lowest cost is chosen."""
 
 
 class CardAssignment(NamedTuple):
-    """The shares of a pod on a node, by the name of their kind."""
+    """The parts of cards that a pod holds on a node, by the name of the kind of device."""
 
     node: str
     shares: dict[str, Shares]

@@ -24,7 +24,9 @@ _ANY_NUMBER = 1 << 30
 
 
 class GpuShare(Kind):
-    """Cards are numbered from 0, and the lowest that fits is chosen."""
+    """The protocol of Volcano's gpu-share device plugin. Cards are numbered from 0, and the lowest that fits is
+    chosen.
+    """
 
     name = "gpu-share"
     also_serves = keys.GPU_SHARE_MEMORY, keys.GPU_SHARE_NUMBER

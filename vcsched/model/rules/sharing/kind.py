@@ -39,17 +39,20 @@ class Candidate(NamedTuple):
 
 
 class Kind:
-    """The protocol of one device plugin. `resources` are the names by which pods request its cards; the kubelet calls
-    the plugin for the first. `memory` and `cores` are those of them that queues are charged for as granted, if any."""
+    """The base class for the protocol of one device plugin that shares cards.
+
+    `resources` are the names by which pods request its cards; the kubelet calls the device plugin for the first.
+    `memory` and `cores` name the resources, if any, for which queues are charged the granted amount.
+    """
 
     noun: ClassVar[str] = "GPU"
     memory_noun: ClassVar[str] = "memory"
     shares_within_pod: ClassVar[bool] = True
     """Whether two containers of a pod may get the same card."""
     shows_grants: ClassVar[bool] = False
-    """Whether a queue's status has the granted amounts also under `chargesRequests`."""
+    """Whether a queue's status shows the granted amounts even if `chargesRequests` is set."""
     serves_several: ClassVar[bool] = False
-    """Whether the device plugin finds a pod again for its second container."""
+    """Whether the device plugin can serve more than one container of a pod."""
     reads_lock: ClassVar[bool] = False
     """Whether the device plugin finds the pod by its name in the node lock."""
 
@@ -105,7 +108,7 @@ class Kind:
     # ------------------------------------------------------------------ selection
 
     def accepts(self, card: Card, request: Request) -> bool:
-        """Return whether a card is of a sort that the pod may use."""
+        """Return whether a card's health and properties allow the pod to use it, regardless of its current use."""
         return card.is_healthy
 
     def grant(self, card: Card, use: Use, number: int, part: ContainerRequest, request: Request) -> Grant | None:
@@ -121,7 +124,9 @@ class Kind:
         return candidates[:count]
 
     def alternatives(self, request: Request, cards: Cards, uses: Uses) -> Sequence[tuple[ContainerRequest, ...]]:
-        """Return the forms in which a node may serve a request, the preferred one first."""
+        """Return the alternative container requests with which a node may serve a pod's request, the preferred one
+        first.
+        """
         return (request.parts,)
 
     def score(self, request: Request, cards: Cards, uses: Uses, picks: Picks, policy: str) -> float:
@@ -132,7 +137,8 @@ class Kind:
         self, request: Request, cards: Cards, uses: Uses, policy: str, cost: Cost | None, barred: frozenset[int]
     ) -> Picks | None:
         """Choose cards for each container in turn, except those at `barred` positions. Returns None if one gets too
-        few. `cost` goes before the order of the policy."""
+        few. `cost` takes precedence over the order of the policy.
+        """
         usable = [at for at, card in enumerate(cards) if at not in barred and self.accepts(card, request)]
         for parts in self.alternatives(request, cards, uses) if usable else ():
             now, left = list(uses), usable
@@ -159,7 +165,7 @@ class Kind:
         return None
 
     def conflicts(self, card: Card, use: Use, request: Request) -> bool:
-        """Return whether a card has a pod that this one must not share it with."""
+        """Return whether a card is used by a pod with which the requesting pod must not share it."""
         return not request.marks.isdisjoint(use.marks)
 
 

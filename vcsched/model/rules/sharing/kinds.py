@@ -34,8 +34,9 @@ def enabled_kinds(settings: Settings, config: DeviceConfig) -> dict[str, Kind]:
 
 
 def not_enabled(resources: Iterable[str]) -> str:
-    """Return the argument that a pod needs if one of these resources is a part of a card, or "". Without the choice of
-    a card its device plugin would fail the pod."""
+    """Return a message that names the `deviceshare` argument to enable, if one of these resources is a part of a card;
+    otherwise "". The device plugin fails a pod for which the scheduler has not chosen a card.
+    """
     for name in resources:
         is_npu_part = name.startswith(keys.ASCEND_PREFIX) and name.endswith(("-memory", "-core"))
         if switch := ASCEND_SWITCH if is_npu_part else _SWITCHES.get(name):

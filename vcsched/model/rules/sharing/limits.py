@@ -1,6 +1,7 @@
 """What device plugins read of a pod: the limits of extended resources, and some annotations and labels.
 
-It is part of the pod's form, and does not depend on the device configuration, which may change later (spec 07 §6.5).
+This data is part of the pod's form, and does not depend on the device configuration, which may change later (spec 07
+§6.5).
 """
 
 from collections.abc import Mapping, Sequence
@@ -24,8 +25,12 @@ GROUP_MARK, RULE_MARK = "group ", "rule "
 
 
 class Limits(NamedTuple):
-    """Every container has an entry. `sidecars` are the indexes of the init containers that keep running. `marks` name
-    the pod's group if that is spread over cards, and the exclusivity rules that the pod matches."""
+    """What device plugins read of a pod: each container's limits of extended resources, and some annotations and
+    labels.
+
+    Every container has an entry. `sidecars` are the indexes of the init containers that keep running. `marks` name the
+    pod's group if that group is spread over cards, and the exclusivity rules that the pod matches.
+    """
 
     containers: tuple[Amounts, ...]
     init_containers: tuple[Amounts, ...]
@@ -47,8 +52,9 @@ class Limits(NamedTuple):
         return max(most, running + sum(dict(amounts).get(resource, 0) for amounts in self.containers))
 
     def parts(self, count: str, memory: str, percent: str, cores: str) -> tuple[ContainerRequest, ...]:
-        """Return the request of each container that has a limit for the resources `count` or `memory`. One that names
-        no memory gets all of it. Raises `SharingError`."""
+        """Return the request of each container that has a limit for the resources `count` or `memory`. A container that
+        names no memory gets all memory of its cards. Raises `SharingError`.
+        """
         if any(amount and name in (count, memory) for amounts in self.init_containers for name, amount in amounts):
             raise SharingError(f"an init container has a limit for {count}; only regular containers can share a card")
         parts = []

@@ -10,7 +10,9 @@ MIG_MARK = "mig "
 
 
 def geometries_of(model: str, config: NvidiaConfig) -> tuple[Geometry, ...]:
-    """Return the geometries of the first configured entry that names a part of a card's model."""
+    """Return the MIG geometries for a card model, from the first configured entry that lists a substring of the model's
+    name.
+    """
     for entry in config.known_mig_geometries:
         if any(name in model for name in entry.models):
             return tuple(

@@ -34,8 +34,11 @@ _IN_FLIGHT, _DVPP, _GROUP, _UNSTABLE = "in flight ", "dvpp ", "vgroup ", "unstab
 
 
 class Template(NamedTuple):
-    """`dvpp` says whether it has the chip's video processor to itself (yes), shares it (null) or has none (no).
-    `fallback` is the template with fewer AI CPUs that a pod gets where this one does not fit."""
+    """A vNPU template: a fixed part of an Ascend chip.
+
+    `dvpp` says whether the vNPU has the chip's video processor to itself (yes), shares it (null) or has none (no).
+    `fallback` is the template with fewer AI CPUs that a pod gets where this one does not fit.
+    """
 
     cores: int
     cpus: int
@@ -70,7 +73,9 @@ class _Report(msgspec.Struct, rename="pascal"):
 
 
 class MindCluster(Kind):
-    """The chip with the fewest free cores is chosen."""
+    """The protocol of MindCluster's device plugin for Ascend 310P. Of the chips that fit, the one with the fewest free
+    cores is chosen.
+    """
 
     name = "ascend310p-vnpu"
     noun = "NPU"

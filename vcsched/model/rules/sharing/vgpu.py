@@ -42,7 +42,9 @@ _VENDOR = "NVIDIA"
 
 
 class Vgpu(Kind):
-    """Each card has its own mode. Without a policy the last card that fits is chosen."""
+    """The protocol of volcano-vgpu-device-plugin. Each card has its own mode, HAMi-core or MIG. Without a policy, the
+    last card that fits is chosen.
+    """
 
     name = VGPU
     shows_grants = True
@@ -106,7 +108,9 @@ class Vgpu(Kind):
 
     @override
     def conflicts(self, card: Card, use: Use, request: Request) -> bool:
-        """Exclusivity rules do not apply to MIG cards, whose instances are isolated."""
+        """Return whether a card is used by a pod with which the requesting pod must not share it. Exclusivity rules do
+        not apply to MIG cards, whose instances are isolated.
+        """
         return any(card.mode != MIG or mark.startswith(GROUP_MARK) for mark in request.marks & use.marks)
 
     @override

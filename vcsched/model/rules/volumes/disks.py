@@ -1,4 +1,4 @@
-"""Disks that a pod names itself, without a claim: some cannot be used by two pods on one node.
+"""Inline disk volumes, which a pod names without a claim. Some cannot be used by two pods on one node.
 
 Kubernetes keeps this rule for a few old kinds (upstream's VolumeRestrictions, spec 06 §11 no. 28).
 """
@@ -19,11 +19,11 @@ class DiskUse(NamedTuple):
 
 
 def disks_of(spec: PodSpec) -> tuple[DiskUse, ...]:
-    """The disks of a pod that are not for everybody."""
+    """Return the pod's inline disks of the kinds that restrict sharing between pods on a node."""
     found = []
     for volume in spec.volumes:
         if (disk := volume.aws_elastic_block_store) is not None:
-            found.append(DiskUse("aws-ebs", disk.volume_id))  # not even for readers
+            found.append(DiskUse("aws-ebs", disk.volume_id))  # exclusive even if read-only
         elif (disk := volume.gce_persistent_disk) is not None:
             found.append(DiskUse("gce-pd", disk.pd_name, is_read_only=disk.read_only))
         elif (disk := volume.iscsi) is not None:
@@ -35,6 +35,6 @@ def disks_of(spec: PodSpec) -> tuple[DiskUse, ...]:
 
 
 def clash(a: DiskUse, b: DiskUse) -> bool:
-    """Whether two pods with these disks exclude each other on a node."""
+    """Return whether two pods with these disks exclude each other on a node."""
     same = a.kind == b.kind and a.name == b.name and (not a.monitors or not a.monitors.isdisjoint(b.monitors))
     return same and not (a.is_read_only and b.is_read_only)

@@ -1,12 +1,13 @@
-"""Drivers: who makes and attaches a volume. CSI drivers do the work of what Kubernetes once did itself, and volumes and
-classes may still name the old way."""
+"""Maps provisioners and volumes to their CSI drivers. Volumes and storage classes may still name the in-tree plugins
+that CSI drivers have replaced.
+"""
 
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
     from vcsched.kube.objects import Volume, VolumeSpec
 
-_OWN = "kubernetes.io/"  # begins the names of what Kubernetes had itself
+_OWN = "kubernetes.io/"  # the prefix of in-tree volume plugins
 _STANDS_IN = {
     "aws-ebs": "ebs.csi.aws.com",
     "azure-disk": "disk.csi.azure.com",
@@ -17,15 +18,16 @@ _STANDS_IN = {
 
 
 def driver_of(provisioner: str) -> str:
-    """The driver that a provisioner stands for."""
+    """Return the CSI driver for a provisioner name, translating the names of in-tree plugins."""
     if provisioner.startswith(_OWN):
         return _STANDS_IN.get(provisioner.removeprefix(_OWN), provisioner)
     return provisioner
 
 
 def attached_as(spec: VolumeSpec | Volume) -> tuple[str, str]:
-    """The driver that attaches a volume, or a disk that a pod names itself, and its name there; "" for one that no
-    driver attaches."""
+    """Return the CSI driver and volume handle for an in-tree disk source of a PersistentVolume or a pod's volume; ("",
+    "") for any other source.
+    """
     if (disk := spec.aws_elastic_block_store) is not None:
         return _STANDS_IN["aws-ebs"], disk.volume_id.rpartition("/")[2]  # it may be aws://zone/vol-1
     if (disk := spec.gce_persistent_disk) is not None:

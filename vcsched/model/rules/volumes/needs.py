@@ -1,6 +1,6 @@
-"""What the claims of a pod require of a node, and of which storage.
+"""What the claims of a pod require of a node, and which storage they need.
 
-Pods whose claims are alike have one need, and so share the answers of all filters (docs/design.md#shapes).
+Pods whose claims are alike share one `Need`, and so share the results of all filters (docs/design.md#shapes).
 """
 
 from dataclasses import dataclass
@@ -14,14 +14,18 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True, eq=False, weakref_slot=True)
 class Need:
-    """Interned, so identity is equality.
+    """What a pod's volume claims require of a node. Equal needs share one instance.
 
-    `problem`: why no node would do, until a claim changes. `reaches`: those of the volumes that the claims have.
-    `nodes`: where volumes are being made for them. `wishes`: of the claims that have no volume, smallest first; the
-    last `made` of them get a new one in any case. `may_match`: there are free volumes that others could get.
-    `volumes`: how many volumes come to a node with the pod, by the resource that counts them, without those that are
-    `shared` with other pods, and so may be there already. `exclusive`: claims that other pods have as well, though only
-    one may use them. `drivers`: those of its volumes that some nodes lack.
+    `problem` says why no node can take the pod until a claim changes, or is "". `reaches` has the node constraints of
+    the claims' existing volumes, and `nodes` the nodes for which volumes are being provisioned.
+
+    `wishes` has the requirements of the claims without a volume, smallest first; the last `made` of them always get a
+    new volume. `may_match` says that there are free volumes that the others could get.
+
+    `volumes` counts the volumes that the pod attaches to a node, by the resource that limits them. It leaves out the
+    volumes in `shared`, which other pods use too and which may be attached already. `exclusive` has the claims that
+    other pods also name although only one pod may use them. `drivers` has the CSI drivers of the pod's volumes that
+    some nodes lack.
     """
 
     problem: str
@@ -37,13 +41,17 @@ class Need:
 
     @property
     def offered(self) -> int:
-        """Grows whenever new volumes may be made elsewhere than before."""
-        wishes = self.wishes
-        if len(wishes) == 1:
-            return wishes[0].offered
-        return max([wish.offered for wish in wishes], default=0)
+        """A counter that grows whenever the set of nodes where the needed volumes can be provisioned may have
+        changed.
+        """
+        requirements = self.wishes
+        if len(requirements) == 1:
+            return requirements[0].offered
+        return max([each.offered for each in requirements], default=0)
 
     @property
     def changed(self) -> int:
-        """Grows whenever other nodes may do than before, though neither they nor the claims have changed."""
-        return max([max(wish.offered, wish.matched) for wish in self.wishes], default=0)
+        """A counter that grows whenever a change of storage, and not of nodes or claims, may have changed which nodes
+        meet this need.
+        """
+        return max([max(each.offered, each.matched) for each in self.wishes], default=0)

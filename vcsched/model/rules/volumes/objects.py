@@ -1,6 +1,6 @@
-"""Claims and volumes as the scheduler keeps them: what decides, and nothing else of their objects.
+"""PersistentVolumeClaims and PersistentVolumes, reduced to the fields that scheduling needs.
 
-There may be as many as pods, so what is equal is shared. `resources.volumes` makes and changes them.
+There may be as many of them as pods, so equal parts are shared. `resources.volumes` creates and updates them.
 """
 
 from typing import TYPE_CHECKING
@@ -14,8 +14,11 @@ if TYPE_CHECKING:
 
 
 class Choice:
-    """What was decided for a claim: one of the free volumes, or a new one near the node. It lasts while some pod holds
-    it, and in a session several pods may try. `is_sent`: the API server is told, `is_written`: it has it."""
+    """The volume chosen for an unbound claim: a free `volume`, or with None a new one to provision for `node`.
+
+    The choice lasts while any pod in `holders` relies on it; several pods may try a claim in one session. `is_sent`
+    says that the write to the API server has been sent, and `is_written` that it has succeeded.
+    """
 
     __slots__ = ("holders", "is_sent", "is_written", "node", "volume")
 
@@ -27,7 +30,9 @@ class Choice:
 
 
 class Claim:
-    """A PersistentVolumeClaim. It is kept from when the first pod names it, so it may not exist yet."""
+    """The state of a PersistentVolumeClaim. It is tracked as soon as a pod names the claim, so the object may not exist
+    yet.
+    """
 
     __slots__ = (
         "choice", "exists", "flaw", "handle", "is_bound", "is_exclusive", "is_leaving", "is_lost", "key",
@@ -38,13 +43,13 @@ class Claim:
         self.key = key
         self.users: tuple[Task, ...] = ()
         self.made_for = ""  # uid of the pod whose generic ephemeral volume it is
-        self.placed = 0  # how many of them are on nodes, as filters see it
+        self.placed = 0  # how many of its users are on nodes, as filters see it
         self.choice: Choice | None = None
-        self.handle: tuple[str, str] | None = None  # what counts where its pods are (`resources.volumes.attachments`)
+        self.handle: tuple[str, str] | None = None  # counted against attach limits (`resources.volumes.attachments`)
         self.forget()
 
     def forget(self) -> None:
-        """The object is gone, or never was."""
+        """Reset the claim to the state in which its API object does not exist."""
         self.exists = self.is_bound = self.is_exclusive = self.is_lost = self.is_leaving = False
         self.uid = self.owner = self.volume_name = self.selected_node = self.flaw = ""
         self.wish: VolumeRequirement | None = None
@@ -55,7 +60,7 @@ class Claim:
 
 
 class Volume(msgspec.Struct, eq=False, gc=False):
-    """A PersistentVolume. It knows nothing that knows it, so the garbage collector need not."""
+    """A PersistentVolume. It is part of no reference cycle, so the garbage collector does not track it."""
 
     name: str
     uid: str
@@ -63,8 +68,8 @@ class Volume(msgspec.Struct, eq=False, gc=False):
     traits: Traits
     claim: str = ""  # key of the claim that it belongs to, or is kept for
     claim_uid: str = ""
-    driver: str = ""  # its CSI driver, also where that stands in for Kubernetes itself
-    handle: str = ""  # its name there
-    is_free: bool = False  # by its object
-    is_chosen: bool = False  # by us, which its object does not say yet
+    driver: str = ""  # its CSI driver, also for a migrated in-tree volume
+    handle: str = ""  # the driver's id for it
+    is_free: bool = False  # according to its API object
+    is_chosen: bool = False  # chosen for a claim, which its API object does not show yet
     flaw: str = ""  # why it cannot be used

@@ -12,7 +12,7 @@ if TYPE_CHECKING:
     from vcsched.model.rules.selectors import Labels
 
 NEWER = {OLD_ZONE: ZONE, OLD_REGION: REGION}
-"""A node may have only the newer one of two labels that say the same."""
+"""The current name of each deprecated zone or region label. A node may have only the current one."""
 
 PLACES = (OLD_ZONE, OLD_REGION, ZONE, REGION)
 _SEPARATOR = "__"
@@ -23,18 +23,20 @@ Zones = tuple[tuple[str, tuple[str, ...]], ...]
 
 @dataclass(frozen=True, slots=True, eq=False, weakref_slot=True)
 class Reach:
-    """Interned, so identity is equality: volumes of one zone share theirs. `rule` None: no node affinity."""
+    """The nodes that can use a volume, by its node affinity (`rule`, None if it has none) and its zone labels. Equal
+    values share one instance, as the volumes of one zone do.
+    """
 
     rule: NodeRule | None
     zones: Zones
 
     def includes(self, labels: Labels) -> bool:
-        """Whether the node affinity of the volume allows a node with these labels."""
+        """Return whether the node affinity of the volume allows a node with these labels."""
         return self.rule is None or self.rule.matches(labels, "")
 
 
 def zones_of(labels: Mapping[str, str] | None) -> Zones:
-    """Where a volume is, by its labels. A label that cannot be read says nothing."""
+    """Return the zones and regions that a volume's labels state. Malformed labels are ignored."""
     if not labels:
         return ()
     found = [(key, tuple(sorted(set(labels[key].split(_SEPARATOR))))) for key in PLACES if labels.get(key)]
@@ -42,7 +44,7 @@ def zones_of(labels: Mapping[str, str] | None) -> Zones:
 
 
 def affinity_flaw(selector: NodeSelector | None) -> str:
-    """Why the node affinity of a volume cannot be read, or ""."""
+    """Return why the node affinity of a volume cannot be read, or ""."""
     for index, term in enumerate(selector.node_selector_terms if selector is not None else ()):
         if not is_empty(term) and (why := problem(term)):
             return f"spec.nodeAffinity.required.nodeSelectorTerms[{index}].{why}"
@@ -50,7 +52,9 @@ def affinity_flaw(selector: NodeSelector | None) -> str:
 
 
 def rule_of(selector: NodeSelector | None) -> NodeRule | None:
-    """The node affinity of a volume as a rule. It is about labels: a node counts as one without a name."""
+    """Compile a volume's node affinity into a rule, or return None if it has none. Only labels are matched: conditions
+    on the node's name are evaluated against an empty name.
+    """
     rule = required_rule(selector) if selector is not None else None
     if rule is None or rule.terms is None:
         return rule

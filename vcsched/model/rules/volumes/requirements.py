@@ -1,4 +1,6 @@
-"""What a claim wishes for, and which volumes suit it (spec 06 §2.15, "Static match" and "Provisioning")."""
+"""What an unbound claim requires of its volume, and which volumes suit it (spec 06 §2.15, "Static match" and
+"Provisioning").
+"""
 
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, NamedTuple
@@ -13,14 +15,18 @@ ONE_POD = "ReadWriteOncePod"
 
 
 class Places(NamedTuple):
-    """Where storage is left, by labels of nodes: any of `values` (label, its values), or any of `rules`."""
+    """The nodes where storage capacity is left. A node qualifies if it has one of the label values in `values`, or
+    matches one of the `rules`.
+    """
 
     values: tuple[tuple[str, frozenset[str]], ...]
     rules: tuple[LabelRule, ...]
 
 
 class Offer(NamedTuple):
-    """Where a new volume can be made: `topology` None: anywhere, `places` None: storage is not counted."""
+    """Whether and where a new volume can be provisioned. `topology` is None if any node is allowed, and `places` is
+    None if storage capacity is not tracked.
+    """
 
     is_made: bool
     topology: NodeRule | None = None
@@ -32,10 +38,12 @@ NOTHING = Offer(is_made=False)
 
 @dataclass(slots=True, eq=False, weakref_slot=True)
 class VolumeRequirement:
-    """Interned, so identity is equality: claims of one template share theirs.
+    """What an unbound claim requires of its volume. Equal requirements share one instance, as the claims of one
+    template do.
 
-    `kept`: the reach of a volume that is kept for the very claim. `offer` is where a new volume can be made. `offered`
-    and `matched` grow whenever this, or which free volumes suit, may be different.
+    `kept` is the reach of a volume that is pre-bound to this very claim. `offer` says where a new volume can be
+    provisioned. The counter `offered` grows whenever the offer may have changed, and `matched` whenever the set of
+    suitable free volumes may have.
     """
 
     class_name: str
@@ -52,7 +60,9 @@ class VolumeRequirement:
 
 @dataclass(frozen=True, slots=True, eq=False, weakref_slot=True)
 class Traits:
-    """What claims ask of a volume, interned: volumes with the same are as good as each other."""
+    """The properties of a volume that claims are matched against. Volumes with equal traits share one instance, and are
+    interchangeable.
+    """
 
     class_name: str
     size: int
@@ -62,15 +72,21 @@ class Traits:
     labels: tuple[tuple[str, str], ...]
 
 
-def may_hold(wish: VolumeRequirement, traits: Traits) -> bool:
-    """Whether a volume is large enough and of the right kind; all that is asked of one that is kept for the claim."""
-    return traits.size >= wish.size and traits.mode == wish.mode and traits.attributes == wish.attributes
-
-
-def suits(wish: VolumeRequirement, traits: Traits) -> bool:
-    """Whether the claim may have any free volume like this."""
+def may_hold(requirement: VolumeRequirement, traits: Traits) -> bool:
+    """Return whether a volume has the required size, volume mode and attributes class. Nothing more is checked for a
+    volume that is pre-bound to the claim.
+    """
     return (
-        may_hold(wish, traits)
-        and wish.modes <= traits.modes
-        and (wish.selector is None or wish.selector.matches(dict(traits.labels)))
+        traits.size >= requirement.size
+        and traits.mode == requirement.mode
+        and traits.attributes == requirement.attributes
+    )
+
+
+def suits(requirement: VolumeRequirement, traits: Traits) -> bool:
+    """Return whether a free volume with these traits meets the requirement, including its access modes and selector."""
+    return (
+        may_hold(requirement, traits)
+        and requirement.modes <= traits.modes
+        and (requirement.selector is None or requirement.selector.matches(dict(traits.labels)))
     )

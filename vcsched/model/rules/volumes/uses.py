@@ -9,7 +9,9 @@ if TYPE_CHECKING:
 
 
 def claims_of(pod: Pod) -> tuple[str, ...]:
-    """Names of the claims of a pod, each once. One without a name is "", which no claim has."""
+    """Return the names of a pod's volume claims, without duplicates. A missing name appears as "", which matches no
+    claim.
+    """
     names = [
         volume.persistent_volume_claim.claim_name
         if volume.persistent_volume_claim is not None
@@ -21,11 +23,13 @@ def claims_of(pod: Pod) -> tuple[str, ...]:
 
 
 def own_claims_of(pod: Pod) -> frozenset[str]:
-    """Those of generic ephemeral volumes, which are made for the pod and go with it."""
+    """Return the claim names of a pod's generic ephemeral volumes, which are created for the pod and deleted
+    with it.
+    """
     return frozenset(f"{pod.metadata.name}-{v.name}" for v in pod.spec.volumes if v.ephemeral is not None)
 
 
 def attached_disks_of(pod: Pod) -> tuple[tuple[str, str], ...]:
-    """The disks that a pod names itself and a driver attaches, each once: the driver, and its name there."""
+    """Return (CSI driver, volume handle) for each inline disk of a pod that a driver attaches, without duplicates."""
     disks = [attached_as(volume) for volume in pod.spec.volumes]
     return tuple(dict.fromkeys([disk for disk in disks if disk[0]]))

@@ -18,7 +18,9 @@ START, CALLBACK, CONVERSION = 300, 200, 10
 """The cost of starting the runtime, of a call from there into Python, and of each unit of that call's arguments."""
 
 Size = tuple[int, ...]
-"""Upper bounds for the length of a value, for that of its elements or of its keys and values, and so on to bytes."""
+"""Upper bounds on the size of a value, level by level: its length, the length of its elements (or keys and values), and
+so on down to bytes.
+"""
 
 _SCALAR: Size = (8,)
 _TEXT: Size = (64,)  # the API server's limit for the names and values of attributes
@@ -41,8 +43,9 @@ class Meter:
 
 
 def worst_case(tree: Node, callbacks: Container[str], domains: int, identifiers: int) -> int:
-    """Return the most that an expression costs for a device with so many domains, and so many identifiers in one.
-    `callbacks` names the functions that are written in Python. Raises `CostError`."""
+    """Return the highest cost of an expression for a device with `domains` attribute domains and at most `identifiers`
+    names in each. `callbacks` names the functions that are written in Python. Raises `CostError`.
+    """
     estimate = _Estimate(callbacks)
     device = (4, domains, identifiers, *_TEXT)
     result = estimate.size(tree, {"device": device, ".device": device}, 1)

@@ -207,4 +207,6 @@ def _functions() -> dict[str, tuple[cel.Type, list[list[cel.Type]], Callable[...
 
 
 FUNCTIONS = _functions()
-"""The type of the result, the parameters of each overload and the implementation, by name. A dot marks a method."""
+"""The CEL functions by name, each with its result type, the parameters of each overload, and its implementation. A
+leading dot marks a method.
+"""

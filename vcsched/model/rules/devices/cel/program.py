@@ -24,7 +24,9 @@ _VALID_IN_KUBERNETES = re.compile(
     r"|overload for '(indexOf|lastIndexOf)' applied to '\(list"
     r"|undeclared reference to '(optional|unwrap|unwrapOpt)'"
 )
-"""What only the type checker of cel-cpp refuses. Programs therefore run unchecked."""
+"""Matches errors that cel-cpp's type checker reports for expressions that Kubernetes accepts. Because of these,
+programs run unchecked.
+"""
 
 
 class CelError(ValueError):
@@ -32,7 +34,8 @@ class CelError(ValueError):
 
 
 class Program:
-    """An expression. Raises `CelError`, and `CostError` if it exceeds the limit for the smallest device.
+    """A compiled CEL expression. The constructor raises `CelError`, or `CostError` if the expression exceeds the cost
+    limit even for the smallest device.
 
     `reads` has the attributes and capacities that it reads, or is None if it may read any. `spent` is the cost of the
     last evaluation.
@@ -54,7 +57,9 @@ class Program:
     def matches(
         self, driver: str, is_shared: bool, attributes: dict[str, DeviceAttribute], capacity: dict[str, DeviceCapacity]
     ) -> bool:
-        """Return the value for a device. Raises `CostError`, and `ValueError` for any other failure."""
+        """Return whether the expression is true for a device. Raises `CostError`, and `ValueError` for any other
+        failure.
+        """
         self.spent = cost.START
         device: dict[str, Any] = {
             "driver": driver,

@@ -20,19 +20,22 @@ from vcsched.model.rules.devices.cel.syntax import (
 )
 
 Read = tuple[bool, str, str, str]
-"""Whether a capacity is read, its qualified name, its domain and its identifier."""
+"""A device attribute or capacity that an expression reads: (is a capacity, qualified name, domain, identifier)."""
 
 _LOOKUPS = {"_[_]": False, "_[?_]": True, "_?._": True}  # whether the result is an optional value
 _CHOICES = {"_?_:_", "_+_", "dyn", "orValue", "value"}  # their result is, or consists of, their arguments
 _OWN = {"matches": 2, "indexOf": 2, "lastIndexOf": 2, "cel.@mapInsert": 0}
-"""Functions that the runtime reserves, but lacks in part or cannot meter, with the number of arguments (0 for any)."""
+"""Functions that are redirected to our implementations, because the runtime implements them only in part or cannot
+meter them. The value is the number of arguments, or 0 for any.
+"""
 
 _DEVICE, _DOMAINS, _IDENTIFIERS, _VALUE = range(4)
 
 
 class _Place(NamedTuple):
-    """A part of the device: how many lookups lead to it, and their keys if those are constants. A list of such parts
-    is one level higher."""
+    """The part of the `device` variable to which a sub-expression refers. `level` is the number of lookups that lead to
+    the part, and `keys` are their keys if all are constants. A list of parts has a `level` one below that of its items.
+    """
 
     level: int
     keys: tuple[str, ...] | None
@@ -56,7 +59,7 @@ class _Rewriter:
         self.reads_any = False
 
     def use(self, place: _Place | None) -> None:
-        """Note that the result depends on the whole of a part."""
+        """Record that the result depends on everything in this part of the device."""
         match place:
             case None | _Place(keys=("driver" | "allowMultipleAllocations",)):
                 pass
@@ -116,7 +119,9 @@ class _Rewriter:
 
 
 def _call(node: Node) -> Node:
-    """Redirect a call to `functions`. Those take no argument of an unknown type, and return no optional value."""
+    """Rewrite a call for its implementation in `functions`, which can neither take an argument of unknown type nor
+    return an optional value.
+    """
     if _OWN.get(node.name) in (0, len(node.parts)):
         return call(f"@{node.name}", listed(node.children))
     if node.name in ("validate", "named"):

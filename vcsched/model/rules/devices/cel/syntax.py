@@ -101,7 +101,7 @@ def _node(kind: int, data: bytes) -> Node:
 
 
 def written(tree: Node) -> bytes:
-    """Return the inverse of `read`, with new identifiers and without positions."""
+    """Serialize a tree into the format that `read` takes, with new node ids and without source positions."""
     return field(1, "type.googleapis.com/cel.expr.ParsedExpr") + field(2, field(2, _bytes(tree, count(1))))
 
 

@@ -1,15 +1,14 @@
-"""Schedulers that divide the cluster by a hash agree on their number, so that no node is in two hands.
+"""Makes schedulers that divide the cluster by a hash agree on their number, so that no node belongs to two of them.
 
-While the number changes, replicas that were started with the old one and with the new one run side by side, and the
-two rings give some nodes to different ones. So the number in force stands in a Lease of its own, which each replica
-reads whenever it renews its own lease. One that reads another number than its own ends. Who said a new one waits for a
-whole lease duration before it begins: by then each of the others has read it, or its fence has gone up.
+While the number changes, replicas with the old and the new number run side by side, and their hash rings assign some
+nodes differently. So the number in force is stored in a separate Lease, which each replica reads whenever it renews its
+own lease. A replica that reads a number other than its own exits. A replica that writes a new number waits for a whole
+lease duration before it starts. By then every other replica has read the number, or its fence has blocked its requests.
 
-The youngest pod is right about the number. An older one that is started again takes the number it finds, whatever its
-environment says.
+The youngest pod decides the number. An older pod that restarts adopts the stored number, whatever its environment says.
 
-In the Lease `holderIdentity` is the number, `acquireTime` the birth of the pod that said it, and there is a `renewTime`
-once it is in force.
+In the Lease, `holderIdentity` is the number, and `acquireTime` is the creation time of the pod that wrote it.
+`renewTime` is set once the number is in force.
 """
 
 import asyncio
@@ -48,20 +47,22 @@ class Agreement:
         self._path = resource.path(settings.namespace, self._name)
 
     async def reach(self) -> None:
-        """Wait until a number is in force, and take it."""
+        """Wait until the replicas have agreed on the number of schedulers, and store it in `count`."""
         while not await self._try():
             await asyncio.sleep(self._settings.retry_s)
         if self._member.ordinal >= self.count:
             log.warning("this is scheduler %d of %d: no node belongs to it", self._member.ordinal, self.count)
 
     async def stands(self) -> bool:
-        """Whether the number that we took is still the one. Raises `ApiError`."""
+        """Return whether the Lease still has the number in `count`. A deleted or unreadable Lease is rewritten. Raises
+        `ApiError`.
+        """
         raw = await self._read()
-        if raw is None:  # somebody deleted it; it still holds among those who run
+        if raw is None:  # the Lease was deleted, but the number still holds for the running replicas
             await self._say({}, self.count, in_force=True)
             return True
         said, _ = _number(raw)
-        if not said:  # nor is it readable after a careless edit
+        if not said:  # an edit has made the Lease unreadable
             await self._say(raw, self.count, in_force=True)
             return True
         if said != self.count:
@@ -110,7 +111,9 @@ class Agreement:
         return raw
 
     async def _say(self, raw: dict[str, Any], count: int, *, in_force: bool) -> dict[str, Any]:
-        """Write the number; another one that was written meanwhile is a conflict, so an `ApiError`."""
+        """Write the number of schedulers to the Lease. Raises `ApiError` for a conflict if another replica has written
+        since `raw` was read.
+        """
         assert self._born is not None
         resource, before = KINDS[Lease], raw.get("spec") or {}
         is_new = before.get("holderIdentity") != str(count)
@@ -130,7 +133,9 @@ class Agreement:
         return written
 
     async def _birth(self) -> datetime:
-        """When our pod was made; outside a cluster it is as young as the process."""
+        """Return the creation time of this replica's pod, or the current time if the pod cannot be read, as outside a
+        cluster.
+        """
         path = KINDS[Pod].path(self._settings.namespace, f"{self._member.base}-{self._member.ordinal}")
         try:
             pod = msgspec.json.decode(await self._client.get(path, via=self._client.election))
@@ -142,7 +147,9 @@ class Agreement:
 
 
 def _number(raw: dict[str, Any]) -> tuple[int, datetime]:
-    """What the Lease says, and how old its speaker is; 0 and the beginning of time where it says nothing."""
+    """Return the number of schedulers in the Lease, and the creation time of the pod that wrote it. Return 0 and the
+    earliest possible time if either is missing.
+    """
     spec = raw.get("spec") or {}
     try:
         return int(spec["holderIdentity"]), datetime.fromisoformat(spec["acquireTime"])

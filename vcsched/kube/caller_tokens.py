@@ -1,4 +1,4 @@
-"""Tokens that tell vcsched who asks, and that the API server does not accept as a login.
+"""Tokens that tell vcsched who is calling, and that the API server does not accept as a login.
 
 The API server issues tokens only for ServiceAccounts. So a user requests one for the account `ACCOUNT`, which has no
 rights, and writes their own identity into its audiences. The chart's admission policy refuses a request that names

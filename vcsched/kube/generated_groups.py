@@ -4,7 +4,7 @@ from vcsched.kube.objects import ObjectMeta
 
 _PREFIX = "podgroup-"
 SCALED_OWNERS = ("ReplicaSet", "StatefulSet")
-"""The controller updates the PodGroup of such an owner for each new pod, and then annotates the pod to say so."""
+"""The kinds of owners whose PodGroup the controller updates for each new pod. It annotates the pod after the update."""
 
 
 def generated_name(uid: str) -> str:

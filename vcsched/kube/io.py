@@ -42,16 +42,16 @@ log = logging.getLogger(__name__)
 
 
 _VITAL = (Node, Pod)
-_LOOK_S = 0.05  # how often a wait looks whether it is stopped
+_LOOK_S = 0.05  # how often a wait checks whether it is stopped
 _DELIVERY_S = 1.0  # how long the last results may take to reach the session side
 
 
 class IO:
-    """The I/O side of a link.
+    """The I/O side of the scheduler: runs watches, writes and leader election on its own event loop.
 
-    The constructor reads the credentials and may raise `LoginError`. Pods are filtered to those of `own_names` and
-    bound ones. `on_lost()` is called on the loop when the lease is lost, after the fence went up. Methods that may
-    wait long take `stopped`, an event that ends the wait. `alive` is passed to the `Election`.
+    The constructor reads the credentials and may raise `LoginError`. Only bound pods and pods of the schedulers in
+    `own_names` are passed on. `on_lost()` is called on the loop when the lease is lost, after the fence has been shut.
+    Methods that may wait long take `stopped`, an event that ends the wait. `alive` is passed to the `Election`.
     """
 
     def __init__(
@@ -85,7 +85,7 @@ class IO:
         self._election: Election | None = None
         self._reflectors: list[Reflector[Any]] = []
         self._writer: Writer | None = None
-        self._own_queues: dict[str, bool] = {}  # that must be there, and whether they are reclaimable
+        self._own_queues: dict[str, bool] = {}  # the queues that must exist, and whether they are reclaimable
         self._tasks: set[asyncio.Task[None]] = set()
         self.loop: asyncio.AbstractEventLoop = uvloop.new_event_loop()
         self._thread = threading.Thread(target=self._run_loop, name="io", daemon=True)
@@ -102,12 +102,16 @@ class IO:
         return asyncio.run_coroutine_threadsafe(work, self.loop).result(timeout_s)
 
     def ensure_queue(self, name: str, reclaimable: bool, stopped: threading.Event) -> bool:
-        """Make a queue unless it is there, also later; False if stopped first. Raises `ApiError` after a minute."""
+        """Create a queue if it does not exist, and again whenever it is deleted. Return False if `stopped` is set
+        first. Raises `ApiError` after a minute of failures.
+        """
         self._own_queues[name] = reclaimable
         return self._wait(queues.ensure_queue(self._client, name, reclaimable), stopped)
 
     def missing_rights(self, kinds: Iterable[type[Object]]) -> list[str]:
-        """Rights that our role lacks, as texts for the log. The writer avoids those that have an alternative."""
+        """Return the RBAC permissions that the scheduler lacks, as texts for the log. Where a missing permission has an
+        alternative, make the writer use that instead.
+        """
         gaps = self.call(probe.review(self._client, kinds))
         for right in gaps.avoidable:
             self.loop.call_soon_threadsafe(self._verbs.refuse, right)
@@ -122,8 +126,9 @@ class IO:
         return self.call(self._client.get(path, timeout_s=timeout_s))
 
     def listable(self, token: str, namespaces: Collection[str], caller_namespace: str = "") -> list[str] | None:
-        """In which of these namespaces the owner of a token may list the PodGroups; None: in all that there are. Raises
-        `ApiError`."""
+        """Return the namespaces among `namespaces` in which a token's owner may list PodGroups, or None if the owner
+        may do so cluster-wide. Raises `ApiError`.
+        """
         return self.call(reviews.listable(self._client, token, namespaces, caller_namespace))
 
     def may_scrape(self, token: str) -> bool:
@@ -131,7 +136,9 @@ class IO:
         return self.call(reviews.may_scrape(self._client, token))
 
     def elect(self, stopped: threading.Event) -> bool:
-        """Wait until we lead; False if stopped first. At once True without leader election."""
+        """Wait until this replica is the leader. Return False if `stopped` is set first. Without leader election,
+        return True at once.
+        """
         lease, member = self._settings.lease, self._settings.member
         if lease is None:
             return True
@@ -141,11 +148,11 @@ class IO:
         return self._wait(self._election.acquire(), stopped)
 
     def follow(self, kinds: Iterable[type[Object]]) -> None:
-        """Begin to watch these kinds, and to write. Later calls add the kinds that are new."""
+        """Start watching these kinds, and start the writer. Later calls add kinds that are not watched yet."""
         self.call(self._follow(kinds))
 
     def lagging(self) -> dict[str, str]:
-        """Kinds whose first list has not arrived, with the reason (spec 02 W9)."""
+        """Return the kinds whose first list has not arrived, each with the reason (spec 02 W9)."""
         return {KINDS[r.kind].plural: r.lag for r in self._reflectors if not r.synced} | self._workloads.lagging()
 
     def stats(self) -> Stats:
@@ -161,7 +168,7 @@ class IO:
         )
 
     def requests(self) -> Figures:
-        """How requests ended so far."""
+        """Return the counts and latencies of API requests so far."""
         return self._client.tally.figures
 
     def raise_fence(self, why: str = "fenced") -> None:
@@ -180,7 +187,9 @@ class IO:
             self.loop.close()
 
     def _wait(self, work: Coroutine[Any, Any, None], stopped: threading.Event) -> bool:
-        """Run a coroutine that may take long; False if stopped before its end."""
+        """Run a long coroutine on the I/O loop and wait for it. If `stopped` is set first, cancel it and return
+        False.
+        """
         running = asyncio.run_coroutine_threadsafe(work, self.loop)
         while not running.done():
             if stopped.wait(_LOOK_S):
@@ -204,7 +213,7 @@ class IO:
         return version
 
     def _filters(self) -> Mapping[type[Object], Filter]:
-        """What is kept of the kinds of which not everything is."""
+        """Return the filter for each kind of which only some objects are passed to the scheduler."""
         names, member = self._settings.own_names, self._settings.member
         requests = self._settings.request_scheduler
         if self._agreement is None or member is None:

@@ -32,10 +32,11 @@ _JITTER = 1.2
 
 
 class Election:
-    """Our part in the election. With an agreement we lead only while that stands.
+    """This replica's part in leader election. With an `agreement`, it leads only while the agreed number of schedulers
+    is unchanged.
 
-    `alive` returns once the process that decides has answered. The lease is neither taken nor renewed without that, so
-    a process that is stopped loses it although this one runs.
+    `alive` returns once the main scheduler process has answered a ping. The lease is neither acquired nor renewed
+    without that answer, so a frozen main process loses the lease even though the I/O process runs.
     """
 
     def __init__(
@@ -64,7 +65,7 @@ class Election:
         return self._leading
 
     def event(self, what: str) -> Event:
-        """The Event "<identity> <what>" on the Lease."""
+        """Return the Event "<identity> <what>" on the Lease."""
         settings = self._settings
         uid = (self._raw.get("metadata") or {}).get("uid") or ""
         about = Reference("Lease", settings.namespace, settings.name, uid, KINDS[Lease].api_version)
@@ -218,7 +219,7 @@ class Election:
         self._observe(msgspec.json.decode(answer))
 
     def _observe(self, raw: dict[str, Any]) -> None:
-        """Remember the record and when it changed by our own clock, since the holder's may differ."""
+        """Store the Lease, and note when it changed. The local clock is used, since the holder's clock may differ."""
         self._raw = raw
         spec = raw.get("spec") or {}
         record = (spec.get("holderIdentity"), spec.get("renewTime"), spec.get("acquireTime"))

@@ -45,22 +45,25 @@ class Unreadable(msgspec.Struct, gc=False):
 
 
 class Synced(msgspec.Struct, gc=False):
-    """All that a whole list of this kind held is on the link (also when the kind is not served)."""
+    """Signals that a complete list of this kind has been put on the link. It is also sent for a kind that the cluster
+    does not serve.
+    """
 
     kind: type
 
 
 class Unwatched(msgspec.Struct, gc=False):
-    """What happens to objects of this kind is not heard of any more, until the next `Synced`."""
+    """Signals that this kind is not watched any more, so its objects may be stale until the next `Synced`."""
 
     kind: type
     reason: str
 
 
 class Wrote(msgspec.Struct, gc=False):
-    """A numbered write ended. `status`: the HTTP status, 0 if none came; `obj`: the object in a 2xx reply.
+    """The result of the write with the number `no`.
 
-    `seconds` from its first try to its end; `ended` in unix time, 0 where nothing was tried.
+    `status` is the HTTP status, or 0 without a response. `obj` is the object in a 2xx response. `seconds` is the time
+    from the first try to the end. `ended` is a unix time, or 0 if the write was never tried.
     """
 
     no: int
@@ -87,8 +90,11 @@ class Measured(msgspec.Struct, gc=False):
 
 
 class NodePool(msgspec.Struct, gc=False, array_like=True):
-    """A NodePool, or without a name all node groups of the Cluster Autoscaler. `version` changes with its spec or their
-    maximum sizes. `labels` has the values that its nodes can get; an empty list means that they lack the label."""
+    """A Karpenter NodePool or, if `name` is empty, all node groups of the Cluster Autoscaler.
+
+    `version` changes with the NodePool's spec or the groups' maximum sizes. `labels` has the values that the pool's
+    nodes can get; an empty list means that they lack the label.
+    """
 
     name: str = ""
     version: str = ""
@@ -111,7 +117,9 @@ class Autoscalers(msgspec.Struct, gc=False, tag=True, array_like=True):
 
 
 class ScaleUpAnswer(msgspec.Struct, gc=False, tag=True, array_like=True):
-    """At a unix time, an autoscaler has ordered or refused a node for the pod with this namespace and uid."""
+    """An autoscaler's report that it has ordered (`is_purchase`) or refused a node for a pod. `pod` is its namespace
+    and uid, and `at` a unix time.
+    """
 
     pod: tuple[str, str]
     at: float
@@ -187,7 +195,8 @@ class PodStatus(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
 class PodGroupStatus(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
     """Set the status, our own annotations and, if one is given, the queue of a PodGroup; the rest stays.
 
-    `said`: the types of the conditions that are news. The others are there because a patch replaces the list.
+    `said` has the types of the conditions that have changed. The other conditions are included because a patch replaces
+    the whole list.
     """
 
     no: int
@@ -221,7 +230,7 @@ class QueueStatus(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
 
 
 class KeepVolume(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
-    """Give a free PersistentVolume to a claim."""
+    """Bind a free PersistentVolume to a claim by setting the volume's `claimRef`."""
 
     no: int
     name: str
@@ -232,7 +241,7 @@ class KeepVolume(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
 
 
 class SelectNode(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
-    """Have a volume made for a claim where this node reaches it."""
+    """Set the `selected-node` annotation of a claim, so that its volume is provisioned where this node can use it."""
 
     no: int
     namespace: str
@@ -259,7 +268,9 @@ class ReserveClaim(msgspec.Struct, gc=False, tag=True, tag_field="message_type")
 
 
 class ReleaseClaim(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
-    """Deallocate a ResourceClaim that is reserved for exactly these `pods` (name, uid), unless one has a node."""
+    """Deallocate a ResourceClaim that is reserved for exactly these `pods` (name, uid), unless one of the pods has a
+    node.
+    """
 
     no: int
     namespace: str
@@ -289,9 +300,12 @@ class SwapIntents(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
 
 
 class LockNode(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
-    """Set the annotation `key` of a node to `value`, which is `time` or `time,namespace,name`. Ends with status 409
-    while it has another value that is at most five minutes older. With `releases`, remove it instead if it still has
-    that value."""
+    """Lock a node for a device plugin by setting its annotation `key` to `value`, which is `time` or
+    `time,namespace,name`.
+
+    The write fails with status 409 while the annotation has another value that is at most five minutes older. With
+    `releases`, the annotation is removed instead, if it still equals `value`.
+    """
 
     no: int
     name: str
@@ -320,7 +334,7 @@ class ReadConfigMap(msgspec.Struct, gc=False, tag=True, tag_field="message_type"
 
 
 class WriteConfigMap(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
-    """Set some keys of a ConfigMap. One that does not exist is created with `labels`."""
+    """Set some keys of a ConfigMap. If the ConfigMap does not exist, it is created with `labels`."""
 
     no: int
     namespace: str
@@ -330,7 +344,9 @@ class WriteConfigMap(msgspec.Struct, gc=False, tag=True, tag_field="message_type
 
 
 class SetRequestPod(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
-    """Create a request pod unless it exists, and mark it as unschedulable. Without a manifest, delete it."""
+    """Create a request pod, which asks an autoscaler for a node, unless it exists, and mark it as unschedulable. If
+    `manifest` is None, delete the pod.
+    """
 
     no: int
     namespace: str
@@ -367,7 +383,9 @@ Outbound = Write | Event
 
 
 class Link:
-    """Two one-way queues of values. The I/O side sets `on_send`, called after each batch was put."""
+    """The connection between the session thread and the I/O side: one message queue in each direction. The I/O side
+    sets `on_send`, which is called after each `send`.
+    """
 
     def __init__(self) -> None:
         self._in: deque[Inbound] = deque()
@@ -378,7 +396,7 @@ class Link:
     # -- session side
 
     def drain(self) -> list[Inbound]:
-        """Everything that has arrived, in order."""
+        """Remove and return all inbound messages, in order."""
         self._arrived.clear()
         return _taken(self._in)
 
@@ -401,13 +419,17 @@ class Link:
             self._arrived.set()
 
     async def room(self) -> None:
-        """Wait until the session side has taken in so much that a long list may go on; here it may at once."""
+        """Wait until the session side has caught up enough for a long list to continue. This in-process link never
+        waits.
+        """
 
     async def delivered(self, timeout_s: float) -> None:
-        """Wait until what was put has reached the session side, at most so long; here it always has."""
+        """Wait up to `timeout_s` until all inbound messages have reached the session side. This in-process link never
+        waits.
+        """
 
     def take(self) -> list[Outbound]:
-        """Everything to be written, in order."""
+        """Remove and return all outbound messages, in order."""
         return _taken(self._out)
 
 

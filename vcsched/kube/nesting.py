@@ -12,7 +12,7 @@ import msgspec
 KEPT_LEVELS = 100
 _TOKEN = re.compile(rb'"(?:[^"\\]++|\\.)*+"|(?P<open>[\[{])|(?P<close>[\]}])')
 _ESCAPE = re.compile(rb"(\\\\|\\ud[89ab]\w\w\\ud[c-f]\w\w)|\\ud[89a-f]\w\w", re.IGNORECASE)
-"""A backslash or a surrogate pair, in group 1; or a lone surrogate."""
+"""Matches an escaped backslash or a surrogate pair (in group 1), or a lone surrogate."""
 
 
 def read_nested[T](read: Callable[[bytes | msgspec.Raw], T], raw: bytes | msgspec.Raw) -> T:

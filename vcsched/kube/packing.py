@@ -8,7 +8,9 @@ _LONGEST_SAMPLE = 4096
 
 
 class Packer:
-    """Packs objects of one kind. The first serves as the dictionary of all, since they have most text in common."""
+    """Compresses objects of one kind. The first object serves as the zlib dictionary for all, since they have most text
+    in common.
+    """
 
     def __init__(self) -> None:
         self._sample = b""
@@ -20,6 +22,6 @@ class Packer:
         return stream.compress(data) + stream.flush()
 
     def unpack(self, packed: bytes) -> tuple[bytes, bytes]:
-        """Return the data of a result of `pack`, and the bytes that follow that result."""
+        """Decompress the result of `pack` at the start of `packed`. Return the data, and the remaining bytes."""
         stream = zlib.decompressobj(_WINDOW_BITS, self._sample)
         return stream.decompress(packed), stream.unused_data

@@ -48,8 +48,9 @@ _GET_PODGROUP = PATCH_PODGROUP._replace(verb="get")
 
 
 class Gaps(NamedTuple):
-    """What our role lacks. `missing`: as text, rights without which something fails; `avoidable`: rights for which the
-    role has an alternative."""
+    """The RBAC permissions that the scheduler lacks. `missing` has, as text, those without which something fails.
+    `avoidable` has those for which the scheduler has a permitted alternative.
+    """
 
     missing: list[str]
     avoidable: list[Right]
@@ -68,12 +69,16 @@ class _Review(msgspec.Struct):
 
 
 async def server_version(client: Client) -> str:
-    """Such as "v1.36.1". Raises `ApiError` if the server cannot be reached or refuses access."""
+    """Return the API server's version, such as "v1.36.1". Raises `ApiError` if the server cannot be reached or refuses
+    access.
+    """
     return msgspec.json.decode(await client.get("/version"), type=_Version).git_version
 
 
 async def review(client: Client, kinds: Iterable[type[Object]]) -> Gaps:
-    """Ask which of the rights that we use are missing; none if the server does not answer the question."""
+    """Return the RBAC permissions that the scheduler needs for these kinds and lacks. If the access reviews fail, none
+    are reported.
+    """
     kinds = tuple(kind for kind in kinds if kind not in OPTIONAL)
     rights = [Right(verb, KINDS[k].group, KINDS[k].plural) for k in kinds for verb in ("list", "watch")]
     if ResourceClaim in kinds:
@@ -123,7 +128,7 @@ async def unwatchable(client: Client, kinds: Iterable[type[Object]]) -> list[str
 
 
 async def may(client: Client, right: Right) -> bool:
-    """Whether we have a right in all namespaces. Raises `ApiError`."""
+    """Return whether the scheduler has an RBAC permission in all namespaces. Raises `ApiError`."""
     resource, _, sub = right.resource.partition("/")
     attributes = {"verb": right.verb, "group": right.group, "resource": resource, "subresource": sub}
     body = msgspec.json.encode(

@@ -5,7 +5,9 @@ from typing import Any
 
 CONTENT_TYPE = "application/vnd.kubernetes.protobuf"
 MAGIC = b"k8s\x00"
-"""Kubernetes puts this before an `Unknown` message, whose field 1 names the kind and whose field 2 is the object."""
+"""The prefix of Kubernetes' protobuf bodies. An `Unknown` message follows, whose field 1 names the kind and whose field
+2 is the object.
+"""
 
 
 def fields(data: bytes) -> Iterator[tuple[int, Any]]:
@@ -37,7 +39,9 @@ def field(number: int, value: bytes | str | int) -> bytes:
 
 
 def merged(body: bytes, addition: bytes) -> bytes:
-    """Return a Kubernetes object with further fields. Its decoder appends those that are lists and replaces scalars."""
+    """Append encoded fields to the object inside a Kubernetes protobuf body. When that is decoded, the added fields
+    extend lists and replace scalars.
+    """
     envelope = fields(body.removeprefix(MAGIC))
     return MAGIC + b"".join(field(number, value + addition if number == 2 else value) for number, value in envelope)
 

@@ -45,7 +45,9 @@ def _address(host: str) -> IPv4Address | IPv6Address | None:
 
 
 def _matches(entry: str, host: str, address: IPv4Address | IPv6Address | None, port: int) -> bool:
-    """Whether one entry of `NO_PROXY` covers a host: `*`, a CIDR range, or an address or domain with optional port."""
+    """Return whether one entry of `NO_PROXY` covers a host: `*`, a CIDR range, or an address or domain with optional
+    port.
+    """
     if entry == "*":
         return True
     if "/" in entry:

@@ -21,7 +21,7 @@ ATTEMPTS = 60
 async def ensure_queue(
     client: Client, name: str, reclaimable: bool, attempts: int = ATTEMPTS, pause_s: float = 1.0
 ) -> None:
-    """Make the queue with weight 1 if it is not there; one that is there stays as it is.
+    """Create a queue with weight 1 if it does not exist. An existing queue is left unchanged.
 
     Every error is tried again, `attempts` times in all, since the webhook that admits queues may start
     after us. Raises the last `ApiError`.
@@ -38,7 +38,7 @@ async def ensure_queue(
 
 
 async def has_foreign_controller(client: Client, name: str) -> bool:
-    """Whether a controller that is not ours has set the state of a queue, as Volcano's controller manager does.
+    """Return whether a controller that is not ours has set the state of a queue, as Volcano's controller manager does.
 
     The names under which Volcano writes differ between its releases, so ours and kubectl's are excluded instead.
     """

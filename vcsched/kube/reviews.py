@@ -1,7 +1,7 @@
-"""May the owner of a token see this? Asked of the API server, for whoever asks vcsched over the network.
+"""Authenticates and authorizes the callers of vcsched's HTTP API through the API server.
 
-A TokenReview says who it is, a SubjectAccessReview what they may do. Whoever may list the PodGroups of a namespace may
-also hear why one of them waits.
+A TokenReview identifies the caller, and a SubjectAccessReview checks their permissions. Whoever may list the PodGroups
+of a namespace may also learn why one of them is pending.
 """
 
 import asyncio
@@ -20,14 +20,14 @@ TOKENS = "/apis/authentication.k8s.io/v1/tokenreviews"
 ACCESS = "/apis/authorization.k8s.io/v1/subjectaccessreviews"
 UNKNOWN_TOKEN = "UnknownToken"
 AT_ONCE = 8
-"""Reviews under way, so that binds do not wait behind a thousand of them."""
+"""The most concurrent access reviews for one caller, so that binds do not wait behind a thousand of them."""
 
 
 async def listable(
     client: Client, token: str, namespaces: Collection[str], caller_namespace: str = ""
 ) -> list[str] | None:
-    """In which of these namespaces the owner of the token may list the PodGroups; None: in all that there are. Raises
-    `ApiError`, with the reason `UNKNOWN_TOKEN` if the token is not good.
+    """Return the namespaces among `namespaces` in which a token's owner may list PodGroups, or None if the owner may do
+    so cluster-wide. Raises `ApiError`, with the reason `UNKNOWN_TOKEN` if the token is invalid.
 
     A token of the caller account in `caller_namespace` stands for the user that it names (`caller_tokens`).
     """
@@ -100,7 +100,7 @@ async def _may(client: Client, user: User, **attributes: dict[str, str]) -> bool
 
 
 async def _review(client: Client, path: str, version: str, kind: str, spec: dict[str, Any]) -> dict[str, Any]:
-    """The status of a review, which is made by asking and kept nowhere."""
+    """Create a TokenReview or SubjectAccessReview, and return its status."""
     raw = await client.create(path, msgspec.json.encode({"apiVersion": version, "kind": kind, "spec": spec}))
     status: dict[str, Any] = msgspec.json.decode(raw).get("status", {})
     return status

@@ -55,7 +55,9 @@ def tls_context(folder: str) -> ssl.SSLContext:
 
 
 def _context(pem: bytes) -> ssl.SSLContext:
-    """`ssl` loads keys only from files. On Linux the file is in memory, since a pod may have no writable folder."""
+    """Return a server TLS context for a PEM certificate and key. `ssl` loads keys only from files, so on Linux an
+    in-memory file is used, since a pod may have no writable folder.
+    """
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.minimum_version = ssl.TLSVersion.TLSv1_2
     is_in_memory = hasattr(os, "memfd_create")
@@ -89,7 +91,7 @@ def _self_signed() -> bytes:
 
 
 class Scrapers:
-    """Guards /metrics. `may_scrape` asks the API server about a token.
+    """Authorizes requests for /metrics by their bearer token. `may_scrape` asks the API server about a token.
 
     The cache holds the time at which each token was last accepted, and a token is reviewed again after `_CACHED_S`.
     While the API server does not answer, it stays accepted for `_OUTAGE_S`, since metrics are needed most then.

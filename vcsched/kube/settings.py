@@ -10,21 +10,23 @@ import uuid
 from dataclasses import dataclass, field
 
 LOST = 0
-"""The number of what the I/O process says unasked: the lease is lost. Calls count from 1."""
+"""The message number with which the I/O process reports, unasked, that the lease is lost. Calls are numbered from 1."""
 
 PING = -1
-"""The number of the I/O process's question whether the main process is alive; it is answered by the call "pong"."""
+"""The message number with which the I/O process asks whether the main process is alive. The answer is the call
+"pong".
+"""
 
 
 @dataclass(frozen=True)
 class Pace:
-    """The times of a reflector, in seconds.
+    """The page size and the timeouts of a reflector, in seconds.
 
-    `silence_s`: API servers send a bookmark a minute, so a longer silence is a dead connection.
-    `absent_s` lies between looks for a kind that never was there, at most `missed_s` between those for one that was.
-    `gone_s`: how long a once served kind must be missing before its objects are given up; an API server that starts
-    up answers 404 for custom resources for a moment.
-    `throttled_s`: how long a page or a watch is repeated while the server answers 429, before the list starts over.
+    A watch that is silent for `silence_s` counts as dead, since API servers send a bookmark every minute. `absent_s` is
+    the interval between checks for a kind that was never served, and `missed_s` the longest interval for a kind that
+    was. `gone_s` is how long a formerly served kind must be missing before its objects are dropped; an API server that
+    is starting answers 404 for custom resources for a moment. `throttled_s` is how long a page or a watch is retried
+    while the server answers 429, before the list starts over.
     """
 
     page: int = 500
@@ -41,10 +43,10 @@ class Pace:
 
 @dataclass(frozen=True)
 class Patience:
-    """How long the writer tries, in seconds: a whole write, and the pauses between tries.
+    """The timeouts of the writer, in seconds: the deadline for a whole write, and the pauses between its tries.
 
-    `events_s`: at the end Events are sent for so long at most and then forgotten, as the next leader waits for our
-    lease.
+    At shutdown, remaining Events are sent for at most `events_s` and then dropped, because the next leader is waiting
+    for the lease.
     """
 
     deadline_s: float = 60.0
@@ -54,7 +56,7 @@ class Patience:
 
 
 def new_identity() -> str:
-    """ "<hostname>_<random uuid>"."""
+    """Return a new identity for leader election: "<hostname>_<random uuid>"."""
     return f"{socket.gethostname()}_{uuid.uuid4()}"
 
 
@@ -81,7 +83,7 @@ class Member:
 
 @dataclass(frozen=True)
 class IOSettings:
-    """What the I/O side is made of; see `io.IO` and `config.Login`."""
+    """The settings of the I/O side; see `io.IO` and `http.login.Login`."""
 
     kubeconfig: str
     master: str

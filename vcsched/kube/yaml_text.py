@@ -76,4 +76,4 @@ def _events(text: str) -> Iterator[yaml.Event]:
 
 
 class TooLargeError(yaml.YAMLError):
-    """A text is valid YAML, but would expand to too much."""
+    """Raised for valid YAML that is nested too deeply, or whose aliases expand to too many values."""

@@ -33,7 +33,9 @@ Params = Mapping[str, str | int]
 
 
 class Client:
-    """Requests to one API server. Every method raises `ApiError`, and `FencedError` once the fence is shut."""
+    """An HTTP client for one API server. Requests raise `ApiError` on failure, and `FencedError` once the fence is
+    shut.
+    """
 
     def __init__(
         self,
@@ -145,12 +147,13 @@ class Client:
     async def lines(
         self, path: str, params: Params, total_s: float, silence_s: float, *, is_log: bool = False
     ) -> AsyncGenerator[list[bytes]]:
-        """The lines of a watch, in batches as they arrive, the first one empty: the server has agreed. Ends when the
-        server ends the stream.
+        """Yield the lines of a watch in batches as they arrive, until the server ends the stream. The first batch is
+        empty, and signals that the server has accepted the request.
 
         Raises `ApiError` with status 0 when the stream is cut, stays silent for `silence_s` or lasts longer than
-        `total_s`; 0 is no limit. An unfinished last line is dropped, since the event is sent again after resuming.
-        `is_log` yields it, and also the steps of a progress bar as they come, each after the timestamp of its line.
+        `total_s`; 0 is no limit. An unfinished last line is dropped, since the event is sent again after resuming. With
+        `is_log`, that line is yielded, and so is each update of a progress bar, prefixed with the timestamp of its
+        line.
         """
         self.fence.check()
         await self._bucket(path).take()
@@ -179,7 +182,9 @@ class Client:
                 yield [rest]
 
     async def fresh(self, kind: type[Object], namespace: str, name: str, by_list: bool = False) -> bytes:
-        """The newest state of one object; `by_list` for roles that may list but not get."""
+        """Fetch the current state of one object. With `by_list`, use a list request, for RBAC roles that allow `list`
+        but not `get`.
+        """
         resource = KINDS[kind]
         if not by_list:
             return await self.get(resource.path(namespace, name))
@@ -220,7 +225,7 @@ class Client:
         return f"{path}?{urlencode(params)}" if params else path
 
     def _lines(self, authorization: str, content_type: str, accept: str) -> list[str]:
-        """Header lines of a single request, made once per credential and type."""
+        """Return the header lines for a request. They are cached per credential and content type."""
         key = (authorization, content_type, accept)
         made = self._headers.get(key)
         if made is None:
@@ -241,7 +246,7 @@ def _host_and_port(server: str) -> str:
 
 
 def _forget(_: float) -> None:
-    """Ignores response times."""
+    """Ignore a response time."""
 
 
 class _Items(msgspec.Struct):

@@ -27,7 +27,7 @@ PLUGIN_S = 60.0
 
 @dataclass(frozen=True)
 class Credential:
-    """What proves our identity. `header` is the value of the Authorization header; certificate and key are PEM.
+    """A credential for the API server. `header` is the value of the Authorization header; certificate and key are PEM.
 
     `files` are the paths of certificate and key if both came from files. `good_until` is the unix time after which the
     credential is to be fetched again: 0 for what is cheap to read, such as a token file.
@@ -66,7 +66,7 @@ def fetch(user: User, cluster: Cluster) -> Credential:
 
 
 def header_value(what: str, value: str) -> str:
-    """Return a text that is safe in an HTTP header. Raises `LoginError`."""
+    """Return `value` if it is safe in an HTTP header. Otherwise raise `LoginError`, naming it as `what`."""
     if not value.isprintable():
         raise LoginError(f"{what} contains a line break or another control character")
     return value

@@ -1,14 +1,16 @@
 """Single requests through libcurl, driven by the event loop.
 
-A request costs a third of the CPU time that it costs with aiohttp, which is still used for watches, since these are
-few and long.
+A request takes a third of the CPU time that it takes with aiohttp. Watches still use aiohttp, since they are few and
+long.
 
-While requests are under way libcurl is given steps, in which it takes up whatever has arrived: after a millisecond
-first, then after a tenth of the time that nothing came. New requests leave in the same pass of the loop. Of one
-answer a step takes 160 kB at most: while more of a long one, such as a list, lies there, the next step follows at
-once. Telling us about each socket and timer instead, as it could, takes it and us a third longer; and many answers
-are taken in turns anyway (`turns`). One handle serves one request at a time and is used again, as is its connection:
-over HTTP/1.1 an API server took a tenth more writes a second here than over HTTP/2, at the same CPU time of ours.
+While requests are in flight, libcurl is polled in steps, in which it processes whatever has arrived. The first step
+comes after a millisecond, and later ones after a tenth of the time for which nothing has arrived. New requests are sent
+in the same pass of the loop. A step reads at most 160 kB of one response; if more is waiting, as with a list, the next
+step follows at once. Callbacks for each socket and timer would take a third longer than polling, and many responses are
+handled in batches anyway.
+
+A handle serves one request at a time and is reused with its connection. In our measurements, an API server accepted a
+tenth more writes per second over HTTP/1.1 than over HTTP/2, for the same client CPU time.
 """
 
 import asyncio
@@ -30,7 +32,7 @@ _NOT_SENT = {pycurl.E_COULDNT_CONNECT, pycurl.E_COULDNT_RESOLVE_HOST, pycurl.E_C
 
 
 class Answer(NamedTuple):
-    """What came back; `retry_after` in seconds, 0 for nothing."""
+    """An HTTP response. `retry_after` is the Retry-After header in seconds, or 0 without one."""
 
     status: int
     retry_after: int
@@ -38,7 +40,9 @@ class Answer(NamedTuple):
 
 
 class Curl:
-    """Requests of one login. Made on the loop that sends them; `close` ends what is in flight."""
+    """Sends the HTTP requests of one login through libcurl. Create it on the event loop that sends them. `close` aborts
+    requests in flight.
+    """
 
     def __init__(self, login: Login, fence: Fence) -> None:
         self._login = login
@@ -54,7 +58,9 @@ class Curl:
         self._ends: dict[pycurl.Curl, asyncio.Future[int]] = {}  # handle -> 0, or libcurl's error
 
     async def send(self, method: str, url: str, body: bytes | None, headers: list[str], timeout_s: float) -> Answer:
-        """One request. Raises `ApiError` with status 0 when no answer came, `FencedError` behind a shut fence."""
+        """Send one request and return the response. Raises `ApiError` with status 0 if no response came, and
+        `FencedError` if the fence is shut.
+        """
         tls = self._login.tls
         if tls is not self._tls:  # libcurl reuses no connection that was made with another certificate
             self._tls, self._free = tls, []
@@ -107,7 +113,7 @@ class Curl:
         handle.setopt(pycurl.MAXAGE_CONN, IDLE_S)
         handle.setopt(pycurl.USERAGENT, "vcsched")
         handle.setopt(pycurl.HTTP_VERSION, pycurl.CURL_HTTP_VERSION_1_1)
-        # asked when the connection stands and the request is about to leave, however long connecting took
+        # called when the connection is established and the request is about to leave, however long connecting took
         handle.setopt(pycurl.PREREQFUNCTION, self._may_leave)
         set_proxy(handle, login.proxy)
         if login.tls is not None:
@@ -134,7 +140,9 @@ class Curl:
     # ------------------------------------------------------------------ libcurl and the loop
 
     def _start(self) -> None:
-        """A request was added: all that are added in this pass of the loop leave together."""
+        """Schedule a libcurl step for a newly added request. All requests added in one pass of the event loop are sent
+        together.
+        """
         self._step_soon()
         self._pause_shortly()
 
@@ -144,7 +152,7 @@ class Curl:
             self._loop.call_soon(self._step)
 
     def _pause_shortly(self) -> None:
-        """Something happened, so more may come soon."""
+        """Reset the polling interval to its minimum, because more activity is likely soon."""
         if self._timer is None or self._pause_s > FIRST_S:
             self._pause(FIRST_S)
 
@@ -171,7 +179,7 @@ class Curl:
                 self._pause_shortly()
 
     def _collect(self) -> int:
-        """Take what has ended; how many that were."""
+        """Resolve the futures of all finished transfers, and return their number."""
         ended = 0
         while True:
             left, done, failed = self._multi.info_read()

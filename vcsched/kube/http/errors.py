@@ -6,17 +6,17 @@ from typing import override
 import msgspec
 
 LONGEST_WAIT_S = 5.0
-"""A server that restarts may ask for an hour's patience, and be well a moment later."""
+"""The cap on a server's Retry-After. A restarting server may ask for an hour, and be ready a moment later."""
 
 _BY_AUTHORIZER = re.compile(r'User ".*" cannot \w+ resource')
 
 
 class ApiError(Exception):
-    """The API server refused, or no answer came.
+    """Raised when the API server refuses a request or does not answer.
 
-    `status` is the HTTP status, 0 if none came; `reason` the API's machine-readable reason ("NotFound",
-    "Expired", …); `retry_after_s` what the server asked for, within reason, 0 for nothing; `sent` is False when the
-    request surely did not reach the server.
+    `status` is the HTTP status, or 0 without a response. `reason` is the API's machine-readable reason, such as
+    "NotFound" or "Expired". `retry_after_s` is the server's Retry-After, capped at `LONGEST_WAIT_S`, or 0. `sent` is
+    False if the request certainly did not reach the server.
     """
 
     def __init__(self, status: int, reason: str, message: str, retry_after_s: float = 0.0, sent: bool = True) -> None:
@@ -37,7 +37,9 @@ class ApiError(Exception):
 
     @property
     def forbidden_by_role(self) -> bool:
-        """Whether a missing right is the cause; admission answers 403 as well, but not in the authorizer's words."""
+        """Whether RBAC has refused the request. Admission also answers 403, but with other messages than the
+        authorizer.
+        """
         return self.status == 403 and _BY_AUTHORIZER.search(self.message) is not None
 
     @property
@@ -63,7 +65,7 @@ _STATUS = msgspec.json.Decoder(_Status)
 
 
 def from_answer(status: int, body: bytes, retry_after: str | None, what: str) -> ApiError:
-    """The error that an HTTP answer stands for; `what` names the request, for answers without a message."""
+    """Return the `ApiError` for an HTTP error response. `what` names the request, for responses without a message."""
     try:
         told = _STATUS.decode(body)
     except msgspec.DecodeError:

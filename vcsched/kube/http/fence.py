@@ -13,7 +13,9 @@ from vcsched.kube.http.errors import FencedError
 
 
 class Fence:
-    """Open until shut; a shut fence never opens again. `shut` may be called from any thread."""
+    """A switch that blocks all API requests once it is shut, or once `valid_until` has passed. After `shut`, which any
+    thread may call, it never opens again.
+    """
 
     def __init__(self) -> None:
         self.valid_until = math.inf  # time.monotonic() seconds; kept by the lease
@@ -25,7 +27,7 @@ class Fence:
         return bool(self._shut) or time.monotonic() > self.valid_until
 
     def check(self) -> None:
-        """Raises `FencedError` if no request may leave."""
+        """Raise `FencedError` if the fence is shut, so that no request may be sent."""
         if self._shut:
             raise FencedError(self._shut)
         if time.monotonic() > self.valid_until:

@@ -1,9 +1,8 @@
 """Login: every setting of the connection to the API server, decided once and used by both HTTP stacks.
 
 The rules are client-go's. Server, proxy and impersonation are fixed at the start. The credential changes, and so does
-the trust if it comes from a file.
-`--master` overrides the server of the kubeconfig (spec 02 §1.2). Nothing here is logged or dumped, since it holds
-secrets.
+the trusted CA if it comes from a file. `--master` overrides the server of the kubeconfig (spec 02 §1.2). Nothing here
+is logged or dumped, since it holds secrets.
 """
 
 import asyncio
@@ -37,12 +36,12 @@ SERVICE_ACCOUNT = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 
 @dataclass
 class Login:
-    """A server and an identity.
+    """The address of an API server, and the credential and TLS settings with which to connect to it.
 
     `server` has no trailing slash. `authority` has the trusted certificates as PEM, empty for the system's.
-    `server_name` replaces the host name in certificate checks. `tls` is the same trust and the client certificate for
-    Python's `ssl`, None without TLS; it is replaced when either changes, which tells both stacks to reconnect.
-    `authority_file` is where `authority` came from, if from a file.
+    `server_name` replaces the host name in certificate checks. `tls` is an `ssl` context with the trusted CA and the
+    client certificate, or None without TLS. It is replaced when either changes, which makes libcurl and aiohttp
+    reconnect. `authority_file` is where `authority` came from, if from a file.
     """
 
     server: str
@@ -70,7 +69,9 @@ class Login:
             raise LoginError(f"cannot log in with {source}: {' '.join(str(error).split())}") from error
 
     def impersonating(self, user: str, uid: str = "", groups: tuple[str, ...] = ()) -> Login:
-        """Return this login for acting as another user, in place of the kubeconfig's `as`. Raises `LoginError`."""
+        """Return a copy of this login that impersonates another user, replacing the kubeconfig's `as`. Raises
+        `LoginError`.
+        """
         return replace(self, impersonation=_impersonation(User(as_user=user, as_uid=uid, as_groups=groups)))
 
     @property
@@ -80,12 +81,14 @@ class Login:
 
     @property
     def headers(self) -> list[tuple[str, str]]:
-        """The headers that say who we are."""
+        """The Authorization and impersonation headers."""
         return [*([("Authorization", self.header)] if self.header else []), *self.impersonation]
 
     @property
     def connect_to(self) -> str:
-        """How libcurl is told to reach the server where certificates are checked for another name; else ""."""
+        """The value for libcurl's CONNECT_TO option, which routes the host in `url` to the real server if `server_name`
+        is set; otherwise "".
+        """
         if not self.server_name:
             return ""
         url = urlsplit(self.server)
@@ -93,7 +96,7 @@ class Login:
 
     @property
     def url(self) -> str:
-        """The server as libcurl is given it: with `server_name` for its host where that is set."""
+        """The server URL to give to libcurl. If `server_name` is set, it replaces the host."""
         if not self.server_name:
             return self.server
         url = urlsplit(self.server)
@@ -145,7 +148,9 @@ class Login:
         return new, self.tls if is_same else self._context(new, self.authority)
 
     def _context(self, credential: Credential, authority: bytes) -> ssl.SSLContext | None:
-        """Make a TLS context that trusts as Go does: an intermediate CA is an anchor, and no extension is demanded."""
+        """Create a TLS context that verifies as Go does: an intermediate CA can be a trust anchor, and no X.509
+        extension is required. Return None if neither server nor proxy uses https.
+        """
         if not any(url.startswith("https") for url in (self.server, self.proxy or "")):
             return None
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
@@ -207,8 +212,9 @@ def _in_cluster() -> Selection:
 
 
 def _fetch_again(paths: str, start: Selection) -> Credential:
-    """Fetch the credential of the context of the start. The kubeconfig may have been rewritten with a new one; if the
-    context is gone or leads to another server by now, the user of the start is kept."""
+    """Fetch a new credential for the context that was selected at start-up. The kubeconfig is read again, because it
+    may have been rewritten. If the context is gone or now names another server, the user from start-up is used.
+    """
     try:
         now = kubeconfig.select(paths, start.context) if paths else start
     except LoginError:

@@ -17,7 +17,7 @@ class TransportError(OSError):
 
 
 class AnswerError(Exception):
-    """The server answered, but not with what was asked for."""
+    """Raised when a server's response is unusable: too long, undecodable, or with an unexpected status."""
 
 
 class StatusError(AnswerError):
@@ -29,7 +29,7 @@ class StatusError(AnswerError):
 
 
 class PlainClient:
-    """One connection, for one thread. A `timeout_s` of 0 is no limit."""
+    """A blocking HTTP client with one connection, for use by one thread. A `timeout_s` of 0 means no limit."""
 
     def __init__(self, timeout_s: float, most_bytes: int, *, verifies: bool = True, user: str = "", password: str = ""):
         self._most_bytes = most_bytes

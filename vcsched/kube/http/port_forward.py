@@ -43,7 +43,9 @@ def port_forward(login: Login, namespace: str, pod: str, port: int, timeout_s: f
 
 
 def _proxy_options(proxy: str | None) -> dict[str, Any]:
-    """Use this proxy, or none. Unless it gets both a proxy and an exception, the library reads the environment."""
+    """Return the websocket-client options that select this proxy, or no proxy. The library reads the environment unless
+    it gets both a proxy host and a no-proxy list.
+    """
     if proxy is None:
         return {"http_no_proxy": ["*"], "http_proxy_host": _NO_HOST}
     url = urlsplit(proxy)
@@ -74,7 +76,7 @@ class ForwardedSocket:
 
 
 class _Reader(io.RawIOBase):
-    """The data channel as a stream. A message on the error channel is raised."""
+    """A stream over the data channel of a port-forward. A message on the error channel is raised as `OSError`."""
 
     def __init__(self, connection: websocket.WebSocket) -> None:
         self._connection = connection

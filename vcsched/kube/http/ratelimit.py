@@ -5,7 +5,9 @@ import time
 
 
 class Bucket:
-    """At most `burst` at once and `qps` a second; a rate of 0 or less limits nothing."""
+    """A token bucket that allows bursts of `burst` requests and `qps` requests a second. A `qps` of 0 or less means no
+    limit.
+    """
 
     def __init__(self, qps: float, burst: int) -> None:
         self._qps = qps

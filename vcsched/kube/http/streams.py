@@ -1,4 +1,6 @@
-"""Long GET requests through aiohttp: watches and logs. `client` imports this module for its first one."""
+"""Long GET requests through aiohttp: watches and logs. `client` imports this module only when it first needs a
+stream.
+"""
 
 import asyncio
 import socket
@@ -17,12 +19,14 @@ from vcsched.kube.http.login import Login
 ANSWER_S = 10.0
 """How long a watch may take to start; the server answers before there are events."""
 
-_PULSE = {"TCP_KEEPIDLE": 10, "TCP_KEEPALIVE": 10, "TCP_KEEPINTVL": 5, "TCP_KEEPCNT": 3}
-"""Socket options by name, since each platform has only some: TCP_KEEPALIVE is TCP_KEEPIDLE on macOS."""
+_KEEPALIVE_OPTIONS = {"TCP_KEEPIDLE": 10, "TCP_KEEPALIVE": 10, "TCP_KEEPINTVL": 5, "TCP_KEEPCNT": 3}
+"""The TCP keep-alive socket options. They are listed by name, since each platform has only some: TCP_KEEPALIVE is
+TCP_KEEPIDLE on macOS.
+"""
 
 
 class Streams:
-    """The streams of one login. Made on the loop that reads them."""
+    """Opens streaming GET requests for one login. Create it on the event loop that reads the streams."""
 
     def __init__(self, login: Login, fence: Fence) -> None:
         self._login = login
@@ -58,7 +62,7 @@ class Streams:
                     server_hostname=self._login.server_name,
                 )
             async with answer:
-                _feel_the_pulse(answer)
+                _enable_keepalive(answer)
                 yield answer
         except TimeoutError as error:
             raise ApiError(0, "Timeout", f"watch {path}: silent or too long") from error
@@ -66,19 +70,21 @@ class Streams:
             raise ApiError(0, "Connection", f"watch {path}: {error or type(error).__name__}") from error
 
 
-def _feel_the_pulse(answer: aiohttp.ClientResponse) -> None:
+def _enable_keepalive(answer: aiohttp.ClientResponse) -> None:
     """Turn on TCP keep-alive, since a watch may be silent for a minute."""
     transport = answer.connection.transport if answer.connection is not None else None
     sock = transport.get_extra_info("socket") if transport is not None else None
     if sock is not None:
         sock.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
-        for name, value in _PULSE.items():
+        for name, value in _KEEPALIVE_OPTIONS.items():
             if hasattr(socket, name):
                 sock.setsockopt(socket.IPPROTO_TCP, getattr(socket, name), value)
 
 
 def _gated(fence: Fence) -> type[aiohttp.ClientRequest]:
-    """Requests that ask the fence once more at the moment they leave, when connecting may have taken long."""
+    """Return a request class that checks the fence again just before sending, because connecting may have taken
+    long.
+    """
 
     class Gated(aiohttp.ClientRequest):
         @override

@@ -9,8 +9,10 @@ FAILED = "<error>"
 
 
 class Figures(NamedTuple):
-    """Plain values. `took` has by method how many requests took at most each bound, but longer than the one before,
-    then how many took longer than all, and `seconds` the sum."""
+    """Counters of API requests, as plain values. `took` has a latency histogram for each method: one count, not
+    cumulative, for each bound in `bounds_s`, and a last one for slower requests. `seconds` has the total latency by
+    method.
+    """
 
     host: str
     bounds_s: tuple[float, ...]
@@ -27,7 +29,7 @@ class Tally:
         self.figures = Figures(host, BOUNDS_S, {}, {}, {}, {})
 
     def add(self, method: str, code: int, seconds: float) -> None:
-        """A request has ended; code 0: without an answer."""
+        """Count a finished request. `code` is the HTTP status, or 0 if no response came."""
         _, _, ended, took, total, _ = self.figures
         key = method, str(code) if code else FAILED
         ended[key] = ended.get(key, 0) + 1

@@ -31,7 +31,9 @@ class NodeAffinity(Wire, frozen=True, kw_only=True):
 
 
 class PodAffinityTerm(Wire, frozen=True, kw_only=True):
-    """A null `label_selector` matches no pod, an empty one every pod; likewise `namespace_selector`."""
+    """A pod affinity term. A null `label_selector` matches no pod and an empty one every pod; `namespace_selector` does
+    likewise for namespaces.
+    """
 
     label_selector: LabelSelector | None = None
     namespaces: tuple[str, ...] = ()
@@ -47,7 +49,7 @@ class WeightedPodAffinityTerm(Wire, frozen=True, kw_only=True):
 
 
 class PodAffinity(Wire, frozen=True, kw_only=True):
-    """Serves affinity and anti-affinity alike."""
+    """The required and preferred terms of a pod's affinity or anti-affinity."""
 
     required: tuple[PodAffinityTerm, ...] = msgspec.field(default=(), name=REQUIRED)
     preferred: tuple[WeightedPodAffinityTerm, ...] = msgspec.field(default=(), name=PREFERRED)

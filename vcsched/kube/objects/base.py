@@ -28,7 +28,9 @@ class Wire(msgspec.Struct, frozen=True, rename="camel", kw_only=True, gc=False):
 
 
 def part[S](kind: type[S]) -> S:
-    """A nested struct that is never null: missing on the wire means its zero value."""
+    """Declare a field for a nested struct that is never null. If the field is missing in JSON, it gets an empty
+    struct.
+    """
     made: Any = msgspec.field(default_factory=kind)
     return made  # type: ignore[no-any-return]
 

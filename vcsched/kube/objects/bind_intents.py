@@ -4,14 +4,16 @@ from vcsched.kube.objects.base import Wire
 
 
 class Intent(Wire, frozen=True, kw_only=True):
-    """A shard means to bind a pod, until a unix time at the latest."""
+    """A shard's announcement that it will bind a pod, valid until the unix time `until`."""
 
     shard: str
     until: float
 
 
 class Intents(Wire, frozen=True, kw_only=True):
-    """`version` is that of the format, `serial` counts the writes, and `pods` has the intents by uid."""
+    """The bind intents that shards have announced on a node. `version` is the format's version, `serial` counts the
+    writes, and `pods` has the intents by pod uid.
+    """
 
     version: int
     serial: int

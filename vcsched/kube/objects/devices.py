@@ -15,7 +15,7 @@ from vcsched.kube.objects.base import Object, Quantities, Quantity, Wire, part
 
 
 class DeviceAttribute(Wire, frozen=True, kw_only=True):
-    """One of the fields is set, or none if the value is a list."""
+    """The value of a DRA device attribute. Exactly one field is set, or none if the value is a list."""
 
     integer: int | None = msgspec.field(default=None, name="int")
     boolean: bool | None = msgspec.field(default=None, name="bool")
@@ -98,7 +98,7 @@ class ResourceSlice(Object, frozen=True, kw_only=True):
 
 
 class TaintSelector(Wire, frozen=True, kw_only=True):
-    """A field that is not set matches every device."""
+    """The device selector of a DeviceTaintRule. A field that is not set matches every device."""
 
     driver: str | None = None
     pool: str | None = None
@@ -118,7 +118,9 @@ class DeviceTaintRule(Object, frozen=True, kw_only=True):
 
 
 class _Complete(Wire, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """A part of a claim's spec. A field of a later Kubernetes may change its meaning, so `decode` must notice it."""
+    """The base of structs in a claim's spec, which reject unknown fields. A field of a later Kubernetes version may
+    change the claim's meaning, so `decode` must notice it.
+    """
 
 
 class CelSelector(_Complete, frozen=True, kw_only=True):
@@ -130,7 +132,9 @@ class DeviceSelector(_Complete, frozen=True, kw_only=True):
 
 
 class DeviceConfig(_Complete, frozen=True, kw_only=True):
-    """`opaque` is the driver's, and is copied into allocations unread."""
+    """A configuration entry of a claim or device class. `opaque` belongs to the driver, and is copied into allocations
+    unread.
+    """
 
     requests: tuple[str, ...] = ()
     opaque: Any = None
@@ -140,7 +144,9 @@ class DeviceConfig(_Complete, frozen=True, kw_only=True):
 
 
 def _within_64_bits(value: Any) -> Any:
-    """Return JSON values in which larger integers are floats, as in Go. The link cannot carry them otherwise."""
+    """Return a JSON value with integers beyond 64 bits converted to floats, as in Go. The link between the processes
+    cannot carry such integers.
+    """
     if isinstance(value, dict):
         return {key: _within_64_bits(each) for key, each in value.items()}
     if isinstance(value, list):
@@ -196,7 +202,9 @@ class DeviceConstraint(_Complete, frozen=True, kw_only=True):
 
 
 class DeviceClaim(_Complete, frozen=True, kw_only=True):
-    """`unknown_fields` is not in the API: it has the paths of the fields that were left out of the claim's spec."""
+    """The `spec.devices` of a ResourceClaim. `unknown_fields` is not in the API: it has the paths of unknown fields
+    that decoding has removed.
+    """
 
     requests: tuple[DeviceRequest, ...] = ()
     constraints: tuple[DeviceConstraint, ...] = ()

@@ -62,18 +62,20 @@ class Resource(NamedTuple):
 
     @property
     def full_name(self) -> str:
-        """As `kubectl get` takes it, and as a CustomResourceDefinition is called."""
+        """The name `plural.group`, as used by `kubectl get` and as the name of a CustomResourceDefinition."""
         return f"{self.plural}.{self.group}".rstrip(".")
 
     @property
     def missing(self) -> str:
-        """What to say when the API server does not know the resource."""
+        """The error message for a cluster that does not serve this resource."""
         said = f"{self.full_name} {self.version} is not served by this cluster"
         is_ours = self.group in (SCHEDULING_GROUP, SHARD_GROUP, NODE_INFO_GROUP, TOPOLOGY_GROUP)
         return f"{said}: its CustomResourceDefinition is missing (kubectl apply -k deploy/first)" if is_ours else said
 
     def path(self, namespace: str = "", name: str = "", subresource: str = "") -> str:
-        """URL path; without a namespace that of the whole cluster, without a name that of the collection."""
+        """Return the resource's URL path. Without a namespace it is cluster-wide, and without a name it is that of the
+        collection.
+        """
         root = f"/apis/{self.group}/{self.version}" if self.group else f"/api/{self.version}"
         scope = f"/namespaces/{namespace}" if namespace and self.namespaced else ""
         object_ = f"/{name}" if name else ""
@@ -122,15 +124,22 @@ _MANY = frozenset({PersistentVolumeClaim, PersistentVolume, VolumeAttachment, Re
 _WITH_PHASE = (Pod, PodGroup)
 
 OPTIONAL = frozenset({ResourceClaimTemplate, DeviceTaintRule, LimitRange, RuntimeClass})
-"""Kinds that Volcano's role may not read and that pods are placed without, so that a missing right is no fault."""
+"""The kinds without which pods can still be scheduled. Volcano's RBAC role may not read them, so a missing permission
+is not an error.
+"""
 
 OLDER_VERSIONS: dict[type[Object], tuple[str, ...]] = {DeviceTaintRule: ("v1beta2",)}
-"""Versions with the same fields, which are watched on a cluster that does not serve the one in `KINDS`."""
+"""Older API versions with the same fields, by kind. They are watched if the cluster does not serve the version in
+`KINDS`.
+"""
 
 
 def is_asked_for(obj: Object) -> bool:
-    """Whether somebody may ask the I/O side what an object was. Of a pod that has a node nobody does. Most have
-    one, and there may be as many volumes, claims and ended jobs."""
+    """Return whether the I/O side must keep the whole object, because a write may need its last state.
+
+    To save memory, it keeps only a fingerprint of bound pods, completed PodGroups, and kinds that can be as numerous as
+    pods, such as volumes and claims.
+    """
     if isinstance(obj, Pod):
         return not obj.spec.node_name
     if isinstance(obj, PodGroup):
@@ -139,7 +148,9 @@ def is_asked_for(obj: Object) -> bool:
 
 
 def is_settled(obj: Object) -> bool:
-    """Whether an object will probably not change before it is deleted, which may be never."""
+    """Return whether an object has finished or stopped, so that it will probably not change again before it is
+    deleted.
+    """
     if isinstance(obj, _WITH_PHASE):
         return obj.status.phase in ("Succeeded", "Failed", "Completed")
     return isinstance(obj, Workload) and obj.is_stopped
@@ -149,7 +160,7 @@ _DECODERS: dict[type[Any], msgspec.json.Decoder[Any]] = {kind: msgspec.json.Deco
 
 
 def key_of(obj: Object) -> str:
-    """ "namespace/name", or "name" for a cluster-scoped object."""
+    """Return "namespace/name", or "name" for a cluster-scoped object."""
     meta = obj.metadata
     return f"{meta.namespace}/{meta.name}" if meta.namespace else meta.name
 
@@ -157,8 +168,8 @@ def key_of(obj: Object) -> str:
 def decode[O: Object](kind: type[O], raw: bytes | bytearray | memoryview | msgspec.Raw) -> O:
     """Read one object. Raises `msgspec.DecodeError` (also `ValidationError`), which names the field.
 
-    A null where the struct has none means "not there", as for Kubernetes' own clients; that case takes the
-    slow path of a second reading. So does a claim with unknown fields.
+    A null in a field that is not nullable counts as absent, as in Kubernetes' own clients. Such an object is decoded a
+    second time on a slower path, and so is a claim with unknown fields.
     """
     try:
         return _DECODERS[kind].decode(raw)  # type: ignore[no-any-return]

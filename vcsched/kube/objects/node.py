@@ -48,4 +48,4 @@ class Node(Object, frozen=True, kw_only=True):
 
 
 class Namespace(Object, frozen=True, kw_only=True):
-    """Only its labels are read."""
+    """A Namespace, of which only the metadata is read."""

@@ -15,13 +15,13 @@ class NumaPolicies(Wire, frozen=True, kw_only=True):
 
 
 class NumaResource(Wire, frozen=True, kw_only=True):
-    """`allocatable` has the numbers of what is free, such as "0,2-4"."""
+    """One resource of a Numatopology. `allocatable` lists the free CPUs, such as "0,2-4"."""
 
     allocatable: str = ""
 
 
 class CpuPlace(Wire, frozen=True, kw_only=True):
-    """Where a CPU is."""
+    """The NUMA node, socket and core of a CPU."""
 
     numa: int = 0
     socket: int = 0
@@ -29,7 +29,7 @@ class CpuPlace(Wire, frozen=True, kw_only=True):
 
 
 class ContainerAllocation(Wire, frozen=True, kw_only=True):
-    """What a container has been given, by resource; of cpu the numbers."""
+    """The resources that the kubelet has assigned to a container. The value for `cpu` is a list of CPU numbers."""
 
     allocations: dict[str, str] = {}
 

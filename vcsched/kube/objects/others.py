@@ -36,7 +36,9 @@ class ResourceQuota(Object, frozen=True, kw_only=True):
 
 
 class PodDisruptionBudgetSpec(Wire, frozen=True, kw_only=True):
-    """`min_available` and `max_unavailable` are a count or a percentage such as "50%"."""
+    """The spec of a PodDisruptionBudget. `min_available` and `max_unavailable` are a count or a percentage such as
+    "50%".
+    """
 
     selector: LabelSelector | None = None
     min_available: int | str | None = None
@@ -57,7 +59,9 @@ class PodDisruptionBudget(Object, frozen=True, kw_only=True):
 
 
 class MapSelectorSpec(Wire, frozen=True, kw_only=True):
-    """A selector from before label selectors: equal labels only; empty selects nothing."""
+    """The spec of a Service or ReplicationController, whose selector is a plain map of labels. An empty map selects
+    nothing.
+    """
 
     selector: dict[str, str] = {}
 
@@ -107,7 +111,7 @@ class VolcanoJobStatus(Wire, frozen=True, kw_only=True):
 
 
 class VolcanoJob(Object, frozen=True, kw_only=True):
-    """A vcjob: the owner of a PodGroup, which knows how long it will run."""
+    """A vcjob, of which only the run time estimate and the state are read. It owns a PodGroup."""
 
     spec: VolcanoJobSpec = part(VolcanoJobSpec)
     status: VolcanoJobStatus = part(VolcanoJobStatus)
@@ -126,6 +130,6 @@ class Lease(Object, frozen=True, kw_only=True):
 
 
 class ConfigMap(Object, frozen=True, kw_only=True):
-    """Not watched; plugins keep their state in one."""
+    """A ConfigMap, such as one in which a plugin stores its state."""
 
     data: dict[str, str] = msgspec.field(default_factory=dict)

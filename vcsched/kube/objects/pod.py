@@ -59,7 +59,9 @@ class ClaimVolume(Wire, frozen=True, kw_only=True):
 
 
 class Disk(Wire, frozen=True, kw_only=True):
-    """A disk of one of the kinds that Kubernetes once attached itself, by whichever name its kind has."""
+    """An in-tree disk volume source, such as `awsElasticBlockStore` or `rbd`. Each kind of source sets only its own
+    fields.
+    """
 
     volume_id: str = msgspec.field(default="", name="volumeID")
     pd_name: str = ""
@@ -152,7 +154,7 @@ class PodCondition(Wire, frozen=True, kw_only=True):
 
 
 class ContainerStatus(Wire, frozen=True, kw_only=True):
-    """`resources` is null until the kubelet reports what the container really has."""
+    """The status of a container. `resources` is null until the kubelet reports the container's actual resources."""
 
     name: str = ""
     resources: Resources | None = None
@@ -160,7 +162,9 @@ class ContainerStatus(Wire, frozen=True, kw_only=True):
 
 
 class PodResourceClaimStatus(Wire, frozen=True, kw_only=True):
-    """The claim that was made from a template. Without a name, the pod needs none."""
+    """The name of the claim that was created from a template for a pod. A null `resource_claim_name` means that the pod
+    needs no claim.
+    """
 
     name: str = ""
     resource_claim_name: str | None = None

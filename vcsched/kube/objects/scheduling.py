@@ -10,7 +10,9 @@ from vcsched.kube.objects.base import PREFERRED, REQUIRED, LabelSelector, Object
 
 
 class NetworkTopology(Wire, frozen=True, kw_only=True):
-    """`mode` is "hard" or "soft"; the CRD fills in "hard"."""
+    """The network topology constraint of a PodGroup or sub-group. `mode` is "hard" or "soft"; the CRD fills in
+    "hard".
+    """
 
     mode: str = ""
     highest_tier_allowed: int | None = None
@@ -18,7 +20,9 @@ class NetworkTopology(Wire, frozen=True, kw_only=True):
 
 
 class SubGroupPolicy(Wire, frozen=True, kw_only=True):
-    """The CRD fills in a `sub_group_size` of 1; null means that nothing was said."""
+    """A rule that divides a PodGroup's pods into sub-groups. `sub_group_size` is null if unset, although the CRD
+    defaults it to 1.
+    """
 
     name: str = ""
     network_topology: NetworkTopology | None = None
@@ -29,7 +33,9 @@ class SubGroupPolicy(Wire, frozen=True, kw_only=True):
 
 
 class GroupAffinityTerm(Wire, frozen=True, kw_only=True):
-    """Other PodGroups, and the tier whose domains are compared. Without namespaces it means the group's own."""
+    """A term of anti-affinity between PodGroups: it selects other PodGroups, and names the tier whose domains are
+    compared. Without namespaces it applies to the PodGroup's own namespace.
+    """
 
     pod_group_selector: LabelSelector | None = None
     namespaces: tuple[str, ...] = ()
@@ -49,7 +55,9 @@ class TopologyAffinity(Wire, frozen=True, kw_only=True):
 
 
 class PodGroupSpec(Wire, frozen=True, kw_only=True):
-    """Null `min_resources` differs from an empty one: the first says nothing, the second asks for nothing."""
+    """The spec of a PodGroup. A null `min_resources` means unspecified, while an empty one means that no resources are
+    needed.
+    """
 
     min_member: int = 0
     min_task_member: dict[str, int] = {}
@@ -62,7 +70,7 @@ class PodGroupSpec(Wire, frozen=True, kw_only=True):
 
 
 class PodGroupCondition(Wire, frozen=True, kw_only=True):
-    """`transition_id` is the UID of the session that wrote it."""
+    """A condition of a PodGroup. `transition_id` is the UID of the session that wrote it."""
 
     type: str = ""
     status: str = ""
@@ -96,7 +104,7 @@ class ExtendCluster(Wire, frozen=True, kw_only=True):
 
 
 class NodeGroupAffinity(Wire, frozen=True, kw_only=True):
-    """Names of node groups; serves affinity and anti-affinity."""
+    """The required and preferred node groups in a Queue's affinity or anti-affinity."""
 
     required: tuple[str, ...] = msgspec.field(default=(), name=REQUIRED)
     preferred: tuple[str, ...] = msgspec.field(default=(), name=PREFERRED)
@@ -108,7 +116,7 @@ class QueueAffinity(Wire, frozen=True, kw_only=True):
 
 
 class QueueSpec(Wire, frozen=True, kw_only=True):
-    """Null `reclaimable` means true."""
+    """The spec of a Queue or NamespaceQueue. A null `reclaimable` means true."""
 
     weight: int = 0
     capability: Quantities = {}
@@ -125,7 +133,7 @@ class QueueSpec(Wire, frozen=True, kw_only=True):
 
 
 class Reservation(Wire, frozen=True, kw_only=True):
-    """Legacy; left as found."""
+    """The legacy field `status.reservation` of a Queue, which vcsched preserves unchanged."""
 
     nodes: tuple[str, ...] = ()
     resource: Quantities = {}
@@ -162,7 +170,9 @@ class NamespaceQueueStatus(Wire, frozen=True, kw_only=True):
 
 
 class NamespaceQueue(Object, frozen=True, kw_only=True):
-    """`spec.parent` is `cluster/<Queue>`, or the name of a NamespaceQueue in the same namespace (spec 12)."""
+    """A queue that belongs to a namespace. `spec.parent` is `cluster/<Queue>`, or the name of a NamespaceQueue in the
+    same namespace (spec 12).
+    """
 
     spec: QueueSpec = part(QueueSpec)
     status: NamespaceQueueStatus = part(NamespaceQueueStatus)

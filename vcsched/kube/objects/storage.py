@@ -41,7 +41,9 @@ class ClaimResources(Wire, frozen=True, kw_only=True):
 
 
 class ClaimSpec(Wire, frozen=True, kw_only=True):
-    """A null `storage_class_name` differs from an empty one: the API server fills in the default class for null."""
+    """The spec of a PersistentVolumeClaim. A null `storage_class_name` differs from an empty one: the API server fills
+    in the default class for null.
+    """
 
     access_modes: tuple[str, ...] = ()
     selector: LabelSelector | None = None
@@ -69,7 +71,9 @@ class VolumeAnnotations(Wire, frozen=True, kw_only=True):
 
 
 class VolumeMeta(Meta, frozen=True, kw_only=True):
-    """Labels say in which zone a volume is, and claims select by them."""
+    """The metadata of a PersistentVolume. Labels are read because they give the volume's zone, and claims select by
+    them.
+    """
 
     labels: dict[str, str] | None = None
     annotations: VolumeAnnotations | None = None
@@ -158,7 +162,7 @@ class CSINodeSpec(Wire, frozen=True, kw_only=True):
 
 
 class CSINode(Object, frozen=True, kw_only=True):
-    """Has the name of its node."""
+    """A CSINode, which lists the CSI drivers of the node with the same name."""
 
     spec: CSINodeSpec = part(CSINodeSpec)
 

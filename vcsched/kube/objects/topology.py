@@ -12,7 +12,7 @@ class RegexMatch(Wire, frozen=True, kw_only=True):
 
 
 class MemberSelector(Wire, frozen=True, kw_only=True):
-    """Exactly one field is set. Only `exact_match` selects other HyperNodes."""
+    """Selects members of a HyperNode. Exactly one field is set. Only `exact_match` can select other HyperNodes."""
 
     exact_match: ExactMatch | None = None
     regex_match: RegexMatch | None = None
@@ -20,7 +20,7 @@ class MemberSelector(Wire, frozen=True, kw_only=True):
 
 
 class HyperNodeMember(Wire, frozen=True, kw_only=True):
-    """`type` is "Node" or "HyperNode"."""
+    """A member entry of a HyperNode. `type` is "Node" or "HyperNode"."""
 
     type: str = ""
     selector: MemberSelector = part(MemberSelector)

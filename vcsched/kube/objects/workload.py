@@ -9,7 +9,9 @@ from vcsched.kube.objects.pod import PodCondition
 
 
 class TemplateTraits(Wire, frozen=True, kw_only=True):
-    """What a pod template states itself, in the fields to which admission adds."""
+    """The parts of a pod template that admission may add to. Comparing them with a real pod shows what admission has
+    added.
+    """
 
     containers: tuple[str, ...] = ()  # names, also of init containers
     tolerated: tuple[str, ...] = ()  # keys
@@ -18,14 +20,18 @@ class TemplateTraits(Wire, frozen=True, kw_only=True):
 
 
 class Role(Wire, frozen=True, kw_only=True):
-    """The pods of one template.
+    """One role of a workload: the pods that are created from one template.
 
-    A deferred role gets its pods only when others run, or when the roles in `after` have completed. `later` replaces
-    the minimum once the role has started. A replica (a Job of a JobSet, the hosts of one Ray worker) has `replica_size`
-    pods. With `exclusive`, a node label, each replica has a domain to itself, and gets its other pods when the first
-    has a node. `finished` counts the pods of completed replicas. `template` is JSON, and is kept only for a role
-    with pods that come late; `flaw` says why such a role has none. All roles of a gang in stages have `traits`.
-    The operator creates no further pod while `most_pending` are pending; 0 is no limit.
+    A deferred role gets its pods only when other pods run, or when the roles in `after` have completed. `later`
+    replaces `minimum` once the role has started. The operator creates no further pod while `most_pending` are pending;
+    0 means no limit.
+
+    A replica, such as a Job of a JobSet or the hosts of one Ray worker, has `replica_size` pods. If `exclusive` names a
+    node label, each replica has one domain of that label to itself, and gets its other pods when the first has a node.
+    `finished` counts the pods of completed replicas.
+
+    `template` is the pod template as JSON, kept only for a role with pods that are created late; `flaw` says why such a
+    role has no template. All roles of a gang with stages have `traits`.
     """
 
     name: str = ""
@@ -47,13 +53,15 @@ class Role(Wire, frozen=True, kw_only=True):
         return self.is_late(1)
 
     def is_late(self, number: int) -> bool:
-        """Return whether that is so for the pod of this number."""
+        """Return whether the operator creates the role's pod with this index only after other pods have a node."""
         return self.is_deferred or bool(self.exclusive and number % self.replica_size)
 
 
 class Summary(Wire, frozen=True, kw_only=True):
-    """What answers need of an owner that runs to an end. `state` is that of `workloads.status`, and `message`
-    says why it failed or was stopped. `scheduler` is "" if no pods are to be expected here."""
+    """The status of a workload that runs to completion, as needed to answer users' questions. `state` is one of the
+    states in `workloads.status`, and `message` says why the workload failed or was stopped. `scheduler` is "" if no
+    pods are expected in this cluster.
+    """
 
     state: str = ""
     message: str = ""
@@ -74,13 +82,16 @@ class Summary(Wire, frozen=True, kw_only=True):
 
 
 class Workload(Object, frozen=True, kw_only=True):
-    """One owner or group. `source` names its entry in `kube.workloads.kinds`.
+    """An owner of pods or a group of another API, reduced to what is needed to derive a gang. `source` names its entry
+    in `kube.workloads.kinds`.
 
-    Of the annotations only those that a gang inherits are kept, and fields that mean the same are translated into them.
-    `minimum` counts pods, or the child groups of a composite; `size` is all pods, 0 if unknown. `flaw` says why its
-    pods cannot be scheduled, `note` what was not understood. `deadline` is the unix time at which its controller
-    stops it, or 0. One that `is_stopped` is suspended, deleted or has ended, and gets no further pods. If the Job
-    controller or training-operator runs it, it survives `spare_failures` more evictions; None is any number.
+    Only the annotations that a gang inherits are kept, and equivalent fields are translated into them. `minimum` counts
+    pods, or the child groups of a composite. `size` counts all pods, and is 0 if unknown. `flaw` says why the pods
+    cannot be scheduled, and `note` what was not understood.
+
+    `deadline` is the unix time at which its controller stops the workload, or 0. `is_stopped` means that it is
+    suspended, deleted or has ended, and gets no further pods. If the Job controller or training-operator runs it, it
+    survives `spare_failures` more evictions; None means any number.
     """
 
     source: str = ""

@@ -1,9 +1,11 @@
-"""The I/O side as a process: `kube.io` behind two sockets. Started by `launch`, and called only by `parent`.
+"""The entry point of the I/O process, which serves `kube.io` over two sockets. `launch` starts it, and only `parent`
+calls it.
 
-Over the control socket come calls as `(number, method, arguments)`, answered by `(number, error, value)`; the number
-0 is said unasked: the lease is lost. Before each renewal of the lease `PING` asks for the call `pong`. `interrupt` ends
-the calls that wait and has no answer. When the daemon ends for whatever reason, the fence is raised and this process
-ends, since the results of further writes would be lost.
+Calls arrive on the control socket as `(number, method, arguments)`, and are answered with `(number, error, value)`. An
+unsolicited message with the number 0 reports that the lease is lost. Before each renewal of the lease, this process
+sends `PING` and waits for the call `pong`. The call `interrupt` ends calls that are waiting, and has no answer. When
+the daemon ends for any reason, this process shuts the fence and exits, since the results of further writes would be
+lost.
 """
 
 import asyncio
@@ -31,7 +33,7 @@ _RECEIVE_S = 5.0  # how long the last messages of the session side may be under 
 
 
 class Server:
-    """The I/O side that answers calls."""
+    """Runs the I/O side in the I/O process, and answers the daemon's calls on the control socket."""
 
     def __init__(self, control: Connection, data: socket.socket) -> None:
         self._control = control
@@ -83,7 +85,9 @@ class Server:
             self._end(why)
 
     def _end(self, why: str) -> NoReturn:
-        """End at once: what is still to be written was decided by somebody who does not hear of it any more."""
+        """Shut the fence and exit at once, dropping pending writes, because the daemon would never learn their
+        results.
+        """
         try:
             if self._io is not None:
                 self._io.raise_fence(why)
@@ -108,7 +112,7 @@ class Server:
     # ---------------------------------------------------------------- what is called here
 
     def start(self, settings: IOSettings) -> str:
-        """Log in and meet the server; its version. Raises `LoginError`, `ApiError`."""
+        """Log in, start the I/O side, and return the API server's version. Raises `LoginError` or `ApiError`."""
         logging.getLogger().setLevel(settings.log_level)
         io = IO(self._link, settings, lambda: self._say(LOST, None, None), self._alive)
         version = io.start()
@@ -126,7 +130,9 @@ class Server:
         logging.getLogger().setLevel(level)
 
     def stop(self, drain_timeout_s: float, sent: int) -> bool:
-        """Finish the `sent` messages that the session side has sent; see `IO.stop`."""
+        """Wait until `sent` messages have arrived from the session side, then finish them and stop as `IO.stop`
+        does.
+        """
         self._stops = True
         self._interrupted.set()
         if self._io is None:
@@ -136,7 +142,7 @@ class Server:
 
 
 def main(control: int, data: int) -> None:
-    """The process; its arguments are the file descriptors of the control and the data socket."""
+    """Run the I/O process. The arguments are the file descriptors of the control socket and the data socket."""
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGUSR1, signal.SIGUSR2):  # they are for the daemon
         signal.signal(number, signal.SIG_IGN)
     Server(Connection(control), socket.socket(fileno=data)).run()

@@ -6,8 +6,8 @@ A frame holds objects of one kind that were added or changed, or other messages 
 messages to the I/O side; the order between frames is the order on the link. A batch of pods costs 1.4 µs a pod
 to write and 4 µs to read, where JSON from the API server costs 9 µs and pickle 80.
 
-A message to the I/O side may hold what a plugin gave, and that may be anything. One that cannot be written or read
-costs itself: it ends as a write that failed, and what was sent with it goes on.
+A message to the I/O side may hold what a plugin gave, and that may be anything. A message that cannot be encoded or
+decoded is reported as a failed write, and the rest of its batch is unaffected.
 """
 
 import contextlib
@@ -87,7 +87,9 @@ _NOTHING = msgspec.Raw(_encode(None))
 
 
 def pack_inbound(messages: Iterable[Inbound]) -> bytes:
-    """Frames for the session thread. An object that msgpack cannot hold becomes `Unreadable`, with the reason."""
+    """Encode messages for the session thread as frames. An object that msgpack cannot encode is replaced by an
+    `Unreadable` message with the reason.
+    """
     frames = []
     for code, run in groupby(messages, key=_code):
         if code == _INBOUND:
@@ -98,7 +100,9 @@ def pack_inbound(messages: Iterable[Inbound]) -> bytes:
 
 
 def pack_outbound(messages: Sequence[Outbound]) -> tuple[bytes, list[Wrote]]:
-    """One frame for the I/O side, and what became of the messages that cannot be in it."""
+    """Encode messages for the I/O side as one frame. Also return a failed `Wrote` for each message that cannot be
+    encoded.
+    """
     try:
         return _frame(_OUTBOUND, _encode(messages)), []
     except Exception:
@@ -106,14 +110,15 @@ def pack_outbound(messages: Sequence[Outbound]) -> tuple[bytes, list[Wrote]]:
 
 
 class Unpacker:
-    """Makes messages of bytes as they arrive, cut anywhere. On the I/O side a message that cannot be read comes out
-    as the `Wrote` that tells the session thread so."""
+    """Decodes messages from a stream of frames that arrives in arbitrary chunks. An outbound message that cannot be
+    decoded is replaced by a failed `Wrote`, to be sent back to the session thread.
+    """
 
     def __init__(self) -> None:
         self._left = bytearray()
 
     def feed(self, data: bytes) -> list[Any]:
-        """The messages that are complete with these bytes, in order."""
+        """Add received bytes, and return the messages that are now complete, in order."""
         left = self._left
         left += data
         made: list[Any] = []
@@ -139,7 +144,9 @@ def _frame(code: int, body: bytes) -> bytes:
 
 
 def _pack_writes(messages: Sequence[Outbound]) -> tuple[bytes, list[Wrote]]:
-    """One by one, to find the message that stands in the way."""
+    """Encode outbound messages one by one. Return a frame of the encodable ones, and a failed `Wrote` for each of the
+    others.
+    """
     packed, refused = [], []
     for message in messages:
         try:
@@ -173,7 +180,7 @@ def _unsent(number: int, kind: str, error: Exception) -> Wrote:
 def _pack_objects(code: int, objects: list[Object]) -> bytes:
     try:
         return _frame(code, _encode(objects))
-    except OverflowError, ValueError:  # a number beyond 64 bits somewhere: one by one, to find whose
+    except OverflowError, ValueError:  # a number beyond 64 bits somewhere: encode one by one to find the object
         return b"".join(_pack_object(code, obj) for obj in objects)
 
 
@@ -206,7 +213,9 @@ def _plain(message: Inbound) -> _Plain:
 
 
 def _pack_reply(obj: Any) -> tuple[int, msgspec.Raw]:
-    """The object of a reply. One that cannot be packed is left out; the write has ended all the same."""
+    """Return the kind's code and the encoding of the object in a write's response. An object that cannot be encoded is
+    left out, so that the write's result still arrives.
+    """
     if obj is not None:
         with contextlib.suppress(OverflowError, ValueError):
             return _CODES[type(obj)], msgspec.Raw(_encode(obj))

@@ -17,7 +17,9 @@ _LOOK_S = 0.01
 
 
 class Launched(NamedTuple):
-    """A process, and our ends of its sockets. It has its own process group, so that Ctrl-C does not reach it."""
+    """A started I/O process, and the daemon's ends of its sockets. The process has its own process group, so that
+    Ctrl-C does not reach it.
+    """
 
     process: subprocess.Popen[bytes] | Forked
     control: socket.socket
@@ -35,7 +37,9 @@ def spawn(module: str = "vcsched.kube.process.child", *more: str) -> Launched:
 
 
 def fork(main: Callable[[int, int], None]) -> Launched:
-    """Call `main` with those descriptors in a fork. The caller must not have started a thread or an event loop."""
+    """Fork, and call `main` in the child with the file descriptors of the control and the data socket. The caller must
+    not have started a thread or an event loop.
+    """
     (control, far_control), (data, far_data) = socket.socketpair(), socket.socketpair()
     if pid := os.fork():
         far_control.close()
@@ -54,7 +58,7 @@ def fork(main: Callable[[int, int], None]) -> Launched:
 
 
 class Forked:
-    """What `parent` uses of `subprocess.Popen`, for a fork. May be called from several threads."""
+    """A handle for a forked process, with the methods of `subprocess.Popen` that `parent` uses. It is thread-safe."""
 
     def __init__(self, pid: int) -> None:
         self.pid = pid

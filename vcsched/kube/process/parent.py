@@ -21,14 +21,15 @@ from vcsched.kube.process.launch import Launched, spawn
 from vcsched.kube.process.socket_link import SessionEnd
 from vcsched.kube.settings import LOST, PING, IOSettings, Stats
 
-_LOOK_S = 0.05  # how often a wait looks whether it is stopped
+_LOOK_S = 0.05  # how often a wait checks whether it is stopped
 _ANSWER_S = 10.0  # for what is answered at once
 _SCRAPE_S = 1.0  # for what a scrape of the metrics can do without
 _END_S = 15.0  # from the end of the writes to the end of the process
 
 
 class IOProcess:
-    """An I/O side elsewhere, and `link`, the session side of the link to it.
+    """The daemon's proxy for the I/O process, with the methods of `io.IO`. `link` is the session side of the link to
+    that process.
 
     `launched` is a process that runs `child.main`; by default one is spawned. `on_lost(why)` is called in a thread of
     this class, once, when the lease is lost or the process has ended by itself.
@@ -58,16 +59,18 @@ class IOProcess:
         return self._process.pid
 
     def start(self) -> str:
-        """Log in and meet the server; returns its version. Raises `LoginError`, `ApiError`."""
+        """Log in to the API server, and return its version. Raises `LoginError` or `ApiError`."""
         version: str = self._ask("start", self._settings).result()
         return version
 
     def ensure_queue(self, name: str, reclaimable: bool, stopped: threading.Event) -> bool:
-        """Make a queue unless it is there; False if stopped first. Raises `ApiError` after a minute."""
+        """Create a queue if it does not exist. Return False if `stopped` is set first. Raises `ApiError` after a minute
+        of failures.
+        """
         return self._wait(self._ask("ensure_queue", name, reclaimable), stopped)
 
     def missing_rights(self, kinds: Iterable[type[Object]]) -> list[str]:
-        """Rights that our role lacks, as texts for the log."""
+        """Return the RBAC permissions that the scheduler lacks, as texts for the log."""
         lacking: list[str] = self._ask("missing_rights", tuple(kinds)).result()
         return lacking
 
@@ -82,8 +85,9 @@ class IOProcess:
         return body
 
     def listable(self, token: str, namespaces: Collection[str], caller_namespace: str = "") -> list[str] | None:
-        """In which of these namespaces the owner of a token may list the PodGroups; None: in all that there are. Raises
-        `ApiError`, TimeoutError."""
+        """Return the namespaces among `namespaces` in which a token's owner may list PodGroups, or None if the owner
+        may do so cluster-wide. Raises `ApiError` or TimeoutError.
+        """
         allowed: list[str] | None = self._ask("listable", token, tuple(namespaces), caller_namespace).result(_ANSWER_S)
         return allowed
 
@@ -92,15 +96,17 @@ class IOProcess:
         return bool(self._ask("may_scrape", token).result(_ANSWER_S))
 
     def elect(self, stopped: threading.Event) -> bool:
-        """Wait until we lead; False if stopped first. At once True without leader election."""
+        """Wait until this replica is the leader. Return False if `stopped` is set first. Without leader election,
+        return True at once.
+        """
         return self._wait(self._ask("elect"), stopped)
 
     def follow(self, kinds: Iterable[type[Object]]) -> None:
-        """Begin to watch these kinds, and to write. Later calls add the kinds that are new."""
+        """Start watching these kinds, and start the writer. Later calls add kinds that are not watched yet."""
         self._ask("follow", tuple(kinds)).result()
 
     def lagging(self) -> dict[str, str]:
-        """Kinds whose first list has not arrived, with the reason (spec 02 W9)."""
+        """Return the kinds whose first list has not arrived, each with the reason (spec 02 W9)."""
         try:
             reasons: dict[str, str] = self._ask("lagging").result(_ANSWER_S)
         except TimeoutError:
@@ -108,17 +114,17 @@ class IOProcess:
         return reasons
 
     def stats(self) -> Stats:
-        """Figures of the I/O side."""
+        """Return the I/O side's statistics for metrics and the readiness endpoint."""
         figures: Stats = self._ask("stats").result(_ANSWER_S)
         return figures
 
     def requests(self) -> Figures:
-        """How requests to the API server ended so far. Raises `ApiError`, TimeoutError."""
+        """Return the counts and latencies of API requests so far. Raises `ApiError` or TimeoutError."""
         figures: Figures = self._ask("requests").result(_SCRAPE_S)
         return figures
 
     def set_log_level(self, level: int) -> None:
-        """The level of the process's root logger."""
+        """Set the level of the I/O process's root logger."""
         self._ask("set_log_level", level)  # nobody waits for the answer
 
     def stop(self, drain_timeout_s: float = 10.0) -> bool:

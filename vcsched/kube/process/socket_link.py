@@ -23,20 +23,24 @@ log = logging.getLogger(__name__)
 
 _CHUNK = 1 << 20
 _AT_ONCE = 32 << 20
-"""Bytes taken in by one drain; at the start of a large cluster it goes on with the next one."""
+"""The most bytes that one `drain` reads. The rest, as at start-up in a large cluster, is left for the next call."""
 
 _MUCH = 64 << 10
-"""Bytes in a drain that show a socket which was full: the other side holds more, and it follows at once."""
+"""The number of bytes in one `drain` from which the socket is assumed to have been full, so that more data follows at
+once.
+"""
 
 _GO_ON_S, _GAP_MS = 0.05, 2.0
-"""Such a drain takes in what follows for so long at most, until nothing comes for a gap."""
+"""After finding a full socket, `drain` keeps reading for at most `_GO_ON_S`, or until nothing arrives for `_GAP_MS`."""
 
 _BACKLOG = 2 << 20
-"""Bytes that wait for the session thread when a list is to pause."""
+"""The number of bytes buffered for the session thread at which a list pauses."""
 
 
 class SessionEnd(Link):
-    """The session side; `sock` is its end of the pair. Questions are put here, by threads of this process."""
+    """The session thread's end of a link between two processes. `sock` is its end of the socket pair. Other threads of
+    this process `put` their questions here.
+    """
 
     def __init__(self, sock: socket.socket) -> None:
         super().__init__()
@@ -123,10 +127,11 @@ class SessionEnd(Link):
 
 
 class IOEnd(Link, asyncio.Protocol):
-    """The I/O side. All of it belongs to the I/O loop, on which `open` is awaited before anything is put.
+    """The I/O process's end of a link between two processes. It may be used only on the I/O loop, and `open` must be
+    awaited before the first `put`.
 
-    `on_cut(why)` is called when the link ends, whatever ended it. Without it nothing would be bound any more, so
-    nobody should outlive it.
+    `on_cut(why)` is called when the link ends for any reason. No pod can be bound without the link, so the process
+    should then exit.
     """
 
     def __init__(self, sock: socket.socket, on_cut: Callable[[str], None]) -> None:
@@ -157,7 +162,7 @@ class IOEnd(Link, asyncio.Protocol):
         await self._has_room.wait()
 
     async def has_received(self, count: int, timeout_s: float) -> None:
-        """Wait until so many messages have come from the session side, or for so long."""
+        """Wait until `count` messages have arrived from the session side, or until `timeout_s` has passed."""
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(timeout_s):
                 while self.received < count:

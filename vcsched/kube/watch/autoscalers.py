@@ -1,7 +1,8 @@
 """Detects Karpenter and the Cluster Autoscaler, and follows what they report about pending pods.
 
-Karpenter shows in its NodePools, and the Cluster Autoscaler in its status ConfigMap. Only that of `kube-system` counts,
-because any user could create one elsewhere. Events are watched only for an autoscaler that is detected or declared.
+Karpenter is detected by its NodePools, and the Cluster Autoscaler by its status ConfigMap. Only the ConfigMap in
+`kube-system` counts, because any user could create one elsewhere. Events are watched only for an autoscaler that is
+detected or declared.
 """
 
 # ruff: noqa: RUF012 (msgspec copies the empty dict of a field for each object)
@@ -80,7 +81,9 @@ class _Event(Object, frozen=True, kw_only=True):
 
 
 class AutoscalerWatches:
-    """Puts `Autoscalers` and `ScaleUpAnswer` on the link. `start` runs a reflector in the background."""
+    """Watches the objects and events of node autoscalers, and puts `Autoscalers` and `ScaleUpAnswer` messages on the
+    link. `start` runs a reflector in the background.
+    """
 
     def __init__(
         self,
@@ -108,7 +111,9 @@ class AutoscalerWatches:
             self._follow_events((KARPENTER, CLUSTER_AUTOSCALER))
 
     async def head_start(self) -> None:
-        """Wait a moment for the first lists, so that the first session does not take the cluster for a fixed one."""
+        """Wait briefly for the first lists, so that the first session does not wrongly assume that the cluster has no
+        autoscaler.
+        """
         if self._unlisted:
             with suppress(TimeoutError):
                 async with asyncio.timeout(HEAD_START_S):
@@ -204,7 +209,9 @@ def _count(quantity: str) -> int:
 
 
 def _labels_of(pool: _NodePool) -> dict[str, list[str]]:
-    """Karpenter buys no node for a GPU type unless the pool mentions that label."""
+    """Return the label values that the nodes of a NodePool can get. If the pool does not mention the GPU product label,
+    its list is empty, because Karpenter then adds no node for a GPU type.
+    """
     template = pool.spec.template
     fixed = template.metadata.labels | {KARPENTER_POOL: pool.metadata.name}
     listed = {each.key: list(each.values) for each in template.spec.requirements if each.operator == "In"}

@@ -1,4 +1,5 @@
-"""Keeps the objects of ended jobs from the reader of the watches, until something refers to them again.
+"""Hides the objects of ended jobs from the consumer of the watches (the *reader*), until something refers to them
+again.
 
 A Job that nobody deletes stays in the cluster with its PodGroup and its pods. Some time after its end, the reader is
 told that they are deleted, and they are *shelved*: kept here, compressed. They are *recalled*, that is passed on as new
@@ -26,7 +27,7 @@ from vcsched.kube.workloads.outline import FieldError
 from vcsched.kube.workloads.references import labelled_owner
 
 SHELVE_AFTER_S = 600.0
-"""How long an ended job stays with the reader, so that its last metrics are scraped."""
+"""How long an ended job stays in the cache before it is shelved, so that its last metrics are scraped."""
 
 _OWNERS = (Workload, VolcanoJob)
 _KINDS = (Pod, PodGroup, *_OWNERS)
@@ -36,7 +37,8 @@ _ENDS = (status.COMPLETED, status.FAILED, status.CANCELLED)
 
 
 class EndedJobs:
-    """Stands between a link and its reader. `steady` gives seconds that only go forward.
+    """A filter between the link and its consumer (the reader) that shelves the objects of ended jobs, and recalls them
+    when they are needed. `steady` is a monotonic clock in seconds.
 
     The lists of different kinds arrive in any order. So until `listed` is called, each object that has ended is shelved
     at once, unless its uid is among `needed`.
@@ -56,7 +58,9 @@ class EndedJobs:
     # ---------------------------------------------------------------- for the reader
 
     def take(self, messages: Iterable[Inbound]) -> list[Inbound]:
-        """Return the messages for the reader: without those about shelved objects, and with recalled objects."""
+        """Filter inbound messages: drop the ones about shelved objects, and add an `Upsert` for each object that must
+        be recalled.
+        """
         passed: list[Inbound] = []
         for message in messages:
             if type(message) is Upsert and isinstance(message.obj, _KINDS):
@@ -74,13 +78,17 @@ class EndedJobs:
         return passed
 
     def listed(self) -> list[Inbound]:
-        """Note that the first lists are complete, and return the ended parts of the jobs that go on."""
+        """Note that the first lists are complete. Recall and return the shelved objects that belong to unfinished jobs
+        or whose owner is not shelved.
+        """
         self._needed = None
         without_owner = [name for name in self._referrers if name not in self._shelved]
         return self.recall([*self._in_use, *self._ended_by_name, *without_owner])
 
     def shelve_due(self) -> list[Object]:
-        """Shelve the jobs whose time has come. The reader must forget the returned objects, in this order."""
+        """Shelve the jobs that ended at least `SHELVE_AFTER_S` ago, and return their objects. The caller must remove
+        these from its state in the returned order.
+        """
         now, shelved = self._steady(), list[Object]()
         while self._due and self._due[uid := next(iter(self._due))] <= now:
             self._postpone(uid)
@@ -88,7 +96,7 @@ class EndedJobs:
         return shelved
 
     def recall(self, names: Iterable[int]) -> list[Inbound]:
-        """Hand the reader the objects that `copies` returns for these names."""
+        """Unshelve the objects that have one of these names or are linked to one, and return an `Upsert` for each."""
         recalled = self.copies(names)
         for obj in recalled:
             self._shelved.discard(name_of(obj))
@@ -114,19 +122,23 @@ class EndedJobs:
         return list(self._shelved)
 
     def outermost(self, name: int) -> list[Object]:
-        """Return copies of the shelved owners of a name that are no part of another job."""
+        """Return copies of the shelved workloads and vcjobs with this name that are not part of another job."""
         return [obj for obj in self._shelved.get(name) if is_outermost(obj)]
 
     # ---------------------------------------------------------------- parts
 
     def _goes_on(self, obj: Object) -> bool:
-        """Return whether this is a known pod that has not ended and waits for no job, as in most events."""
+        """Return whether an object is an already known pod that has not ended and depends on no other job. This is the
+        fast path for most events.
+        """
         meta = obj.metadata
         is_live_pod = isinstance(obj, Pod) and obj.status.phase not in _POD_ENDS
         return is_live_pod and meta.uid in self._links and AFTER not in meta.annotations
 
     def _arrived(self, obj: Object, passed: list[Inbound]) -> bool:
-        """Take in a version of an object, and add what it recalls to `passed`. Return whether the reader gets it."""
+        """Record a new version of an object, and append the shelved objects that it needs to `passed`. Return whether
+        the object itself is passed on.
+        """
         uid, links, has_ended = obj.metadata.uid, _links_of(obj), _has_ended(obj)
         is_new = not self._forget(uid)
         namesakes = self._shelved.get(name := name_of(obj))
@@ -181,7 +193,9 @@ class EndedJobs:
         return True
 
     def _shelve_with_parts(self, owner: Object) -> list[Object]:
-        """Shelve an owner with all that is linked to it, if all of that has ended. Return the objects, owners last."""
+        """Shelve an owner and all objects linked to it, provided that all of them have ended. Return the shelved
+        objects, owners last.
+        """
         found: dict[str, Object] = {}
         names = [name_of(owner)]
         seen = set(names)
@@ -228,7 +242,9 @@ def is_outermost(obj: Object) -> bool:
 
 
 def _has_ended(obj: Object) -> bool:
-    """Return whether an object has ended, and is an owner that says so or a part of such an owner."""
+    """Return whether an object has ended and may be shelved. It must be an owner that reports its own end, or a pod or
+    PodGroup of such an owner.
+    """
     if isinstance(obj, Pod):
         return obj.status.phase in _POD_ENDS and bool(_owner_of(obj))
     if isinstance(obj, PodGroup):

@@ -1,7 +1,7 @@
 """Which objects are passed to the scheduler; others are dropped on arrival.
 
-A filter is asked at each event; an object that comes to pass is an addition, one that ceases to pass a
-deletion (spec 02 §9.1).
+A filter is applied to each event. An object that starts to pass counts as added, and one that stops passing as deleted
+(spec 02 §9.1).
 """
 
 from collections.abc import Callable, Iterable, Mapping
@@ -15,7 +15,9 @@ Filter = Callable[[Any], bool]
 
 
 def own_or_bound(scheduler_names: Iterable[str]) -> Callable[[Pod], bool]:
-    """Keep our own pods, and those of other schedulers once they are bound or nominated to a node."""
+    """Return a filter that keeps the pods of these schedulers, and other pods once they are bound or nominated to a
+    node.
+    """
     own = frozenset(scheduler_names)
 
     def keep(pod: Pod) -> bool:
@@ -27,9 +29,10 @@ def own_or_bound(scheduler_names: Iterable[str]) -> Callable[[Pod], bool]:
 def own_part(
     scheduler_names: Iterable[str], owns: Callable[[str], bool], request_scheduler: str | None = None
 ) -> Mapping[type[Object], Filter]:
-    """Where several schedulers divide the cluster by a hash: our nodes with all pods there, and our jobs.
+    """Return the filters for one of several schedulers that divide the cluster by a hash. They keep its nodes, all pods
+    on those nodes, and its jobs.
 
-    A job belongs to who owns the name of its first owner: pods and PodGroup of a Job or vcjob have the same.
+    A job is assigned by the name of its first owner, which the pods and the PodGroup of a Job or vcjob have in common.
     """
     own = frozenset(scheduler_names)
 
@@ -47,7 +50,9 @@ def own_part(
 
 
 def _owner(meta: ObjectMeta, group: str | None = None) -> str:
-    """A pod that nobody owns goes with the PodGroup it names, unless that was made for it and is owned by it."""
+    """Return the name that assigns an object to a scheduler: that of its first owner. A pod without an owner uses the
+    name of its PodGroup, unless that PodGroup was generated for the pod. Otherwise the object's own name is used.
+    """
     if meta.owner_references:
         return meta.owner_references[0].name
     return group if group and group != generated_name(meta.uid) else meta.name

@@ -27,8 +27,10 @@ _PACKED = struct.Struct("q16sqq")  # an `_Entry` in half the memory
 
 
 class _Entry[O: Object](msgspec.Struct, gc=False):
-    """What was passed on last, and the newest version seen. That is the object, or the reason why it was refused; where
-    nobody asks for the object it is a fingerprint, which is all that telling a change takes."""
+    """The record of one object: what was last passed on, and the newest resourceVersion seen.
+
+    `last` is the object, or the reason why it was unreadable, or only a fingerprint if no write needs the object.
+    """
 
     last: O | int | str
     uid: ShortUid
@@ -37,9 +39,9 @@ class _Entry[O: Object](msgspec.Struct, gc=False):
 
 
 class Known[O: Object]:
-    """The objects of one kind that the session thread knows.
+    """Tracks the objects of one kind that were sent to the session thread, so that only real changes are passed on.
 
-    `put` passes a message on; `keep` is the filter (None: everything).
+    `put` sends a message. `keep` filters the objects; None keeps all.
     """
 
     def __init__(self, kind: type[O], put: Callable[[Inbound], None], keep: Callable[[O], bool] | None = None) -> None:
@@ -56,15 +58,17 @@ class Known[O: Object]:
         return len(self._entries)
 
     def get(self, key: str) -> O | None:
-        """The object as the session thread was last told; None if unknown, refused, or if nobody asks."""
+        """Return an object as it was last sent to the session thread. Return None if it is unknown or unreadable, or if
+        only its fingerprint is kept.
+        """
         entry = self._entry(key)
         return entry.last if entry and not isinstance(entry.last, int | str) else None
 
     def newest(self, key: str, uid: str, told: str) -> str:
-        """The resourceVersion to guard a write with that was decided on version `told`.
+        """Return the resourceVersion to use as the precondition of a write that was decided on version `told`.
 
-        Newer than `told` if only fields moved that nobody reads; `told` itself when there is news that the
-        decision did not take into account, so that the write conflicts, as it should.
+        That is the newest version if only fields that the scheduler does not read have changed since. If other fields
+        have changed, it is `told`, so that the write conflicts, as it should.
         """
         entry = self._entry(key)
         decided = version_of(told)
@@ -105,10 +109,10 @@ class Known[O: Object]:
             self._drop(key)
 
     def saw(self, obj: O) -> O | None:
-        """A write's reply showed this object: remember it. Returns it if it is news, None if it is not.
+        """Record an object from the response to a write. Return it, or None if it is outdated or unknown.
 
-        The caller passes it on with the write's result, so nothing is put here. An object that is unknown by
-        now was deleted after the reply was made, or never seen by the watch; the watch will tell.
+        The caller passes the object on with the write's result, so nothing is put on the link here. An unknown object
+        was deleted after the response, or has not been seen by the watch yet; the watch will report it.
         """
         key = key_of(obj)
         entry = self._entry(key)
@@ -166,7 +170,7 @@ class Known[O: Object]:
             self._put(Deleted(self.kind, key, written_out(entry.uid)))
 
     def _kept(self, obj: O) -> O | int:
-        """What is remembered of an object."""
+        """Return what to store for an object: the object itself if a write may need it, or else a fingerprint."""
         if is_asked_for(obj):
             return obj
         read = self._meta(obj.metadata), [getattr(obj, name) for name in self._body]
@@ -176,7 +180,9 @@ class Known[O: Object]:
             return obj
 
     def _same(self, a: O | int | str, b: O) -> bool:
-        """Whether all read fields are equal, the resourceVersion aside."""
+        """Return whether two versions of an object agree in all fields that the scheduler reads, apart from
+        resourceVersion and generation.
+        """
         if isinstance(a, str):
             return False
         if isinstance(a, int):
@@ -210,7 +216,7 @@ class Known[O: Object]:
 
 
 def version_of(text: str) -> int:
-    """A resourceVersion as a number; 0, which is never older than anything, if it is none."""
+    """Return a resourceVersion as a number. Return 0 if it is not a number; callers never treat 0 as outdated."""
     try:
         return int(text or 0)
     except ValueError:

@@ -17,10 +17,11 @@ WAIT_S = 5.0
 
 
 class OwnerGate:
-    """Stands between the reflectors of pods and workloads and the link. All methods belong to the I/O loop.
+    """Delays new pods and workloads on their way to the link until their owner has been passed on. Use it only on the
+    I/O loop.
 
-    `expects(source)` tells whether objects of a source may still arrive; it is also asked for groups, which the cache
-    waits for itself.
+    `expects(source)` says whether objects of a source may still arrive. It is also called for the groups that pods
+    name, although the cache waits for those itself.
     """
 
     def __init__(self, put: Callable[[Inbound], None], expects: Callable[[str], bool]) -> None:

@@ -9,7 +9,9 @@ from vcsched.kube.packing import Packer
 
 
 class PackedObjects:
-    """Several objects may have one number. They are stored one after the other, each behind a byte for its kind."""
+    """A map from a number to a list of objects, which are stored compressed. The objects of one number are
+    concatenated, each after a byte for its kind.
+    """
 
     def __init__(self) -> None:
         self._packed: dict[int, bytes] = {}

@@ -63,7 +63,7 @@ _FAILURE = msgspec.json.Decoder(_Failure)
 
 
 _V4 = logging.INFO - 4
-_LASTING_S = 5.0  # a watch that lived this long was in order, even if nothing happened
+_LASTING_S = 5.0  # a watch that lasted this long was healthy, even if nothing happened
 _ABSENT = (403, 404, 405)  # we may not list the kind, or it is not served
 
 
@@ -72,11 +72,11 @@ class _ExpiredError(Exception):
 
 
 class Reflector[O: Object]:
-    """Follows one kind and puts its changes on the link.
+    """Lists and watches one kind, and puts its changes on the link.
 
-    `vital` kinds without the right to list them never count as synced, since no decision without them
-    could be right; other kinds are then taken as empty. `lag` says why the cluster state of the kind is not complete. A
-    long list waits for `room` after each page. `resource` is for objects that have no entry in `KINDS`.
+    If listing is forbidden, a `vital` kind never counts as synced, since no decision could be right without it; any
+    other kind is treated as empty. `lag` says why the cluster state of the kind is not complete. A long list waits for
+    `room` after each page. `resource` is for objects that have no entry in `KINDS`.
     """
 
     def __init__(
@@ -112,13 +112,13 @@ class Reflector[O: Object]:
         self._version = ""  # where the watch goes on
         self._listed = False  # whether the server has ever given a whole list, and may still have the kind
         self._missing_since = 0.0
-        self._failures = 0  # since the last watch that was in order
+        self._failures = 0  # since the last healthy watch
         self._backoff = Backoff(self._pace.retry_s, self._pace.retry_most_s)
         self._told = False  # whether the present connection brought anything
         self._said = ""  # the state that was logged last
 
     async def run(self) -> None:
-        """Never returns; ends by cancellation or `FencedError`."""
+        """List and watch the kind until the task is cancelled or `FencedError` is raised."""
         while True:
             try:
                 await self._list_newest()
@@ -138,7 +138,9 @@ class Reflector[O: Object]:
                 await self._pause(error)
 
     async def _pause(self, error: ApiError) -> None:
-        """Wait before the next try: not at all after the first failure, nor ever for long where something is missed."""
+        """Wait before the next try. For a vital kind or one that was listed before, the first retry is immediate, and
+        later pauses are short.
+        """
         self._failures += 1
         if self._listed or self._vital:
             wait_s = min(self._backoff.next(), self._pace.missed_s) if self._failures > 1 else 0.0
@@ -165,7 +167,7 @@ class Reflector[O: Object]:
         return None
 
     async def _list(self) -> None:
-        """Take everything there is, page by page. A list that expires half-way is begun again, unpaged."""
+        """List all objects, page by page. If the list expires half-way, start again without paging."""
         try:
             await self._pages(self._pace.page)
         except ApiError as error:
@@ -212,8 +214,9 @@ class Reflector[O: Object]:
     # ---------------------------------------------------------------- watch
 
     async def _watch(self) -> None:
-        """Follow the watch over any number of connections, until the server has forgotten our version, or does not
-        let us resume."""
+        """Watch the kind, reconnecting as needed, until the resourceVersion has expired or the watch cannot be
+        resumed.
+        """
         watched_at = time.monotonic()
         while True:
             began = time.monotonic()
@@ -225,7 +228,7 @@ class Reflector[O: Object]:
                 if failed.status == 410:
                     raise _ExpiredError from failed
                 error = failed
-                # every watch ends some time; only one that cannot be resumed at once is news
+                # Every watch ends eventually, so this matters only if it cannot be resumed at once.
                 log.log(logging.INFO if self._failures else _V4, "%s: %s; resuming", self._resource.plural, error)
             if self._told or (error.status != 429 and time.monotonic() - began > _LASTING_S):
                 self._failures = 0
@@ -239,7 +242,7 @@ class Reflector[O: Object]:
                 await self._pause(error)
 
     async def _follow(self) -> None:
-        """One connection, to its end."""
+        """Open one watch connection, and process its events until it ends."""
         lasts = max(1, int(self._pace.watch_s * (1.0 + random.random() / 2.0)))
         params: dict[str, str | int] = {
             "watch": "true",
@@ -250,7 +253,7 @@ class Reflector[O: Object]:
         stream = self._client.lines(self._path, params | self._selection, lasts + 30.0, self._pace.silence_s)
         async with aclosing(stream) as batches:
             async for lines in batches:
-                if not lines:  # the first batch: the server has let us in
+                if not lines:  # the first batch: the server has accepted the watch
                     self._sync()
                     self._say("")
                 for line in lines:
@@ -286,13 +289,13 @@ class Reflector[O: Object]:
             self._put(Synced(self.kind))
 
     def _lose(self) -> None:
-        """A vital kind is not watched any more."""
+        """Tell the session thread that the kind is no longer watched, if it is a vital kind."""
         if self._vital and self.synced:
             self.synced = False
             self._put(Unwatched(self.kind, self.lag))
 
     def _absent(self, error: ApiError) -> None:
-        """The kind is not served, or we may not list it."""
+        """Handle an error which says that the kind is not served, or that listing it is forbidden."""
         if error.status == 403:
             text = f"no right to list and watch {self._resource.full_name}: {error.message}"
         else:
@@ -311,7 +314,7 @@ class Reflector[O: Object]:
         self._sync()
 
     def _say(self, text: str) -> None:
-        """Log a state when it begins, and its end."""
+        """Log a problem once when it appears. An empty text logs that the last problem has ended."""
         if text == self._said:
             return
         if text:

@@ -7,11 +7,11 @@ from binascii import crc32
 from bisect import bisect_right
 
 POINTS = 20
-"""Points of each scheduler."""
+"""The number of points that each scheduler has on the hash ring."""
 
 
 class Ring:
-    """The ring of the schedulers `<base>-0` to `<base>-<count - 1>`."""
+    """A consistent hash ring of the schedulers `<base>-0` to `<base>-<count - 1>`."""
 
     def __init__(self, base: str, count: int) -> None:
         owners = {crc32(f"{i}{base}-{ordinal}".encode()): ordinal for ordinal in range(count) for i in range(POINTS)}
@@ -19,5 +19,5 @@ class Ring:
         self._owners = [owners[point] for point in self._points]
 
     def owner(self, key: str) -> int:
-        """The ordinal of the scheduler that a name belongs to."""
+        """Return the ordinal of the scheduler that a name belongs to."""
         return self._owners[bisect_right(self._points, crc32(key.encode())) % len(self._points)]

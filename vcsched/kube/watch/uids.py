@@ -1,6 +1,6 @@
-"""Uids in half the room, since one is kept for each object of the cluster.
+"""Stores uids in half the memory, since one is kept for each object of the cluster.
 
-The API server gives UUIDs, and such a text says no more than a number. Any other uid stays as it is.
+The API server assigns UUIDs, which are stored as integers. Any other uid stays a string.
 """
 
 import re
@@ -17,7 +17,7 @@ def shortened(uid: str) -> ShortUid:
 
 
 def digest(value: Hashable) -> int:
-    """Return a hash that fits Python's smaller integers. With 60 bits, two values have the same one only in theory."""
+    """Return a 60-bit hash, which Python stores more compactly than a 64-bit one. Collisions are negligible."""
     return hash(value) & (1 << 60) - 1
 
 

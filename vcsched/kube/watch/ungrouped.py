@@ -34,7 +34,9 @@ LONGEST_WAIT_S = 300.0
 
 
 class UngroupedPods:
-    """Stands between the reflectors of pods and PodGroups and the link. All methods belong to the I/O loop."""
+    """Delays new pods without a PodGroup on their way to the link, until a controller has created their PodGroup. Use
+    it only on the I/O loop.
+    """
 
     def __init__(self, put: Callable[[Inbound], None], put_group: Callable[[Inbound], None] | None = None) -> None:
         self.has_controller = False
@@ -70,7 +72,9 @@ class UngroupedPods:
         self._put(message)
 
     def put_group(self, message: Inbound) -> None:
-        """Pass on a message about a PodGroup, and then the pods for which it is news."""
+        """Pass on a message about a PodGroup. If the PodGroup has become ready for new pods or stopped being so,
+        process its waiting pods again.
+        """
         self._put_group(message)
         if type(message) is Upsert:
             key, is_ready = key_of(message.obj), _is_ready(message.obj.metadata)
@@ -84,7 +88,9 @@ class UngroupedPods:
                 self.put(Upsert(pod))
 
     def replied(self, pod: Pod) -> Pod:
-        """Return the pod in the reply to a write as the scheduler is to see it: an assumed annotation stays."""
+        """Return the pod from a write's response as the scheduler should see it. If its PodGroup annotation is only
+        assumed so far, the annotation is added again.
+        """
         meta = pod.metadata
         if meta.uid in self._held or not self._forget(meta.uid) or meta.annotations.get(GROUP_NAME):
             return pod
@@ -127,18 +133,24 @@ class UngroupedPods:
 
 
 def _is_new(pod: Pod) -> bool:
-    """Whether no scheduler has decided on a pod, and its PodGroup was not refused. It may have other conditions."""
+    """Return whether a pod has no PodScheduled condition, which means that no scheduler has decided on it and its
+    PodGroup was not refused.
+    """
     return all(each.type != POD_SCHEDULED for each in pod.status.conditions)
 
 
 def _needs_one(pod: Pod) -> bool:
-    """Whether a pod needs a PodGroup to be scheduled. One that names a group of Kubernetes keeps that."""
+    """Return whether a pod needs a Volcano PodGroup: it is unbound, and names no group of Kubernetes' own API."""
     return not pod.spec.node_name and pod.spec.scheduling_group is None and pod.spec.workload_ref is None
 
 
 def _is_ready(group: ObjectMeta) -> bool:
-    """Whether a PodGroup is generated, and a new pod does not change it. That of a deferred Job is made from the
-    template, and has its label until the controller has seen a pod."""
+    """Return whether a new pod can join a PodGroup at once: the PodGroup is generated, and the controller will not
+    update it for the pod.
+
+    The PodGroup of a deferred Job is made from the template, and is not ready until the controller has seen a pod and
+    removed its label.
+    """
     is_scaled = any(owner.controller and owner.kind in SCALED_OWNERS for owner in group.owner_references)
     return is_generated(group.name, group) and not is_scaled and AUTO_RESUME not in group.labels
 

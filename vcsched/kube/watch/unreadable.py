@@ -17,7 +17,9 @@ _READ_BY_FILTERS = ("schedulerName", "nodeName")
 
 
 def meta_of(raw: msgspec.Raw | bytes) -> ObjectMeta:
-    """Name, UID and version, though perhaps nothing else can be read; empty if not even these can."""
+    """Return the metadata of an object that may be otherwise unreadable: at least its name, uid and version, or empty
+    metadata if not even these can be read.
+    """
     try:
         return _NAMED.decode(raw).metadata
     except msgspec.DecodeError:
@@ -25,19 +27,23 @@ def meta_of(raw: msgspec.Raw | bytes) -> ObjectMeta:
 
 
 def name_of(meta: ObjectMeta) -> str:
-    """ "namespace/name", or "name"."""
+    """Return "namespace/name", or "name" for a cluster-scoped object."""
     return f"{meta.namespace}/{meta.name}" if meta.namespace else meta.name
 
 
 def skeleton[O: Object](kind: type[O], raw: msgspec.Raw | bytes, meta: ObjectMeta) -> O:
-    """As much of the object as a filter needs: its name, and for pods whose it is and where."""
+    """Return a stub of an unreadable object with the fields that filters need: its metadata, and a pod's
+    `schedulerName` and `nodeName`.
+    """
     spec = _texts(_plain(raw).get("spec"), _READ_BY_FILTERS)
     made = msgspec.convert({"spec": spec} if spec else {}, kind)
     return msgspec.structs.replace(made, metadata=meta)
 
 
 def explain(error: msgspec.DecodeError, raw: msgspec.Raw | bytes) -> str:
-    """What is wrong where, as `spec.minMember is "x": expected int, got str (ignored until changed)`."""
+    """Return a message for a decoding error, such as `spec.minMember is "x": expected int, got str (ignored until
+    changed)`.
+    """
     text, _, where = str(error).replace("`", "").partition(" - at ")
     place = where.removeprefix("key in ").removeprefix("$").removeprefix(".")
     text = text[:1].lower() + text[1:]
@@ -47,7 +53,9 @@ def explain(error: msgspec.DecodeError, raw: msgspec.Raw | bytes) -> str:
 
 
 def _found(raw: msgspec.Raw | bytes, place: str) -> str:
-    """ " is <value>", or nothing if the place is inside a list or map, which the decoder does not number."""
+    """Return " is <value>" for the field at the path `place`. Return "" for a path inside a list or map, where the
+    decoder gives no exact position.
+    """
     value: Any = _plain(raw)
     if not re.fullmatch(r"\w+(\.\w+)*", place):
         return ""

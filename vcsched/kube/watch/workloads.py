@@ -30,7 +30,7 @@ _PAUSE_S = 1.0  # between two discoveries at least
 
 
 class _Watch(Reflector[Workload]):
-    """Follows one source. `on_gone` is called for each 404."""
+    """A reflector for one kind of workload. `on_gone` is called for each 404."""
 
     def __init__(
         self, client: Client, source: Source, put: Callable[[Inbound], None], pace: Pace, on_gone: Callable[[], object]
@@ -60,7 +60,9 @@ class _Watch(Reflector[Workload]):
 
 
 class WorkloadWatches:
-    """The watches of all sources. To the session thread they are one kind, `Workload`. `reflect` runs a reflector."""
+    """Discovers and watches all kinds of workloads. The session thread sees them as the one kind `Workload`. `reflect`
+    runs a reflector.
+    """
 
     def __init__(
         self,
@@ -84,7 +86,9 @@ class WorkloadWatches:
         self._lag = "discovery has not answered"
 
     async def run(self) -> None:
-        """Never returns; ends by cancellation, or when the lease is lost."""
+        """Discover the served kinds and keep their watches running, until the task is cancelled or the lease is
+        lost.
+        """
         try:
             while True:
                 self._wake.clear()
@@ -115,7 +119,7 @@ class WorkloadWatches:
                 await self._listed.wait()
 
     def lagging(self) -> dict[str, str]:
-        """Why the first lists are not complete, as `IO.lagging` has it."""
+        """Return why the first lists are not complete, in the format of `IO.lagging`."""
         if not self._sources or self._listed.is_set():
             return {}
         lags = [f"{self._sources[name].plural}: {each.lag}" for name, each in self._watches.items() if not each.synced]
@@ -159,7 +163,9 @@ class WorkloadWatches:
             self._link.put(Synced(Workload))
 
     def _expects(self, name: str) -> bool:
-        """Whether objects of a source may arrive soon. If it is not watched, it may have been installed since."""
+        """Return whether objects of a source may arrive soon. If the source is not watched, request a discovery,
+        because its CRD may have been installed since.
+        """
         if (watch := self._watches.get(name)) is not None:
             return not watch.is_refused
         if name in self._sources:

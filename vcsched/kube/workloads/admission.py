@@ -14,7 +14,7 @@ _OF_INJECTORS = re.compile("inject|sidecar|gcsfuse|dapr|linkerd|istio")
 
 
 class AdmissionRules:
-    """The LimitRanges by namespace and name, and the RuntimeClasses by name."""
+    """The cluster's LimitRanges and RuntimeClasses, which can be applied to a new pod as admission would."""
 
     def __init__(self) -> None:
         self.limit_ranges: dict[str, dict[str, LimitRange]] = {}

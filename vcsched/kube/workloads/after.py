@@ -11,7 +11,9 @@ from vcsched.kube.workloads.outline import FieldError
 
 MOST_DEPENDENCIES = 200
 REPLACEMENT_S = 10.0
-"""A deletion is an end only after this time: `vcsched update` and `kubectl replace --force` create the job again."""
+"""How long a deleted job must stay absent to count as ended. `vcsched update` and `kubectl replace --force` delete a
+job and create it again.
+"""
 _ENTRY = re.compile(r"(any:)?(?:([A-Za-z][A-Za-z0-9]{0,62})/)?([a-z0-9][a-z0-9.-]{0,252})")
 
 
@@ -55,13 +57,13 @@ class Progress(msgspec.Struct, tag=1, tag_field="formatVersion", omit_defaults=T
     started: bool = False
 
     def read(self, texts: Iterable[str]) -> None:
-        """Take in the stored records that can be read."""
+        """Merge the stored records in `texts` into this one, skipping those that cannot be decoded."""
         for text in filter(None, texts):
             with suppress(msgspec.DecodeError, RecursionError):
                 self.add(msgspec.json.decode(text, type=Progress))
 
     def add(self, other: Progress) -> None:
-        """Take in another record, if it is of the same job."""
+        """Merge another record into this one, if both are of the same job."""
         if other.uid == self.uid:
             self.seen |= other.seen
             self.met |= other.met

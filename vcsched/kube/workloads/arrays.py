@@ -8,14 +8,14 @@ from vcsched.kube import keys
 from vcsched.kube.workloads.outline import Obj, items, number_in, text
 
 VARIABLE = "VCSCHED_ARRAY"
-"""The variable of the pods that lists the task numbers, if they differ from the indexes."""
+"""The environment variable that lists an array's task numbers, if they differ from the pods' indexes."""
 MOST_TASKS = 100_000
 _LONGEST_LIST = 4096  # characters; it is read again for each pod
 _SPAN = re.compile(r"([0-9]{1,9})(?:-([0-9]{1,9})(?::([1-9][0-9]{0,8}))?)?")
 
 
 class Array(NamedTuple):
-    """`text` lists the task numbers, as in `1-9:2,20`."""
+    """The tasks of an array job. `text` lists the task numbers, as in `1-9:2,20`."""
 
     text: str
     numbers: list[int]
@@ -27,7 +27,7 @@ class Array(NamedTuple):
 
 
 def spans_of(listed: str) -> list[range]:
-    """Return the parts of a list of task numbers. One that cannot be read is empty."""
+    """Parse a list of task numbers such as `1-9:2,20` into ranges. An invalid entry gives an empty range."""
     found = map(_SPAN.fullmatch, listed.split(","))
     return [range(int(m[1]), int(m[2] or m[1]) + 1, int(m[3] or 1)) if m else range(0) for m in found]
 
@@ -42,7 +42,9 @@ def numbers_of(listed: str) -> list[int]:
 
 
 def tasks_in(pod: Obj, is_array: bool) -> str:
-    """Return the list for `task_of` from a pod or a pod template. It is "" if the pods are to go by their names."""
+    """Return the list of task numbers for `task_of`, from a pod or a pod template. Return "" if the pods have no task
+    numbers, and are identified by name.
+    """
     variables = (each for container in items(pod, "spec.containers") for each in items(container, "env"))
     indexes = f"0-{MOST_TASKS - 1}" if is_array else ""
     listed = next((text(each, "value") for each in variables if each.get("name") == VARIABLE), indexes)

@@ -14,7 +14,9 @@ from vcsched.kube.workloads.defaults import default_pod
 from vcsched.kube.workloads.outline import Obj, at, mapping, text
 
 HAND_OVER_S = 60.0
-"""For how long it is ordinary that a Job which waits for no other job is neither resumed nor has a quota named."""
+"""How long a deferred Job without unmet dependencies may normally stay suspended before it is resumed or the quota it
+waits for is recorded.
+"""
 BEING_RESUMED = "its pods are created next, if its dependencies and quotas allow that"
 RESUMED = "resumed"
 RESUME: Obj = {
@@ -25,7 +27,7 @@ RESUME: Obj = {
 
 
 def is_deferred(job: Obj) -> bool:
-    """Return whether a Job is deferred, also if its user has suspended it besides."""
+    """Return whether a Job is deferred, even if its user has also suspended it."""
     return bool(at(job, "spec.suspend")) and keys.AUTO_RESUME in mapping(job, "metadata.labels") and is_unmanaged(job)
 
 

@@ -13,8 +13,9 @@ Number = Annotated[int, msgspec.Meta(ge=0, le=MOST)] | Path
 
 
 class RoleDescription(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """One role, or with `each` one for every entry of a list or map. Paths then start at the entry, and in a list
-    `name` is a path too."""
+    """The description of a role in `--workload-kinds`. With `each`, it describes one role for every entry of that list
+    or map. The other paths are then relative to the entry, and for a list `name` is a path too.
+    """
 
     replicas: Number
     name: str = ""
@@ -41,7 +42,9 @@ class RoleDescription(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class KindDescription(msgspec.Struct, frozen=True, forbid_unknown_fields=True, rename="camel"):
-    """One kind. It is the rule of its `Source`."""
+    """The description of a kind in `--workload-kinds`. Calling it with an object returns the object's `Outline`, so it
+    serves as the `rule` of a `Source`.
+    """
 
     api_version: Annotated[str, msgspec.Meta(pattern=r"^[a-z0-9][a-z0-9.-]*/[a-z0-9]+$")]
     kind: Annotated[str, msgspec.Meta(pattern=r"^[A-Za-z0-9]+$")]

@@ -1,7 +1,7 @@
 """Which pod of a gang failed first. When one rank fails, the others follow with errors of their own.
 
-The commands and the history both decide and word that here. The history reads no logs, so it may name several pods
-where a command names one of them.
+The commands and the history both use this module to find that pod and to describe its failure. The history reads no
+logs, so it may name several pods where a command names one of them.
 """
 
 from collections import Counter
@@ -51,7 +51,8 @@ class Exit(NamedTuple):
 def failed_first(exits: Iterable[Exit]) -> list[Exit]:
     """Return the first of the failures of one attempt, or all that may have been the first, in the given order.
 
-    Within the earliest second, it is the only pod that ended unlike every other, or else the one whose log ends first.
+    Within the earliest second, the first is the only pod whose reason and exit code no other pod has, or else the pod
+    whose log ends first.
     """
     exits = list(exits)
     second = min((each.at for each in exits), default=0.0)
@@ -83,7 +84,9 @@ def failures_text(first: list[Exit], subject: Callable[[list[Exit]], str] | None
 
 
 def is_text_of(text: str, first: list[Exit]) -> bool:
-    """Return whether a stored sentence is the `failures_text` of these. Older records have no plurals."""
+    """Return whether a stored sentence equals `failures_text(first)`. Singular and plural count as equal, because older
+    records have no plurals.
+    """
     return _in_plural(text) == _in_plural(failures_text(first))
 
 

@@ -11,13 +11,13 @@ def scheduled_condition(api_version: str) -> str:
 
 
 def workload(obj: Obj) -> Outline:
-    """A Workload of Kubernetes 1.35. Each of its groups is kept as a role, and is a gang of its own."""
+    """Read a Workload of Kubernetes 1.35. Each of its groups becomes a role, and is a gang of its own."""
     groups = items(obj, "spec.podGroups")
     return Outline([PodSet(text(each, "name"), count(each, "policy.gang.minCount", 1), {}) for each in groups])
 
 
 def pod_group(obj: Obj) -> Outline:
-    """A PodGroup of Kubernetes 1.36 and later."""
+    """Read a PodGroup of Kubernetes 1.36 and later."""
     outline = _group(obj, count(obj, "spec.schedulingPolicy.gang.minCount", 1))
     if items(obj, "spec.resourceClaims"):
         outline.fields["flaw"] = "spec.resourceClaims is not supported; name one ResourceClaim in the pods instead"
@@ -29,7 +29,7 @@ def pod_group(obj: Obj) -> Outline:
 
 
 def composite(obj: Obj) -> Outline:
-    """A CompositePodGroup. Its minimum counts child groups, and is 0 if they are independent."""
+    """Read a CompositePodGroup. Its minimum counts child groups, and is 0 if they are independent."""
     return _group(obj, count(obj, "spec.schedulingPolicy.gang.minGroupCount", 0))
 
 
@@ -55,6 +55,6 @@ def _group(obj: Obj, minimum: int) -> Outline:
 
 
 def plugins_group(obj: Obj) -> Outline:
-    """A PodGroup of scheduler-plugins. Its timeout is ignored, since a waiting gang holds no node."""
+    """Read a PodGroup of scheduler-plugins. Its timeout is ignored, since a waiting gang holds no node."""
     asked = {name: str(amount) for name, amount in mapping(obj, "spec.minResources").items()}
     return Outline(minimum=max(1, count(obj, "spec.minMember", 0)), fields={"min_resources": asked or None})

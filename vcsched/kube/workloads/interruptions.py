@@ -17,7 +17,8 @@ def is_interruption(phase: str, disruption: str, *, is_deleted: bool, grace_s: i
     DisruptionTarget, or "", and `grace_s` its `deletionGracePeriodSeconds`.
 
     A finished pod is deleted without a grace period, and a drain gives the condition to finished pods too. The kubelet
-    sets the period to 0 when it removes a pod, so a reader that follows one must remember an earlier True.
+    sets the period to 0 when it removes a pod, so a caller that watches a pod must remember whether this function has
+    returned True before.
     """
     if disruption == keys.REASON_KUBELET:  # it deletes no pod that it evicts
         return True

@@ -29,11 +29,12 @@ _INHERITED = frozenset((
 
 
 class Source(NamedTuple):
-    """One kind. `name` is unique, and begins the keys of its gangs; `versions` are in order of preference.
+    """A kind of API object from which gangs are derived. `name` is unique, and is the prefix of its gangs' keys.
+    `versions` are in order of preference.
 
     A kind with the rule `plain` forms no gang itself. `label` is the pod label that names the object, for kinds that
-    controller references do not lead to. `role_label` names a pod's role. `suspend` is the field that stops its pods.
-    A kind with a `reader` reports its own state; the jobs of any other end with their pods.
+    controller references do not lead to. `role_label` names a pod's role. `suspend` is the field that stops its pods. A
+    kind with a `reader` reports its own state; a job of any other kind ends when its pods do.
     """
 
     name: str
@@ -52,7 +53,9 @@ class Source(NamedTuple):
         return Resource(self.group, version, self.plural, True, self.kind)
 
     def status_of(self, obj: Obj) -> status.Status:
-        """Return whether an object of this kind has ended or is suspended. A deferred Job only waits."""
+        """Return the status of an object of this kind: whether it has ended or is suspended. A deferred Job does not
+        count as suspended.
+        """
         found = (self.reader or status.by_convention)(obj)
         if found.state or (self.name == JOB.name and deferred.resumes_itself(obj)):
             return found
@@ -103,7 +106,7 @@ STEPS = (
 )
 """Kinds of which each pod is a job of its own."""
 WRAPPERS = ("rayjob", "rayservice", "trainjob")
-"""Names of the kinds that stand for the RayCluster or JobSet that they create."""
+"""The names of the kinds that create a RayCluster or JobSet, and under whose name its gang is shown."""
 CREATORS = ("cronjob", "rayservice", "pipelinerun")
 """Names of the kinds that have no pods of their own, and create any number of jobs."""
 
@@ -136,13 +139,15 @@ REPLICATED = (_owner("ReplicaSet", "apps", "v1"), _owner("StatefulSet", "apps", 
 """Owners that the scheduler watches anyway, for their selectors."""
 
 VCJOB = Source("vcjob", "Job", "batch.volcano.sh", ("v1alpha1",), "jobs", reader=status.vcjob)
-"""No gang is derived from a vcjob, since its controller creates a PodGroup. So it is in none of the tables."""
+"""The kind of vcjobs. It is in none of the lookup tables, because its controller creates a PodGroup, so no gang is
+derived from it.
+"""
 
 BY_NAME: dict[str, Source] = {}
 BY_KIND: dict[tuple[str, str], Source] = {}
-"""By API version and kind, as an owner reference has them."""
+"""The known kinds by API version and kind, as an owner reference has them."""
 BY_LABEL: dict[str, Source] = {}
-"""By the pod label that names the object, in order of precedence."""
+"""The known kinds by the pod label that names the object, in order of precedence."""
 ROLE_LABELS = {keys.LWS_WORKER_INDEX}
 """The pod labels that give a role."""
 
@@ -180,7 +185,7 @@ _METADATA = msgspec.json.Decoder(Object)
 
 
 def read(source: Source, api_version: str, raw: bytes | msgspec.Raw) -> Workload:
-    """Return the normal form of an object. Raises `msgspec.DecodeError` if its metadata cannot be read."""
+    """Decode an object into a `Workload`. Raises `msgspec.DecodeError` if its metadata cannot be read."""
     if source.rule is owners.plain:
         return _read_plain(source, api_version, raw)
     parts = _PARTS.decode(raw)
@@ -224,7 +229,9 @@ def _without_commands(template: Obj) -> str:
 
 
 def _read_plain(source: Source, api_version: str, raw: bytes | msgspec.Raw) -> Workload:
-    """Return the normal form of an owner that forms no gang itself. Its state changes no placement."""
+    """Decode an owner that forms no gang itself into a `Workload`. Its state is only reported, and does not affect
+    placement.
+    """
     if source.reader is None:
         return from_metadata(source, api_version, _METADATA.decode(raw).metadata)
     parts = _RAW_PARTS.decode(raw)
@@ -248,8 +255,11 @@ def template_of(source: Source, obj: Obj, pods: PodSet) -> Obj:
 
 
 def _roles(source: Source, obj: Obj, pod_sets: list[PodSet]) -> tuple[Role, ...]:
-    """Return the roles, with the templates of those that come in stages. If no template names a scheduler, a webhook
-    does so for all of them. Otherwise one that names none is not ours."""
+    """Return the roles of an object. Roles whose pods are created late keep their pod template.
+
+    A template without a `schedulerName` is dropped if another template has one, since its pods belong to another
+    scheduler. If no template has one, a webhook is assumed to set it for all.
+    """
     roles = [pods.role() for pods in pod_sets]
     if any(role.is_staged for role in roles):
         try:
@@ -276,13 +286,15 @@ def is_inherited(annotation: str) -> bool:
 
 
 def from_metadata(source: Source, api_version: str, meta: ObjectMeta) -> Workload:
-    """Return the normal form of an owner that forms no gang itself."""
+    """Return a `Workload` made from metadata alone, for an owner that forms no gang itself."""
     note = unread.note_on({"metadata": {"annotations": meta.annotations}}, ())
     return Workload(metadata=_trimmed(source, meta, {}), source=source.name, api_version=api_version, note=note)
 
 
 def _trimmed(source: Source, meta: ObjectMeta, translated: dict[str, str]) -> ObjectMeta:
-    """Return metadata with the annotations that are inherited. Written ones win over those translated from fields."""
+    """Return metadata with only the annotations that a gang inherits. The object's own annotations override
+    `translated`, which come from its fields.
+    """
     of_ray = meta.labels.get(keys.JOB_QUEUE_NAME) if source.group == RAY else None
     found = {keys.QUEUE_NAME: of_ray or meta.labels.get(keys.QUEUE_NAME, "")}
     found |= {name: value for name, value in translated.items() if value}

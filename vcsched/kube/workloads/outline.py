@@ -51,11 +51,11 @@ class PodSet:
 
 @dataclass(slots=True)
 class Outline:
-    """The gang of an object and its pods.
+    """What a kind's rule has read from an object: its gang and its pod sets.
 
     `minimum` defaults to the sum over the pod sets. `gangs` is the number of such gangs that the object has.
-    `annotations` translates fields into the annotations that mean the same. `fields` are further ones of `Workload`.
-    `read` has the paths of the scheduling requirements that the rule follows; `unread` reports any others.
+    `annotations` translates fields into the annotations that mean the same. `fields` has values for further fields of
+    `Workload`. `read` has the paths of the scheduling requirements that the rule follows; `unread` reports any others.
     """
 
     pod_sets: list[PodSet] = field(default_factory=list)
@@ -77,7 +77,9 @@ def at(value: Any, path: str) -> Any:
 
 
 def count(obj: Any, path: str, default: int) -> int:
-    """Return a whole number, or the default where there is none. Raises `FieldError`."""
+    """Return the whole number at a dotted path, or `default` if the field is absent. Raises `FieldError` for any other
+    value.
+    """
     value = at(obj, path)
     if value is None:
         return default
@@ -87,19 +89,19 @@ def count(obj: Any, path: str, default: int) -> int:
 
 
 def text(obj: Any, path: str) -> str:
-    """Return a string, or "" for anything else."""
+    """Return the string at a dotted path, or "" if there is none."""
     value = at(obj, path)
     return value if isinstance(value, str) else ""
 
 
 def mapping(obj: Any, path: str) -> Obj:
-    """Return a map, or an empty one for anything else."""
+    """Return the map at a dotted path, or an empty map if there is none."""
     value = at(obj, path)
     return value if isinstance(value, dict) else {}
 
 
 def items(obj: Any, path: str) -> list[Obj]:
-    """Return the maps in a list."""
+    """Return the maps in the list at a dotted path, skipping other items."""
     value = at(obj, path)
     return [item for item in value if isinstance(item, dict)] if isinstance(value, list) else []
 

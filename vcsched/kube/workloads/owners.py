@@ -27,13 +27,15 @@ RENDEZVOUS = "worker 0"
 """The role of the worker that the others of an elastic PyTorchJob connect to."""
 _CODES_OF_EVICTED = (1, 137, 143)  # after the loss of a peer, SIGKILL and SIGTERM
 _RESTART_POLICIES = {"pytorchReplicaSpecs": "OnFailure", "paddleReplicaSpecs": "OnFailure", "jaxReplicaSpecs": "Never"}
-"""The defaults of those kinds of training-operator that follow the policy for a terminating pod."""
+"""The default restart policy of each training-operator kind that applies its restart policy to terminating pods, by the
+name of its replica field.
+"""
 _RAY_AUTOSCALER: Obj = {"limits": {"cpu": "500m", "memory": "512Mi"}}
 _HEADS = ("master", "chief", "launcher", RENDEZVOUS)
 
 
 def plain(_: Obj) -> Outline:
-    """An owner that only passes its annotations on."""
+    """Return the outline of an owner that forms no gang, and only passes its annotations on."""
     return Outline(minimum=1)
 
 
@@ -47,7 +49,9 @@ def _at_once(spec: Obj) -> int:
 
 
 def job(obj: Obj) -> Outline:
-    """A Job is a gang if it is Indexed and runs all indexes at once, unless its indexes may fail one by one."""
+    """Return the outline of a Job. It is a gang if it is Indexed and runs all indexes at once, unless its indexes may
+    fail one by one.
+    """
     spec = mapping(obj, "spec")
     size = _at_once(spec)
     runs_at_once = size == spec.get("completions")
@@ -60,8 +64,9 @@ def job(obj: Obj) -> Outline:
 
 
 def _spare_failures(obj: Obj) -> int | None:
-    """Return how many evicted pods a Job is sure to survive; None for any number. The first rule that matches a pod
-    decides, and the exit code of an evicted program is not known."""
+    """Return how many evicted pods a Job is sure to survive; None for any number. The first rule of its
+    `podFailurePolicy` that matches a pod decides, and the exit code of an evicted program is not known.
+    """
     is_counted = False
     for rule in items(obj, "spec.podFailurePolicy.rules"):
         is_certain = any(each.get("type") == keys.DISRUPTION_TARGET for each in items(rule, "onPodConditions"))
@@ -90,7 +95,7 @@ def deadline_of(obj: Obj) -> float:
 
 
 def job_set(obj: Obj) -> Outline:
-    """All Jobs of a JobSet are one gang, with a role for each replicated job."""
+    """Return the outline of a JobSet. All its Jobs are one gang, with a role for each replicated job."""
     in_order = text(obj, "spec.startupPolicy.startupPolicyOrder") == "InOrder"
     succeeded = {text(each, "name"): count(each, "succeeded", 0) for each in items(obj, "status.replicatedJobsStatus")}
     pod_sets: list[PodSet] = []
@@ -122,14 +127,16 @@ def _annotated(template: Obj, added: Obj) -> Obj:
 
 
 def _completed_before(part: Obj, earlier: list[PodSet]) -> tuple[str, ...]:
-    """Return the replicated jobs that have completed when this one is created. It can depend on earlier ones only."""
+    """Return the names of the replicated jobs that must complete before `part` is created. A replicated job can depend
+    only on earlier ones.
+    """
     awaited = {text(each, "name"): text(each, "status") for each in items(part, "dependsOn")}
     indirect = {name for pods in earlier if pods.name in awaited for name in pods.after}
     return tuple(pods.name for pods in earlier if pods.name in indirect or awaited.get(pods.name) == "Complete")
 
 
 def leader_worker_set(obj: Obj) -> Outline:
-    """Each replica of a LeaderWorkerSet is a gang."""
+    """Return the outline of a LeaderWorkerSet. Each of its replicas is a gang."""
     group, annotations = mapping(obj, "spec.leaderWorkerTemplate"), mapping(obj, "metadata.annotations")
     size, workers = max(1, count(group, "size", 1)), mapping(group, "workerTemplate")
     level = annotations.get(keys.LWS_EXCLUSIVE, "")
@@ -156,7 +163,9 @@ def leader_worker_set(obj: Obj) -> Outline:
 
 
 def kubeflow_job(obj: Obj) -> Outline:
-    """A PyTorchJob, TFJob, XGBoostJob, JAXJob, PaddleJob or MPIJob is one gang with a role for each replica type."""
+    """Return the outline of a PyTorchJob, TFJob, XGBoostJob, JAXJob, PaddleJob or MPIJob: one gang with a role for each
+    replica type.
+    """
     spec = mapping(obj, "spec")
     field = next((name for name in spec if name.endswith("ReplicaSpecs")), "")
     replicas = mapping(spec, field) if field else {}
@@ -202,7 +211,9 @@ def _meets_at_first_worker(spec: Obj) -> bool:
 
 
 def ray_cluster(obj: Obj) -> Outline:
-    """A RayCluster is its head and the least workers of each group. What its autoscaler adds is surplus."""
+    """Return the outline of a RayCluster. Its minimum is the head and the minimum workers of each group; workers that
+    its autoscaler adds are optional.
+    """
     pod_sets = [PodSet(RAY_HEAD, 1, mapping(obj, "spec.headGroupSpec.template"))]
     is_scaled = bool(at(obj, "spec.enableInTreeAutoscaling"))
     if is_scaled:
@@ -227,8 +238,9 @@ def with_sidecar(template: Obj, name: str, resources: Obj) -> Obj:
 
 
 def spark_application(obj: Obj) -> Outline:
-    """The driver of a SparkApplication creates the executors. With dynamic allocation it may withdraw all that exceed
-    `minExecutors`, also before they have started, so those are surplus."""
+    """Return the outline of a SparkApplication, whose executors are created later by the driver. With dynamic
+    allocation, the driver may withdraw executors above `minExecutors` even before they start, so those are optional.
+    """
     spec, conf = mapping(obj, "spec"), spark.properties(obj)
 
     def setting(fields: Obj, name: str) -> int:
@@ -255,7 +267,7 @@ def spark_application(obj: Obj) -> Outline:
 
 
 def revision(obj: Obj) -> Outline:
-    """A Revision of a Knative Service is a gang of its minimum scale."""
+    """Return the outline of a Revision of a Knative Service: a gang of the size of its minimum scale."""
     annotations = mapping(obj, "metadata.annotations")
     said = annotations.get(keys.KNATIVE_MIN_SCALE, annotations.get(keys.KNATIVE_OLD_MIN_SCALE, "1"))
     if (least := number_in(said)) is None:
@@ -264,7 +276,9 @@ def revision(obj: Obj) -> Outline:
 
 
 def pod_gang(obj: Obj) -> Outline:
-    """A PodGang of Grove has a role for each clique. Its topology names node labels."""
+    """Return the outline of a PodGang of Grove, with a role for each clique. Its topology constraints name node
+    labels.
+    """
     levels = "spec.topologyConstraint.packConstraint"
     return Outline(
         [PodSet(text(each, "name"), count(each, "minReplicas", 1), {}) for each in items(obj, "spec.podgroups")],

@@ -44,7 +44,9 @@ class _Pod:
         self.spec = dict(mapping(template, "spec"))
 
     def keep_apart(self, level: str, label: str, own: str, **scope: object) -> None:
-        """Label the pod with its group, and let it share no domain with pods of other groups."""
+        """Set the pod's `label` to `own`, and add an anti-affinity on the topology key `level` against pods with
+        another value of that label.
+        """
         self.labels[label] = own
         others = [{"key": label, "operator": "Exists"}, {"key": label, "operator": "NotIn", "values": [own]}]
         term = {"topologyKey": level, "labelSelector": {"matchExpressions": others}, **scope}

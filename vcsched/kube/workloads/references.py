@@ -13,7 +13,7 @@ from vcsched.kube.objects import ObjectMeta, OwnerReference, Pod, Workload
 from vcsched.kube.workloads.kinds import BY_KIND, BY_LABEL, BY_NAME, PLUGINS_GROUP, POD_GROUP, ROLE_LABELS, WORKLOAD
 
 Name = tuple[str, str, str]
-"""Of an object: the name of its source, its namespace and its name."""
+"""The identity of a workload: the name of its `Source`, its namespace and its name."""
 _DEEPEST = 8  # owners may form a cycle
 
 
@@ -25,13 +25,17 @@ class Ref(NamedTuple):
 
 
 def has_podgroup(meta: ObjectMeta) -> bool:
-    """Whether a pod names a Volcano PodGroup that was made on purpose, which wins over every other source."""
+    """Return whether a pod names a Volcano PodGroup that was not generated. Such a PodGroup takes precedence over every
+    other source of a gang.
+    """
     group = meta.annotations.get(keys.GROUP_NAME)
     return bool(group and not is_generated(group, meta))
 
 
 def has_role(meta: ObjectMeta) -> bool:
-    """Whether an operator has labelled a pod with its role. Its owner may then say more than its PodGroup."""
+    """Return whether an operator has labelled a pod with its role. The pod's owner may then describe the gang in more
+    detail than its PodGroup does.
+    """
     return not ROLE_LABELS.isdisjoint(meta.labels)
 
 
@@ -60,7 +64,9 @@ def controller_uid(meta: ObjectMeta) -> str:
 
 
 def scoped_uid(namespace: str, uid: str) -> str:
-    """Return a key for the owner with this uid that the objects of another namespace cannot produce."""
+    """Return a key for an owner that combines its namespace and uid, so that objects of another namespace cannot claim
+    that owner.
+    """
     return f"{namespace}/{uid}"
 
 

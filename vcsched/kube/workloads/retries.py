@@ -8,13 +8,19 @@ from vcsched.kube import keys
 from vcsched.kube.workloads.outline import Obj, items, mapping, number_in, text
 
 DOUBLINGS = 4
-"""What the retry controller adds: 160 s, which outlasts the wait for a node's heartbeat and a change of leader."""
+"""The number that the retry controller adds to a pod's count of ignored failures. It makes the Job's back-off 160 s,
+which outlasts the wait for a node's heartbeat and a change of leader.
+"""
 IS_REPLACEMENT = "The pod replaces one whose failure used no retry"
-"""The message of the condition `keys.OWN_FAILURE` that keeps this fact beyond the reset."""
+"""The message of the condition `keys.OWN_FAILURE` which records that a pod is a replacement, even after the count of
+ignored failures is reset.
+"""
 
 
 def earlier_ignored(annotated: int, verdict: str) -> int:
-    """Return the number of ignored failures without the raise. `verdict` is the status of `keys.OWN_FAILURE`, or ""."""
+    """Return a pod's count of ignored failures, minus what the retry controller has temporarily added. `verdict` is the
+    status of the condition `keys.OWN_FAILURE`, or "".
+    """
     return max(0, annotated - DOUBLINGS * (verdict == "Unknown"))
 
 

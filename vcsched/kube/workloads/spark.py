@@ -100,7 +100,7 @@ def _memory_mib(app: Obj, conf: Obj, role: str) -> int:
 
 
 def _mebibytes(conf: Obj, name: str, default: str = "0", unit: str = "m") -> int:
-    """Return a size; `unit` is that of a bare number. Raises `FieldError`."""
+    """Return a size property in MiB. `unit` is the unit of a bare number. Raises `FieldError`."""
     size = conf.get(name, default)
     if (found := re.fullmatch(r"(\d+)(b|[kmgtp]i?b?)?", str(size).strip().lower())) is None:
         raise FieldError(f"spark.{name} is {size!r:.60}; write it as Spark does, such as 512m or 4g")
@@ -114,8 +114,9 @@ def _devices(resources: Obj) -> Obj:
 
 
 def _ports(conf: Obj, role: str, container: Obj) -> list[Obj]:
-    """Return the ports of Spark's container, which are host ports on the host's network. An executor loses those of
-    its template."""
+    """Return the ports of Spark's container, which become host ports with `hostNetwork`. Only the driver keeps the
+    ports of its template.
+    """
     numbers = [conf.get("blockManager.port", 7079)]
     if role == _DRIVER:
         numbers = [

@@ -22,8 +22,9 @@ _PHASE_FIELDS = ("status.phase", "status.state.phase", "status.jobDeploymentStat
 
 
 class Status(NamedTuple):
-    """What a workload says about itself. `state` is "" while it goes on, and `ended` is a time as it is written.
-    With `is_early`, the outcome is decided but its controller still waits for pods to terminate."""
+    """The status that a workload reports. `state` is "" while it is active, and `ended` is the end time as written in
+    the object. With `is_early`, the outcome is decided but the controller still waits for pods to terminate.
+    """
 
     state: str = ""
     reason: str = ""
@@ -39,7 +40,7 @@ class Status(NamedTuple):
 
 
 def by_conditions(obj: Obj) -> Status:
-    """Read a Job, a JobSet or one of Kubeflow's jobs, which end with a true condition."""
+    """Return the status of a Job, a JobSet or one of Kubeflow's jobs, which report their end in a true condition."""
     true = {text(each, "type"): each for each in items(obj, "status.conditions") if each.get("status") == "True"}
     for name, state in (_CONDITIONS | _EARLY_CONDITIONS).items() if true else ():
         if name in true:
@@ -48,7 +49,9 @@ def by_conditions(obj: Obj) -> Status:
 
 
 def by_convention(obj: Obj) -> Status:
-    """Read a kind without a reader of its own, such as a pod, by the usual names of phases and conditions."""
+    """Return the status of a kind that has no reader of its own, such as a pod, from the usual names of phases and
+    conditions.
+    """
     for path in _PHASE_FIELDS:
         if state := _PHASES.get(text(obj, path).capitalize()):
             return Status(state)
@@ -56,8 +59,10 @@ def by_convention(obj: Obj) -> Status:
 
 
 def vcjob(obj: Obj) -> Status:
-    """Read a vcjob. A Command suspends it by an abort and cancels it by a termination; its own policy fails it.
-    A client that writes the phase Aborted cancels it."""
+    """Return the status of a vcjob. An abort by a Command counts as suspended, and a termination by a Command as
+    cancelled. Either counts as failed if the vcjob's own policy caused it. If a client has written the phase Aborted
+    itself, the vcjob counts as cancelled.
+    """
     said = mapping(obj, "status.state")
     phase = text(said, "phase")
     is_aborted = phase in ("Aborting", "Aborted")
@@ -82,8 +87,9 @@ def has_unseen_abort(obj: Obj) -> bool:
 
 
 def ray_job(obj: Obj) -> Status:
-    """Read a RayJob. `jobStatus` is that of one attempt, which may be retried. Its message quotes the job's log, and
-    is not read."""
+    """Return the status of a RayJob. `jobStatus` describes only one attempt, which may be retried. The message is not
+    read, because it quotes the job's log.
+    """
     deployment, ended = text(obj, "status.jobDeploymentStatus"), text(obj, "status.endTime")
     attempt = {"SUCCEEDED": COMPLETED, "FAILED": FAILED, "STOPPED": CANCELLED}.get(text(obj, "status.jobStatus"), "")
     if deployment in ("Failed", "ValidationFailed"):
@@ -96,21 +102,25 @@ def ray_job(obj: Obj) -> Status:
 
 
 def spark_application(obj: Obj) -> Status:
-    """Read a SparkApplication. After FAILING, SUCCEEDING and SUBMISSION_FAILED its restart policy may run it again."""
+    """Return the status of a SparkApplication. FAILING, SUCCEEDING and SUBMISSION_FAILED are not final, because its
+    restart policy may run it again.
+    """
     said = mapping(obj, "status.applicationState")
     state = {"COMPLETED": COMPLETED, "FAILED": FAILED}.get(text(said, "state"), "")
     return Status(state, "", text(said, "errorMessage").partition("\n")[0], text(obj, "status.terminationTime"))
 
 
 def workflow(obj: Obj) -> Status:
-    """Read a Workflow of Argo. Its condition Completed is also true after a failure."""
+    """Return the status of an Argo Workflow from its phase, because its condition Completed is also true after a
+    failure.
+    """
     failure = CANCELLED if text(obj, "spec.shutdown") else FAILED
     state = {"Succeeded": COMPLETED, "Failed": failure, "Error": failure}.get(text(obj, "status.phase"), "")
     return Status(state, "", text(obj, "status.message"), text(obj, "status.finishedAt"))
 
 
 def tekton_run(obj: Obj) -> Status:
-    """Read a TaskRun or PipelineRun, whose condition Succeeded is Unknown until the end."""
+    """Return the status of a TaskRun or PipelineRun, whose condition Succeeded is Unknown until the end."""
     said = next((each for each in items(obj, "status.conditions") if each.get("type") == "Succeeded"), {})
     failure = CANCELLED if text(said, "reason").endswith("Cancelled") else FAILED
     return _with_details({"True": COMPLETED, "False": failure}.get(text(said, "status"), ""), said)

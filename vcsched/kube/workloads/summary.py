@@ -1,4 +1,4 @@
-"""What an owner says about its own state. Answers read it, and the jobs that wait for it."""
+"""Summarizes the state that an owner reports, for answers to users' questions and for jobs that depend on it."""
 
 import re
 
@@ -62,8 +62,9 @@ def is_array(job: Obj) -> bool:
 
 
 def _progress(obj: Obj) -> tuple[str, int]:
-    """Return the progress of an array, which is a Job whose tasks run in turns or may fail one by one, and how
-    many tasks have yet to get their turn."""
+    """Return a text about an array's progress, and the number of its tasks that have not started yet. Return ("", 0) if
+    the Job is not an array, whose tasks run in turns or may fail one by one.
+    """
     try:
         tasks, at_once = count(obj, "spec.completions", 0), count(obj, "spec.parallelism", 1)
         succeeded = count(obj, "status.succeeded", 0)

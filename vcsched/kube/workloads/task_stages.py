@@ -17,7 +17,9 @@ _LONGEST = 65_536  # bytes; all annotations of an object share one limit
 
 
 class TaskStage(Wire, frozen=True, kw_only=True, omit_defaults=True):
-    """One task. `minimum` of its pods belong to the gang, and `pod` is the first of them."""
+    """One task of a vcjob in the annotation. `minimum` of its pods belong to the gang, and `pod` is the manifest of the
+    first.
+    """
 
     name: str
     minimum: Annotated[int, msgspec.Meta(ge=0, le=MOST)] = 0
@@ -27,7 +29,9 @@ class TaskStage(Wire, frozen=True, kw_only=True, omit_defaults=True):
 
 
 def encode(tasks: list[TaskStage]) -> str:
-    """Return the value of the annotation. It has no pods if it would be too long with them."""
+    """Return the value of the task stages annotation. The pod manifests are left out if it would be too long
+    with them.
+    """
     raw = msgspec.json.encode(tasks, order="deterministic")
     return (raw if len(raw) <= _LONGEST else msgspec.json.encode([replace(each, pod=None) for each in tasks])).decode()
 

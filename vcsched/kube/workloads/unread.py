@@ -11,7 +11,7 @@ from vcsched.kube import keys
 from vcsched.kube.workloads.outline import Obj
 
 _SECTIONS = frozenset(("schedulingPolicy", "schedulingConstraints", "batchSchedulerOptions"))
-"""Every field of these addresses the scheduler."""
+"""The sections of a workload in which every field is meant for the scheduler."""
 _OF_PODS = frozenset(("affinity", "topologySpreadConstraints", "nodeSelector", "env", "envVars"))
 _KNOWN_KEYS = frozenset((
     *keys.TOPOLOGY_ANNOTATIONS, *keys.NETWORK_TOPOLOGY_ANNOTATIONS, keys.KUEUE_UNCONSTRAINED, keys.NUMA_TOPOLOGY_POLICY,
@@ -32,7 +32,7 @@ def note_on(obj: Obj, read: Collection[str]) -> str:
 
 
 def note_on_annotations(names: Iterable[str]) -> str:
-    """Return the same sentence for the names of annotations."""
+    """Return a sentence that names the topology annotations among `names` that vcsched does not read, or ""."""
     return _note([f"metadata.annotations.{name}" for name in names if _asks_for_topology(name, "annotations")])
 
 

@@ -1,1 +1,1 @@
-"""Binds, evictions, statuses and events, each sent in its turn and tried again where that helps."""
+"""Sends binds, evictions, statuses and events in order of priority, and retries them where that can help."""

@@ -2,7 +2,7 @@
 
 Every function either returns the result of the write or raises an `ApiError`. The writer decides whether and when to
 try again; data for the next attempt is kept in the `PendingWrite`. Statuses are patched; where our role has no patch,
-or after a conflict, the fresh object is read, our fields are laid into it and it is put back whole. Volcano's
+or after a conflict, the fresh object is read, our fields are set in it, and it is written back with PUT. Volcano's
 exact role and our own both work (spec 08 §8.1, §0.1, §2.7).
 """
 
@@ -55,10 +55,10 @@ class WriteResult(NamedTuple):
 
 
 class Applier:
-    """Carries out single tries.
+    """Makes single attempts at writes; the `Writer` handles retries.
 
-    `known` has what the reflectors know by kind (may lack kinds); `record` takes events; `try_s` is the
-    deadline of one request. `replied` completes the pod in the reply to a write, as its watch would.
+    `known` has the reflectors' objects by kind, and may lack kinds. `record` takes Events, and `try_s` is the timeout
+    of one request. `replied` completes the pod in the response to a write, as the pod watch would.
     """
 
     def __init__(
@@ -132,7 +132,9 @@ class Applier:
         return self._bound(bind, 201)
 
     async def whether_bound(self, bind: Bind) -> WriteResult | None:
-        """The result of a bind that got no answer; None if the pod is still unbound."""
+        """Read the pod to find out how a bind with an uncertain outcome has ended. Return None if the pod is still
+        unbound, so that the bind can be retried.
+        """
         try:
             pod = decode(Pod, await self._client.get(self._pods.path(bind.namespace, bind.name)))
         except ApiError as error:
@@ -156,8 +158,10 @@ class Applier:
         return WriteResult(True, status)
 
     async def _evict(self, job: PendingWrite, evict: Evict) -> WriteResult:
-        """Write the conditions, then delete; a pod that is gone was evicted. Without `DisruptionTarget` nothing is
-        deleted, since a Job would count the pod as failed by its own fault."""
+        """Write the eviction's conditions, and then delete the pod. A pod that is already gone counts as evicted. If
+        `DisruptionTarget` cannot be written, the pod is not deleted, since a Job would count it as failed by its own
+        fault.
+        """
         if evict.lost_node and await self._is_ready(evict.lost_node):
             return WriteResult(False, 409, f"node {evict.lost_node} is ready again")
         if not job.marked:
@@ -190,8 +194,10 @@ class Applier:
         return all(each.get("status") == "True" for each in conditions if each.get("type") == keys.POD_READY)
 
     async def _fail_if_kept(self, evict: Evict) -> None:
-        """Give the phase Failed to a force-deleted pod that a finalizer keeps: a Job replaces only ended pods. Other
-        controllers never see that phase, which some would take for a failure of the program."""
+        """Set the phase Failed on a force-deleted pod that a finalizer keeps, because a Job replaces only ended pods.
+        Pods without a finalizer are already gone, so other controllers never mistake that phase for a failure of the
+        program.
+        """
         path = self._pods.path(evict.namespace, evict.name, "status")
 
         async def patch() -> _Written:
@@ -207,7 +213,7 @@ class Applier:
                 raise
 
     async def _replaced(self, evict: Evict) -> bool:
-        """Whether our pod has been replaced by another one of the same name."""
+        """Return whether our pod has been replaced by another one of the same name."""
         try:
             pod = decode(Pod, await self._client.get(self._pods.path(evict.namespace, evict.name)))
         except ApiError as error:
@@ -217,7 +223,7 @@ class Applier:
         return pod.metadata.uid != evict.uid
 
     async def _pod_status(self, job: PendingWrite, write: PodStatus) -> WriteResult:
-        return self._news(Pod, await self._write_pod_status(job, write))
+        return self._succeeded(Pod, await self._write_pod_status(job, write))
 
     async def _write_pod_status(self, job: PendingWrite, write: PodStatus | Evict) -> bytes:
         path = self._pods.path(write.namespace, write.name, "status")
@@ -247,7 +253,9 @@ class Applier:
     # ---------------------------------------------------------------- PodGroups and Queues
 
     async def _podgroup_status(self, job: PendingWrite, write: PodGroupStatus) -> WriteResult:
-        """The status of a PodGroup lives in the main resource. A conflict means news: read, lay in, guard."""
+        """Write a PodGroup's status, which is part of the main resource. After a conflict, read the current object,
+        merge our fields into it, and write with its resourceVersion.
+        """
         path = self._podgroups.path(write.namespace, write.name)
         status = bodies.podgroup_status(write)
 
@@ -271,7 +279,7 @@ class Applier:
             raw = await self._fresh(PodGroup, write.namespace, write.name, write.uid)
             return await self._put(path, raw, overlay.podgroup(raw, write))
 
-        return self._news(PodGroup, await self._patch_or_put(PATCH_PODGROUP, patch, put))
+        return self._succeeded(PodGroup, await self._patch_or_put(PATCH_PODGROUP, patch, put))
 
     async def _queue_status(self, job: PendingWrite, write: QueueStatus) -> WriteResult:
         path = self._queues.path("", write.name, "status")
@@ -289,7 +297,7 @@ class Applier:
             raw = await self._fresh(Queue, "", write.name, "")
             return await self._put(path, raw, overlay.queue(raw, write.allocated))
 
-        return self._news(Queue, await self._patch_or_put(PATCH_QUEUE, patch, put))
+        return self._succeeded(Queue, await self._patch_or_put(PATCH_QUEUE, patch, put))
 
     # ---------------------------------------------------------------- claims and volumes
 
@@ -299,13 +307,13 @@ class Applier:
         if refusal := storage.lay_into(raw, write):
             return WriteResult(False, 409, refusal)
         path = KINDS[kind].path(namespace, write.name)
-        return self._news(kind, await self._client.put(path, bodies.whole(raw), self._try_s))
+        return self._succeeded(kind, await self._client.put(path, bodies.whole(raw), self._try_s))
 
     async def _claim(self, write: ReserveClaim | ReleaseClaim) -> WriteResult:
         try:
             if isinstance(write, ReserveClaim):
-                return self._news(ResourceClaim, await claims.reserve(self._client, write, self._try_s))
-            return self._news(ResourceClaim, await claims.release(self._client, write, self._try_s))
+                return self._succeeded(ResourceClaim, await claims.reserve(self._client, write, self._try_s))
+            return self._succeeded(ResourceClaim, await claims.release(self._client, write, self._try_s))
         except claims.ObsoleteError as error:
             return WriteResult(False, 409, str(error))
 
@@ -321,7 +329,9 @@ class Applier:
         return _Written(await self._client.put(path, body, self._try_s) if is_changed else body, is_changed)
 
     async def _fresh(self, kind: type[Object], namespace: str, name: str, uid: str) -> dict[str, Any]:
-        """The newest state of an object as a dict. Raises 404 also if another one has its name by now."""
+        """Fetch the current state of an object as a dict. Raises a 404 `ApiError` if it is gone or has been replaced by
+        one with another uid.
+        """
         resource, get = KINDS[kind], partial(self._client.fresh, kind, namespace, name)
         raw = await self.verbs.either(Right("get", resource.group, resource.plural), get, partial(get, by_list=True))
         found: dict[str, Any] = msgspec.json.decode(raw)
@@ -341,8 +351,10 @@ class Applier:
             return write.resource_version
         return known.newest(f"{write.namespace}/{write.name}", write.uid, write.resource_version)
 
-    def _news[O: Object](self, kind: type[O], raw: bytes) -> WriteResult:
-        """A write that went well, with the object of the reply if it is news."""
+    def _succeeded[O: Object](self, kind: type[O], raw: bytes) -> WriteResult:
+        """Return the result of a successful write. It includes the object from the response, unless that is outdated or
+        unreadable.
+        """
         try:
             obj = decode(kind, raw)
         except msgspec.DecodeError:

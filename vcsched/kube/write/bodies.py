@@ -16,12 +16,12 @@ _encode = msgspec.json.Encoder().encode
 
 
 def now_text(now: datetime | None = None) -> str:
-    """A time as the API writes it, in whole seconds."""
+    """Format a time, by default the current one, as the API does: in whole seconds."""
     return (now or datetime.now(UTC)).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
 def micro_time(moment: datetime | None = None) -> str:
-    """A time, by default the present one, as Leases have it."""
+    """Format a time, by default the current one, with microseconds, as in Leases."""
     return (moment or datetime.now(UTC)).astimezone(UTC).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
 
 
@@ -40,21 +40,21 @@ def binding(bind: Bind) -> bytes:
 
 
 def deletion(uid: str, grace_s: int | None = None) -> bytes:
-    """Delete options: only this very pod, with its own grace period unless one is given."""
+    """Return DeleteOptions with the pod's uid as a precondition. `grace_s` overrides the pod's grace period."""
     options = {"apiVersion": "v1", "kind": "DeleteOptions", "preconditions": {"uid": uid}}
     return _encode(options if grace_s is None else {**options, "gracePeriodSeconds": grace_s})
 
 
 def pod_failed(uid: str) -> bytes:
-    """A patch of a pod's status that ends it."""
+    """Return a status patch that sets a pod's phase to Failed."""
     return _encode({"metadata": {"uid": uid}, "status": {"phase": "Failed"}})
 
 
 def pod_patch(write: PodStatus | Evict, seen: Pod | None, now: str) -> bytes:
-    """A strategic merge patch of a pod's status; conditions merge by type, so foreign ones stay.
+    """Return a strategic merge patch of a pod's status. Conditions merge by type, so those of other writers stay.
 
-    The transition time is written only if the status changes against the pod as `seen`, which is also the
-    generation that was observed.
+    `seen` is the last known state of the pod. A transition time is written only if the condition's status differs from
+    that in `seen`, which also supplies `observedGeneration`.
     """
     before = {c.type: c.status for c in seen.status.conditions} if seen is not None else {}
     conditions = []
@@ -85,7 +85,9 @@ def condition(wanted: Condition) -> dict[str, Any]:
 
 
 def podgroup_status(write: PodGroupStatus) -> dict[str, Any]:
-    """The status as plain values. A condition of another writer may have no time, or one without a zone."""
+    """Return a PodGroup's status as JSON values. Conditions of other writers are repaired if their time is missing or
+    lacks a zone.
+    """
     status: dict[str, Any] = msgspec.to_builtins(write.status)
     status["conditions"] = list(status["conditions"])
     for plain, typed in zip(status["conditions"], write.status.conditions, strict=True):
@@ -97,7 +99,9 @@ def podgroup_status(write: PodGroupStatus) -> dict[str, Any]:
 
 
 def podgroup_patch(write: PodGroupStatus, status: dict[str, Any], resource_version: str) -> bytes:
-    """A merge patch of a PodGroup. It replaces the list of conditions, hence the version as a guard."""
+    """Return a merge patch of a PodGroup. It replaces the whole list of conditions, so the resourceVersion is a
+    precondition.
+    """
     meta: dict[str, Any] = {"uid": write.uid}
     if write.annotations:
         meta["annotations"] = write.annotations
@@ -107,7 +111,7 @@ def podgroup_patch(write: PodGroupStatus, status: dict[str, Any], resource_versi
 
 
 def queue_patch(allocated: dict[str, str], seen: Queue | None) -> bytes:
-    """A merge patch of a Queue's status; resources that are no longer allocated are taken out by name."""
+    """Return a merge patch of a Queue's status. Resources in `seen` that are no longer allocated are set to null."""
     before = seen.status.allocated or {} if seen is not None else {}
     merged: dict[str, str | None] = {name: None for name in before if name not in allocated}
     merged.update(allocated)
@@ -115,5 +119,5 @@ def queue_patch(allocated: dict[str, str], seen: Queue | None) -> bytes:
 
 
 def whole(raw: dict[str, Any]) -> bytes:
-    """A whole object, for a PUT."""
+    """Encode a whole object for a PUT."""
     return _encode(raw)

@@ -46,7 +46,9 @@ def _encode(obj: Raw) -> bytes:
 
 
 async def reserve(client: Client, write: ReserveClaim, try_s: float) -> bytes:
-    """Allocate a claim unless it is, and reserve it for the pods. Returns the claim. Raises `ObsoleteError`."""
+    """Allocate a claim unless it is already allocated, and reserve it for the pods. Return the claim. Raises
+    `ObsoleteError`.
+    """
     raw = await _protected(client, write, try_s)
     status, key = raw.setdefault("status", {}), f"{write.namespace}/{write.name}"
     if raw["metadata"].get("deletionTimestamp"):
@@ -74,7 +76,9 @@ async def reserve(client: Client, write: ReserveClaim, try_s: float) -> bytes:
 
 
 async def _protected(client: Client, write: ReserveClaim, try_s: float) -> Raw:
-    """Return the newest state of a claim, with the finalizer that lets its controller deallocate it before it goes."""
+    """Return the current state of a claim, after creating it or adding the delete-protection finalizer where needed.
+    The finalizer lets the claim's controller deallocate it before deletion.
+    """
     path = _CLAIMS.path(write.namespace, write.name)
     if write.requests:
         try:

@@ -2,9 +2,8 @@
 
 The behaviour users know from Kubernetes' own components (spec 02 §17), kept as values without I/O:
 
-- an Event that was told before raises the count of its series;
-- from the tenth different message of one (object, type, reason) within ten minutes on, all go to one series
-  whose message begins with "(combined from similar events): ";
+- an Event that was recorded before raises the count of its series; - from the tenth different message of one (object,
+type, reason) within ten minutes on, all go to one series whose message begins with "(combined from similar events): ";
 - an object may cause 25 Events of one type at once, then one in five minutes, so warnings never displace `Scheduled`.
 """
 
@@ -26,9 +25,9 @@ _Key = tuple[Reference, str, str]
 
 
 class Series:
-    """One Event object: an identity, and how often it happened so far.
+    """One Event object in the API server, with the number of its occurrences.
 
-    `told` is the count that the API server has, 0 while the object was not made.
+    `told` is the count that the API server has, or 0 until the object is created.
     """
 
     __slots__ = ("about", "count", "first", "last", "message", "name", "reason", "told", "tries", "type")
@@ -65,7 +64,9 @@ class _Tokens:
 
 
 class Correlator:
-    """Turns Events into series; `steady` gives seconds that only go forward."""
+    """Combines repeated and similar Events into series, and limits their rate. `steady` is a monotonic clock in
+    seconds.
+    """
 
     def __init__(self, steady: Callable[[], float] = time.monotonic) -> None:
         self._steady = steady
@@ -74,7 +75,7 @@ class Correlator:
         self._tokens: _Recent[tuple[Reference, str], _Tokens] = _Recent()
 
     def observe(self, event: Event) -> Series | None:
-        """Count one Event; returns its series, or None if it is not to be told now."""
+        """Count one Event. Return its series, or None if the rate limit forbids sending it now."""
         now, when = self._steady(), time.time()
         key = (event.about, event.type, event.reason)
         combined = self._is_one_too_many(key, event.message, now)
@@ -86,7 +87,7 @@ class Correlator:
         series.message = COMBINED + event.message if combined else event.message
         series.count += 1
         series.last = when
-        return series if self._may_speak((event.about, event.type), now) else None
+        return series if self._take_token((event.about, event.type), now) else None
 
     def _is_one_too_many(self, key: _Key, message: str, now: float) -> bool:
         similar = self._similar.get(key)
@@ -100,7 +101,7 @@ class Correlator:
         similar.messages.pop()
         return True
 
-    def _may_speak(self, key: tuple[Reference, str], now: float) -> bool:
+    def _take_token(self, key: tuple[Reference, str], now: float) -> bool:
         tokens = self._tokens.get(key)
         if tokens is None:
             tokens = _Tokens(now)
@@ -114,7 +115,7 @@ class Correlator:
 
 
 class _Recent[K, V]:
-    """A map that forgets what was not used for longest."""
+    """A bounded map that drops its least recently used entry."""
 
     def __init__(self) -> None:
         self._items: OrderedDict[K, V] = OrderedDict()

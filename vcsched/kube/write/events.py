@@ -1,8 +1,8 @@
 """The recorder: sends Events to the API server, with lower priority than all other writes.
 
-Events wait in a bounded queue, one place per series, so that a repeat costs no place; a full queue drops what is new.
-The writer's pool sends them when nothing else waits; when it is quiet, all of them are there. An Event without an
-answer is tried twelve times; a refused one is dropped. Spec 02 §17.
+Events wait in a bounded queue with one entry per series, so a repeat takes no further entry. A full queue drops new
+Events. The writer's pool sends Events when no other write waits, so all have been sent once the pool is idle. An Event
+without an answer is tried twelve times; a refused one is dropped. Spec 02 §17.
 """
 
 import asyncio
@@ -26,7 +26,9 @@ from vcsched.kube.write.correlator import Correlator, Series
 log = logging.getLogger(__name__)
 
 WAITING = 100_000
-"""Places in the queue: a burst of binds holds its Events back until it is over, and none should be lost."""
+"""The capacity of the Event queue. It is large because a burst of binds delays its Events until it is over, and none
+should be lost.
+"""
 
 TRIES = 12
 PAUSE_S = 10.0
@@ -35,7 +37,7 @@ _encode = msgspec.json.Encoder().encode
 
 
 class Recorder:
-    """Records Events under a source `component`. Belongs to the I/O loop.
+    """Queues Events and sends them to the API server with `component` as their source. Use it only on the I/O loop.
 
     `dropped` counts what the full queue refused.
     """
@@ -58,7 +60,7 @@ class Recorder:
         return bool(self._waiting)
 
     def record(self, event: Event) -> None:
-        """Count an Event; it is told later."""
+        """Count an Event, and queue it to be sent later."""
         series = self._correlator.observe(event)
         if series is None or id(series) in self._queued:
             return
@@ -69,13 +71,13 @@ class Recorder:
         self._waiting.append(series)
 
     def clear(self) -> None:
-        """Forget what waits."""
+        """Drop all Events that wait to be sent."""
         for series in self._waiting:
             self._queued.discard(id(series))
         self._waiting.clear()
 
     async def send_one(self) -> bool:
-        """Tell the series that waits for longest; False if none does."""
+        """Send the series of Events that has waited longest. Return False if none waits or the fence is shut."""
         if not self._waiting:
             return False
         series = self._waiting.popleft()
@@ -148,7 +150,7 @@ def event_body(
     count: int,
     times: tuple[float, float],
 ) -> bytes:
-    """Return a new Event. `kind` is its type, and `times` are its first and last."""
+    """Return the request body for a new Event. `kind` is its type, and `times` are its first and last timestamp."""
     return _encode(
         {
             "apiVersion": "v1",

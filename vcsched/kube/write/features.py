@@ -29,7 +29,7 @@ from vcsched.kube.watch.known import Known
 from vcsched.kube.write import bodies
 
 Fresh = Callable[[type[Object], str, str, str], Awaitable[dict[str, Any]]]
-"""Reads the newest version of an object, given kind, namespace, name and uid."""
+"""A function that fetches the current version of an object, given kind, namespace, name and uid."""
 
 LOCK_LIFETIME = timedelta(minutes=5)
 
@@ -40,11 +40,11 @@ _encode = msgspec.json.encode
 
 
 class Conflict(Exception):
-    """Another writer was first, and trying again would not help."""
+    """Raised when another writer has changed the object first, so that a retry would not help."""
 
 
 class FeatureWriter:
-    """Makes one attempt at such a request."""
+    """Makes single attempts at the writes of optional features (`FeatureWrite`)."""
 
     def __init__(self, client: Client, known: Mapping[type[Object], Known[Any]], fresh: Fresh, try_s: float) -> None:
         self._client = client
@@ -53,7 +53,9 @@ class FeatureWriter:
         self._try_s = try_s
 
     async def apply(self, message: FeatureWrite) -> Object | None:
-        """Return the object that was read, if any. Raises `ApiError` or `Conflict`."""
+        """Make one attempt at a write. Return the ConfigMap for a `ReadConfigMap`, and otherwise None. Raises
+        `ApiError` or `Conflict`.
+        """
         if isinstance(message, ReadConfigMap):
             raw = await self._config_map(message)
             return None if raw is None else decode(ConfigMap, raw)
@@ -93,8 +95,9 @@ class FeatureWriter:
         await self._client.patch(KINDS[Pod].path(write.namespace, write.name), body, STRATEGIC_PATCH, self._try_s)
 
     async def _swap_intents(self, write: SwapIntents) -> None:
-        """Patch the node with its resourceVersion. A conflict that is due to another field, as after a heartbeat, is
-        no reason to give up."""
+        """Replace a node's bind intents, with its resourceVersion as a precondition. If the patch conflicts only
+        because another field has changed, as after a heartbeat, try again.
+        """
         known = self._known.get(Node)
         version = (
             write.resource_version if known is None else known.newest(write.name, write.uid, write.resource_version)

@@ -15,7 +15,9 @@ from vcsched.kube.write.bodies import now_text
 
 
 async def write(client: Client, message: GroupConditions, timeout_s: float) -> None:
-    """Try once. A condition that is True stays as it is. Raises `ApiError`."""
+    """Make one attempt to set conditions on a Kubernetes PodGroup. A condition that is already True is not changed.
+    Raises `ApiError`.
+    """
     path = POD_GROUP.resource(message.api_version.rpartition("/")[2]).path(message.namespace, message.name)
     group = msgspec.json.decode(await client.get(path, timeout_s=timeout_s))
     meta = group["metadata"]

@@ -17,7 +17,9 @@ _STEPS = 4  # iterations of the loop in which the collected input is read, parse
 
 
 class InputBatcher:
-    """Pauses the loop. Report the writes in flight to `under_way` and each request's latency to `answered`."""
+    """Pauses the I/O loop briefly while many writes are in flight, so that input is handled in batches. Report the
+    number of writes in flight to `under_way`, and each request's latency to `answered`.
+    """
 
     def __init__(self) -> None:
         self._many = asyncio.Event()

@@ -43,10 +43,11 @@ _LANES: dict[type, int] = {
 
 
 class PendingWrite:
-    """One write on its way, with what its next try has to know.
+    """A write that has not finished, with the state that its next attempt needs.
 
-    `numbers` are the messages it stands for; `unsure`: an earlier try may have succeeded unseen; `stale`:
-    the object has to be read again first; `marked`: the conditions of an eviction are done with.
+    `numbers` are those of the messages that were merged into it. `unsure` means that an earlier attempt may have
+    succeeded without a response. `stale` means that the object must be read again first. `marked` means that an
+    eviction's conditions have been written.
     """
 
     __slots__ = (
@@ -76,7 +77,7 @@ class PendingWrite:
 
 
 class Lanes:
-    """All writes that were not finished yet."""
+    """The unfinished writes, in three queues by priority: binds and their prerequisites, evictions, and statuses."""
 
     def __init__(self) -> None:
         self._ready: tuple[deque[PendingWrite], ...] = (deque(), deque(), deque())
@@ -91,7 +92,9 @@ class Lanes:
         return any(self._ready)
 
     def add(self, message: Write) -> list[PendingWrite]:
-        """Queue a write; returns the jobs that it overtakes, which are out of the lanes now."""
+        """Queue a write. Return the waiting status writes that it supersedes, which have been removed from the
+        queue.
+        """
         job = PendingWrite(message)
         overtaken: list[PendingWrite] = []
         waiting = self._statuses.get(job.key) if self._statuses else None
@@ -112,7 +115,7 @@ class Lanes:
         return overtaken
 
     def next(self) -> PendingWrite | None:
-        """The job that should leave now; None if there is none."""
+        """Return the next write to send, or None if none is ready."""
         busy = self._busy
         for lane in self._ready:
             while lane:
@@ -133,13 +136,15 @@ class Lanes:
         return None
 
     def again(self, job: PendingWrite) -> None:
-        """A job whose pause is over: next in its lane; its object is still its own."""
+        """Put a write whose retry pause is over at the front of its queue. Other writes of its object still wait for
+        it.
+        """
         self._ready[job.lane].appendleft(job)
 
     def rival(self, job: PendingWrite) -> PendingWrite | None:
-        """For a status write that has to try again: what makes it pointless, or takes it up.
+        """Return the waiting write that supersedes a status write which would have to be retried, or None.
 
-        A newer status write of the object takes its fields up; a bind or eviction ends it.
+        A newer status write of the object can absorb its fields. A bind or an eviction makes it obsolete.
         """
         if job.lane != 2:
             return None
@@ -147,21 +152,23 @@ class Lanes:
         return self._statuses.get(job.key) or next((w for w in waiting if not w.dropped), None)
 
     def absorb(self, job: PendingWrite, newer: PendingWrite) -> None:
-        """Give up a status write under way in favour of the newer one that waits; `done` still follows."""
+        """Merge a failed status write into the newer one that waits. The caller must still call `done` for the failed
+        write.
+        """
         newer.message = merge(job.message, newer.message)
         newer.numbers = job.numbers + newer.numbers
         newer.stale = newer.stale or job.stale
         job.numbers = []
 
     def done(self, job: PendingWrite) -> None:
-        """The job is finished; what waited for its object may leave."""
+        """Mark a write as finished, so that the writes that waited for its object can be sent."""
         self.unfinished -= 1
         queue = self._busy.pop(job.key, None)
         for waiting in reversed(queue or ()):
             self._ready[waiting.lane].appendleft(waiting)
 
     def hold(self, gang: str) -> list[PendingWrite]:
-        """Take out the binds of a gang that have not left yet."""
+        """Remove and return the binds of a gang that have not been sent yet."""
         held = list(self._gangs.pop(gang, {}).values())
         for job in held:
             job.dropped = True
@@ -169,7 +176,7 @@ class Lanes:
         return held
 
     def clear(self) -> list[PendingWrite]:
-        """Take out everything that has not left."""
+        """Remove and return all writes that have not been sent yet."""
         jobs = [job for lane in self._ready for job in lane if not job.dropped and not job.tries]
         jobs += [job for queue in self._busy.values() for job in queue or () if not job.dropped]
         for job in jobs:
@@ -198,7 +205,7 @@ class Lanes:
 
 
 def merge(older: Write, newer: Write) -> Write:
-    """One status write for two of the same object; where both say something, the newer one's word."""
+    """Merge two status writes of one object into one. Where both set a field, the newer one wins."""
     if isinstance(older, PodStatus) and isinstance(newer, PodStatus):
         said = {condition.type for condition in newer.conditions}
         kept = tuple(condition for condition in older.conditions if condition.type not in said)

@@ -13,7 +13,9 @@ Raw = dict[str, Any]
 
 
 def pod_status(raw: Raw, write: PodStatus | Evict, now: str) -> bool:
-    """Conditions by type, the transition time kept while the status stays; and the nominated node."""
+    """Set a pod's conditions and nominated node in `raw`, and return whether anything changed. A condition keeps its
+    transition time unless its status changes.
+    """
     status = _child(raw, "status")
     conditions: list[Raw] = _list(status, "conditions")
     generation = _child(raw, "metadata").get("generation")
@@ -41,7 +43,9 @@ def pod_status(raw: Raw, write: PodStatus | Evict, now: str) -> bool:
 
 
 def podgroup(raw: Raw, write: PodGroupStatus) -> bool:
-    """Status fields, annotations and the queue; conditions of types of which we say nothing new stay as they are."""
+    """Set a PodGroup's status, annotations and queue in `raw`, and return whether anything changed. Only conditions of
+    the types in `write.said` are replaced.
+    """
     status = _child(raw, "status")
     changed = False
     for name, value in podgroup_status(write).items():
@@ -73,7 +77,9 @@ def queue(raw: Raw, allocated: dict[str, str]) -> bool:
 
 
 def _merged(found: list[Raw], ours: list[Raw]) -> list[Raw]:
-    """Ours at the end, where the newest belong, instead of those of the same types."""
+    """Return `found` without conditions of the types in `ours`, followed by `ours`, since the newest conditions come
+    last.
+    """
     types = {condition.get("type") for condition in ours}
     return [condition for condition in found if condition.get("type") not in types] + ours
 

@@ -8,13 +8,13 @@ thousand connections (docs/design.md#writes, spec 02 W27).
 import time
 
 SLOW_S = 1.0
-"""An answer slower than this counts as a sign of overload."""
+"""The latency above which a response counts as a sign of overload."""
 
-_PAUSE_S = 0.5  # signs that arrive together are one sign
+_PAUSE_S = 0.5  # signs of overload within this time count as one
 
 
 class Parallelism:
-    """A window of `now` writes between `least` and `most`."""
+    """An adaptive limit on concurrent writes. `now` is the current limit, between `least` and `most`."""
 
     def __init__(self, start: int = 32, least: int = 4, most: int = 256) -> None:
         self._window = float(start)
@@ -27,14 +27,16 @@ class Parallelism:
         return int(self._window)
 
     def answered(self, seconds: float, busy: bool) -> None:
-        """An answer came; `busy` says that the window was full, else a larger one would serve nothing."""
+        """Adjust the limit after a response that took `seconds`. It grows only if it was reached (`busy`), since a
+        higher limit would otherwise not help.
+        """
         if seconds > SLOW_S:
             self._shrink(0.8)
         elif busy:
             self._window = min(self._most, self._window + 1.0 / self._window)
 
     def overloaded(self) -> None:
-        """The server said 429 or 504, or did not answer in time."""
+        """Halve the limit, because the server answered 429 or 504, or timed out."""
         self._shrink(0.5)
 
     def _shrink(self, factor: float) -> None:

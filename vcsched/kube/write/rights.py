@@ -1,4 +1,5 @@
-"""Verbs that our role is known to lack, so that the longer way is taken without a refused request first.
+"""Remembers the verbs that our RBAC role lacks, so that an alternative is used without first sending a request that is
+refused.
 
 Volcano's role has no `patch` on statuses and no `get` on PodGroups (spec 08 §8.1); ours has these, but no `update`. A
 403 alone proves nothing: an API server that has just started refuses everything. A verb therefore counts as missing
@@ -22,7 +23,9 @@ REVIEW_S = 600.0
 
 
 class Verbs:
-    """The missing rights, each with the time at which that was last confirmed."""
+    """Chooses between a request and its fallback by the permissions of our RBAC role. It remembers each missing
+    permission with the time at which that was last confirmed.
+    """
 
     def __init__(self, client: Client) -> None:
         self._client = client
@@ -41,9 +44,11 @@ class Verbs:
         longer: Callable[[], Awaitable[T]],
         is_proof: Callable[[T], bool] = lambda _: True,
     ) -> T:
-        """Return the result of `direct`, which needs `right`, or else of `longer`. Raises `ApiError`.
+        """Call `direct`, which needs the permission `right`, or the fallback `longer` if the role lacks it, and return
+        the result. Raises `ApiError`.
 
-        `is_proof` tells whether a result shows that `longer` is allowed: it may have had nothing to write.
+        `is_proof` says whether a result of `longer` proves that the fallback is permitted. It does not if nothing had
+        to be written.
         """
         if await self._lacks(right):
             try:

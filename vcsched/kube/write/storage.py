@@ -1,7 +1,7 @@
 """Writes of claims and volumes, before a pod is bound (spec 06 §2.15, "PreBind").
 
-Both objects belong to others as well, so the newest one is read, our field laid into it, and it is put back whole. This
-needs neither `get` nor `patch`, which Volcano's role lacks (spec 08 §8.1).
+Other controllers write these objects too, so the current object is read, our field is set in it, and it is written back
+with PUT. This needs neither `get` nor `patch`, which Volcano's role lacks (spec 08 §8.1).
 """
 
 from typing import Any
@@ -15,17 +15,19 @@ StorageWrite = KeepVolume | SelectNode
 
 
 def kind_of(write: StorageWrite) -> tuple[type[Object], str]:
-    """The kind of the object that is written, and its namespace."""
+    """Return the kind of the object that is written, and its namespace."""
     return (PersistentVolume, "") if isinstance(write, KeepVolume) else (PersistentVolumeClaim, write.namespace)
 
 
 def lay_into(raw: Raw, write: StorageWrite) -> str:
-    """Lay our field into the newest object. Returns why that cannot be done any more, or ""."""
+    """Apply a write to the current volume or claim in `raw`. Return why that is no longer possible, or ""."""
     return _keep(raw, write) if isinstance(write, KeepVolume) else _select(raw, write)
 
 
 def _keep(raw: Raw, write: KeepVolume) -> str:
-    """Name the claim in the volume; the volume controller then binds both."""
+    """Set the volume's `claimRef`, after which the volume controller binds both. Return why that is not possible, or
+    "".
+    """
     spec = raw.setdefault("spec", {})
     known = spec.get("claimRef")
     if known and known.get("uid") not in (None, "", write.claim_uid):
@@ -39,16 +41,18 @@ def _keep(raw: Raw, write: KeepVolume) -> str:
         "name": write.claim_name,
         "uid": write.claim_uid,
     }
-    if not known:  # the controller may part what it bound itself, and leaves to users what they bound
+    if not known:  # the controller unbinds only volumes with this annotation, and not those that users bound
         _annotate(raw, keys.BOUND_BY_CONTROLLER, "yes")
     return ""
 
 
 def _select(raw: Raw, write: SelectNode) -> str:
-    """Name the node in the claim; its provisioner then makes a volume there."""
+    """Set the claim's selected node, for which its provisioner then creates a volume. Return why that is not possible,
+    or "".
+    """
     known = (raw["metadata"].get("annotations") or {}).get(keys.SELECTED_NODE)
     if raw.get("spec", {}).get("volumeName"):
-        return ""  # it has got one meanwhile; whether that is any use is seen on the watch
+        return ""  # the claim has got a volume meanwhile; the watch will show whether it suits the node
     if known and known != write.node:
         return f"a volume for claim {write.namespace}/{write.name} is being made for node {known}"
     _annotate(raw, keys.SELECTED_NODE, write.node)

@@ -1,10 +1,10 @@
 """The writer: sends the writes of the session thread to the API server, with retries.
 
-A bounded pool works through the lanes (binds, evictions, statuses), then through the events. Every write has a
-deadline and ends in exactly one `Wrote` per number. What fails is tried again by its cause: 429 after the time the
-server asks for, conflicts on the fresh object, lost answers after looking at what happened; what cannot succeed ends
-at once. A write that pauses does not occupy the pool. After a failed bind, the unsent binds of the same gang are held
-back, since the gang would start incomplete (docs/design.md#writes).
+A bounded pool works through the lanes (binds, evictions, statuses), then through the events. Every write has a deadline
+and ends in exactly one `Wrote` per number. What fails is tried again by its cause: 429 after the time the server asks
+for, conflicts on the fresh object, a lost response after checking the outcome; what cannot succeed ends at once. A
+write that pauses does not occupy the pool. After a failed bind, the unsent binds of the same gang are held back, since
+the gang would start incomplete (docs/design.md#writes).
 
 All methods but `wake` belong to the I/O loop.
 """
@@ -33,7 +33,9 @@ _OVERTAKEN = "overtaken by a bind or eviction of the same pod"
 
 
 class Writer:
-    """Drains a link's outbound side."""
+    """Takes writes from the link, sends them to the API server with retries, and reports their results. Only `wake` may
+    be called outside the I/O loop.
+    """
 
     def __init__(
         self,
@@ -67,11 +69,11 @@ class Writer:
 
     @property
     def unfinished(self) -> int:
-        """Writes that were taken from the link and have not ended; events not counted."""
+        """The number of writes that were taken from the link and have not finished. Events are not counted."""
         return self._lanes.unfinished
 
     def wake(self) -> None:
-        """There is something on the link. May be called from any thread."""
+        """Tell the writer that the link has new messages. May be called from any thread."""
         if not self._woken:
             self._woken = True
             self._loop.call_soon_threadsafe(self.take)
@@ -85,7 +87,9 @@ class Writer:
         self._start()
 
     def give_up(self, why: str) -> None:
-        """End every write that is not under way; none of them leaves any more."""
+        """Fail every write that is not in flight with the reason `why`, so that it is never sent, and drop the waiting
+        Events.
+        """
         for handle, job in self._paused.values():
             handle.cancel()
             self._report(job, WriteResult(False, 0, why))
@@ -157,7 +161,7 @@ class Writer:
                 self._start()  # the window grew
 
     async def _work_on_events(self) -> None:
-        """Events last: step back as soon as anything else waits."""
+        """Send Events until there are none left or another write is waiting."""
         try:
             while not self._lanes.ready and await self._recorder.send_one():
                 pass
@@ -184,7 +188,7 @@ class Writer:
             self._end(job, outcome)
 
     async def _failed(self, job: PendingWrite, error: ApiError) -> None:
-        """Pause and try again, leave it to a newer write, or end it."""
+        """Handle a failed attempt: schedule a retry, merge the write into a newer one, or report it as failed."""
         if not error.worth_a_retry:
             self._end(job, WriteResult(False, error.status, str(error)))
             return
@@ -199,15 +203,17 @@ class Writer:
         pause_s = delay_s(job.tries, self._patience.pause_s, self._patience.pause_most_s)
         pause_s = max(error.retry_after_s, pause_s)
         if time.monotonic() + pause_s > job.began + self._patience.deadline_s:
-            self._end(job, await self._last_word(job, error))
+            self._end(job, await self._result_at_deadline(job, error))
             return
         job.tries += 1
         job.stale = job.stale or error.status == 409
         handle = self._loop.call_later(pause_s, self._resume, job)
         self._paused[id(job)] = (handle, job)
 
-    async def _last_word(self, job: PendingWrite, error: ApiError) -> WriteResult:
-        """End a write whose time is over. For a bind that may have succeeded, the pod is checked once more."""
+    async def _result_at_deadline(self, job: PendingWrite, error: ApiError) -> WriteResult:
+        """Return the result of a write whose deadline has passed. For a bind that may have succeeded, the pod is
+        checked once more.
+        """
         if isinstance(job.message, Bind) and job.unsure:
             try:
                 outcome = await self._applier.whether_bound(job.message)
@@ -225,7 +231,9 @@ class Writer:
     # ---------------------------------------------------------------- results
 
     def _end(self, job: PendingWrite, outcome: WriteResult) -> None:
-        """Finish a write with what the API server made of it, as opposed to one that we withdraw."""
+        """Finish a write that was attempted, and count it if it failed. Writes that the scheduler withdraws bypass this
+        method.
+        """
         self._failures.add(job, outcome)
         self._finish(job, outcome)
 

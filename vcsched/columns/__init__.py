@@ -1,4 +1,5 @@
-"""The column engine: growing numpy tables, row logs, two number worlds, live queues and the undo journal.
+"""The column engine: growing numpy tables, row logs, formulas that run on both arrays and floats, live queues and the
+undo journal.
 
 Knows no Kubernetes and imports numpy only; `vcsched.cache` defines the columns.
 """

@@ -1,4 +1,4 @@
-"""The rows with the highest value, kept while single rows change.
+"""Tracks the rows with the highest value while single rows change.
 
 Finding the maximum of 5,000 rows and all rows equal to it costs 8 µs; after a placement only one row has changed, and
 updating the list of equal rows takes 0.3 µs. For thousands of equal rows it takes longer to build the list than to
@@ -20,7 +20,9 @@ _NOWHERE = np.zeros(0, dtype=np.intp)
 
 
 class BestRows:
-    """Rows of the highest value. `rebuild` from all values, then `change` for each row that moves."""
+    """Tracks which rows have the highest value. Call `rebuild` with all values, and then `change` for each row whose
+    value changes.
+    """
 
     __slots__ = ("_found", "_listed", "best", "stale")
 
@@ -44,7 +46,7 @@ class BestRows:
         self.stale = False
 
     def change(self, row: int, old: float, new: float) -> None:
-        """One row moved from `old` to `new`."""
+        """Record that a row's value has changed from `old` to `new`."""
         if self.stale or old == new:
             return
         if new > self.best:
@@ -67,7 +69,9 @@ class BestRows:
         return self._listed
 
     def pick(self, values: FloatArray, choose: Callable[[int], int]) -> int:
-        """A row of the highest value, by `choose(number of equals)`; -1 if no row can be taken."""
+        """Return a row with the highest value, or -1 if no row can be chosen. With several such rows, `choose(count)`
+        gives the index of the one to take.
+        """
         if self.stale:
             self.rebuild(values)
         if self._listed is None:

@@ -13,7 +13,7 @@ Numbers = npt.NDArray[np.intp]
 
 
 class Clock:
-    """Shared by counters whose changes are compared: each change gets the next number."""
+    """A logical clock that numbers the changes of several counters, so that they can be compared."""
 
     __slots__ = ("now",)
 
@@ -78,7 +78,9 @@ class Domains:
 
 
 class Tally:
-    """One counter: `rows` has the counts that are not 0, `changed` the clock's number of the last change."""
+    """A sparse count per row, with cached sums per domain. `rows` has the counts that are not 0, and `changed` is the
+    clock's number of the last change.
+    """
 
     __slots__ = ("_clock", "_sums", "changed", "rows")
 
@@ -102,8 +104,9 @@ class Tally:
                 sums[domain] += amount
 
     def per_domain(self, domains: Domains) -> Numbers:
-        """Sum of each domain: int[size + 1], where the last is always 0, so `sums[domains.of]` is 0 for rows outside.
-        The counter goes on changing the array: read it at once and do not write to it."""
+        """Return the sum for each domain, as int[size + 1]. The last entry is always 0, so `sums[domains.of]` is 0 for
+        rows without a domain. Later calls of `add` update the array, so read it at once and do not write to it.
+        """
         sums = self._sums.get(domains)
         if sums is None:
             sums = self._sums[domains] = np.zeros(domains.size + 1, dtype=np.intp)

@@ -1,8 +1,8 @@
 """Distinct rows: what follows from the cells of a row is worked out once for all rows whose cells are equal.
 
-A cluster has thousands of nodes, but few sizes of them and few ways to be filled. A formula over all rows costs
-as much as there are distinct ones, and one gather. They follow the row log: a changed row takes 3 µs, all rows again
-0.3 µs each.
+A cluster has thousands of nodes, but few sizes of them and few ways to be filled. A formula over all rows costs as much
+as there are distinct ones, and one gather. The distinct rows are updated from the row log, at 3 µs for a changed row,
+or 0.3 µs a row for a full rebuild.
 """
 
 from itertools import count
@@ -17,9 +17,9 @@ Numbers = npt.NDArray[np.intp]
 
 
 class DistinctRows[T: Table]:
-    """`samples` is a table with one row, a sample, for all rows of the other table whose cells are equal to it.
+    """A deduplicated copy of a table. `samples` has one row, a sample, for each group of equal rows of the original.
 
-    A sample that no row is equal to any more keeps its place, and its cells of old, until the next new one takes it.
+    A sample that no row equals any more keeps its place and its old cells until a new sample reuses the place.
     """
 
     def __init__(self, table: T, log: RowLog) -> None:
@@ -36,7 +36,7 @@ class DistinctRows[T: Table]:
         self.samples: T = type(table)(table.space)
 
     def refresh(self, epoch: int) -> None:
-        """Follow the table. `epoch` moves when rows are numbered again."""
+        """Update the samples from the rows that have changed. `epoch` changes when the table's rows are renumbered."""
         table, log = self._table, self._log
         numbered = (epoch, table.n, table.space.width)
         if self._seen == log.position and numbered == self._numbered:
@@ -59,7 +59,7 @@ class DistinctRows[T: Table]:
 
     @property
     def in_use(self) -> BoolArray:
-        """bool per sample: whether some row is equal to it."""
+        """A mask of the samples that at least one row is equal to."""
         used: BoolArray = self._counts[: self.samples.n] > 0
         return used
 

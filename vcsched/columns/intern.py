@@ -14,7 +14,9 @@ from vcsched.columns.table import BoolArray, FloatArray
 
 
 class InternColumn[V: Hashable]:
-    """`ids[row]` indexes `values`; both only grow. The owner sets the ids; readers use `where` and `map`."""
+    """A column with few distinct values, each stored once: `ids[row]` is an index into `values`. Both only grow.
+    Readers call `select`, and then `where` or `map`.
+    """
 
     __slots__ = ("_index", "ids", "values")
 
@@ -24,7 +26,7 @@ class InternColumn[V: Hashable]:
         self.ids: npt.NDArray[np.int32] = np.zeros(capacity, dtype=np.int32)
 
     def intern(self, value: V) -> int:
-        """The id of a value, given when it is new."""
+        """Return the id of a value, assigning one if the value is new."""
         found = self._index.get(value)
         if found is None:
             found = self._index[value] = len(self.values)
@@ -39,7 +41,7 @@ class InternColumn[V: Hashable]:
         self.ids[row] = self.intern(value)
 
     def select(self, rows: Any) -> InternView[V]:
-        """The column restricted to `rows` (a slice or an index array)."""
+        """Return the column restricted to `rows` (a slice or an index array)."""
         return InternView(self.values, self.ids[rows])
 
 
@@ -53,9 +55,9 @@ class InternView[V: Hashable]:
         self.ids = ids
 
     def where(self, test: Callable[[V], object]) -> BoolArray:
-        """bool per row: `test` of the row's value, called once per distinct value."""
+        """Return a mask of the rows whose value passes `test`, which is called once per distinct value."""
         return np.fromiter((test(v) for v in self.values), dtype=np.bool_, count=len(self.values))[self.ids]
 
     def map(self, function: Callable[[V], float]) -> FloatArray:
-        """float64 per row: `function` of the row's value, called once per distinct value."""
+        """Return `function` of each row's value, as float64. It is called once per distinct value."""
         return np.fromiter((function(v) for v in self.values), dtype=np.float64, count=len(self.values))[self.ids]

@@ -49,7 +49,7 @@ class Op:
 
 @mypyc_attr(allow_interpreted_subclasses=True)
 class Ledger:
-    """Plugin state that follows statements.
+    """The base class for plugin state that is updated with each operation (allocate, pipeline, evict) of a statement.
 
     `apply` runs for every operation of a statement, and again when a plan is replayed; `undo` must be its exact
     inverse and must not raise. Unless a ledger is `lasting`, `reset` clears its state at the end of the session.
@@ -58,8 +58,10 @@ class Ledger:
     lasting: ClassVar[bool] = False
 
     def apply(self, op: Op, again: Any = None) -> Any:
-        """Take part in `op`; the returned token comes back in `undo`. `again` is the token's `decision` at
-        re-play. Raises `Refused` if the operation cannot be done; nothing may have changed then."""
+        """Update the ledger for an operation, and return a token that `undo` gets back. When a plan is replayed,
+        `again` is the `decision` of the original token. To reject the operation, raise `Refused` without changing
+        anything.
+        """
         raise NotImplementedError
 
     def undo(self, op: Op, token: Any) -> None:
@@ -71,7 +73,9 @@ class Ledger:
         request changes, as when devices are chosen. Only a ledger that sums up the amounts of devices needs it."""
 
     def decision(self, token: Any) -> Any:
-        """What a plan must remember so that its replay makes the same decision; None if nothing."""
+        """Return what a plan must store of a token so that a replay makes the same decision, or None if nothing is
+        needed.
+        """
         return None
 
     def reset(self) -> None:
@@ -80,7 +84,9 @@ class Ledger:
 
 @mypyc_attr(allow_interpreted_subclasses=True)
 class SumLedger(Ledger):
-    """A ledger of sums, to which `count` adds a placed task and from which it takes a victim."""
+    """A ledger that only keeps sums. Subclasses implement `count`, which is called to add a placed task and to subtract
+    a victim.
+    """
 
     @override
     def apply(self, op: Op, again: Any = None) -> None:

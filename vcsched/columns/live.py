@@ -13,14 +13,16 @@ from operator import itemgetter
 from typing import Any, Protocol
 
 FEW = 16
-"""To sort a line again takes as long as to insert a part of it as small as this: one in so many."""
+"""New items are inserted into a `Line` one by one if they are fewer than 1/FEW of it. Otherwise sorting everything
+again is faster.
+"""
 
 
 _KEY = itemgetter(0)  # to compare the pairs would compare each key twice
 
 
 class Waiting[T](Protocol):
-    """The interface of all queues."""
+    """The interface of the priority queues in this module."""
 
     def __len__(self) -> int: ...
     def push(self, item: T) -> None: ...
@@ -28,7 +30,9 @@ class Waiting[T](Protocol):
 
 
 class LiveQueue[T]:
-    """`less(a, b)` says whether a goes before b now."""
+    """A binary heap whose comparator may change its answers while items wait. `less(a, b)` says whether `a` currently
+    goes before `b`.
+    """
 
     __slots__ = ("_items", "less")
 
@@ -74,14 +78,15 @@ class LiveQueue[T]:
         return items.pop()
 
     def copy(self) -> LiveQueue[T]:
-        """An independent queue with the same comparator and the same inner order."""
+        """Return an independent queue with the same comparator and the same inner order."""
         twin: LiveQueue[T] = LiveQueue(self.less)
         twin._items = list(self._items)
         return twin
 
 
 class KeyedQueue[T]:
-    """Pops in the same order at a tenth of the cost, for items whose order does not change while they wait.
+    """A priority queue for items whose order does not change while they wait. It pops in the same order as `LiveQueue`,
+    at a tenth of the cost.
 
     `key(item)` is taken at push and must be different for any two items. Items that are pushed before the first pop
     are sorted once, and later ones are inserted.
@@ -106,13 +111,13 @@ class KeyedQueue[T]:
         if not self._is_sorted:
             self._items.append(entry)
         elif self._first and (self._first == len(self._items) or entry[0] < self._items[self._first][0]):
-            self._first -= 1  # who was first often still is
+            self._first -= 1  # an item that is pushed back is often still the first
             self._items[self._first] = entry
         else:
             insort(self._items, entry, lo=self._first, key=_KEY)
 
     def first(self) -> tuple[Any, T]:
-        """The first item with its key; IndexError when empty."""
+        """Return the first item with its key; IndexError when empty."""
         if not self._is_sorted:
             self._items.sort(key=_KEY)
             self._is_sorted = True
@@ -126,8 +131,10 @@ class KeyedQueue[T]:
 
 
 class JoinedQueue[T]:
-    """A keyed queue that begins with `lines` of items that are in order already, with their keys. Thousands may wait
-    there, so a line is looked at no further than items are popped. One that stands in several lines is popped once."""
+    """A priority queue that lazily merges sorted sequences of (key, item), the `lines`, with items that are pushed
+    later. A line may have thousands of items, so it is read only as far as items are popped. An item that is in several
+    lines is popped once.
+    """
 
     __slots__ = ("_lines", "_pushed")
 
@@ -143,7 +150,9 @@ class JoinedQueue[T]:
             heappush(self._lines, (first[0], number, first[1], line))
 
     def __len__(self) -> int:
-        """0 only when it is empty; of those in the lines only the first ones are counted."""
+        """Return a lower bound on the number of items, which is 0 only if the queue is empty. Each line counts as one
+        item.
+        """
         return len(self._pushed) + len(self._lines)
 
     def __bool__(self) -> bool:
@@ -165,12 +174,12 @@ class JoinedQueue[T]:
 
 
 class Line[T]:
-    """Items that wait for long, in an order that is found when somebody first asks for it, and is kept."""
+    """A set of long-waiting items with a cached sort order. New items are sorted in when `in_order` is next called."""
 
     __slots__ = ("_fresh", "_items", "_keys")
 
     def __init__(self) -> None:
-        self._fresh: dict[T, None] = {}  # without a place as yet
+        self._fresh: dict[T, None] = {}  # not sorted in yet
         self._keys: dict[T, Any] = {}
         self._items: list[tuple[Any, T]] = []
 
@@ -184,7 +193,7 @@ class Line[T]:
         return chain(self._keys, self._fresh)
 
     def add(self, item: T) -> None:
-        """It must not be in the line."""
+        """Add an item, which must not be in the line already."""
         self._fresh[item] = None
 
     def discard(self, item: T) -> None:
@@ -197,14 +206,17 @@ class Line[T]:
         del self._items[place]
 
     def renew(self, item: T) -> None:
-        """If it is in the line, its key may be another now."""
+        """Note that an item's key may have changed, so that it is sorted in again. An item that is not in the line is
+        ignored.
+        """
         if item in self._keys:
             self.discard(item)
             self._fresh[item] = None
 
     def in_order(self, key: Callable[[T], Any]) -> list[tuple[Any, T]]:
-        """All items with their keys, which are taken once and must be different for any two. The list is the line's
-        own."""
+        """Return all items as sorted (key, item) pairs. Keys are cached, and must be unique. The caller must not change
+        the list.
+        """
         if self._fresh:
             fresh = {item: key(item) for item in self._fresh}
             places = [(place, item) for item, place in fresh.items()]

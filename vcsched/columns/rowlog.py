@@ -1,9 +1,9 @@
 """The row log: which rows changed since a certain position.
 
-A kept column (a filter's result, a score) remembers a position in the log; the rows behind that position
-are the ones to repair. Appending costs 0.03 µs and finding the one row that the last placement changed
-0.1 µs, where a search through row versions costs 3.3 µs at 5,000 rows. Such versions are kept for those who missed
-many changes: they are brought up to date once for all who ask.
+A cached column (a filter's result, a score) remembers a position in the log, and recomputes the rows logged after it.
+Appending costs 0.03 µs and finding the one row that the last placement changed 0.1 µs, where a search through row
+versions costs 3.3 µs at 5,000 rows. Row versions are still kept for readers that have missed many changes, and are
+updated once for all of them.
 """
 
 import numpy as np
@@ -14,14 +14,14 @@ FEW = 256  # so many entries are gone through one by one
 
 
 class RowLog:
-    """An append-only list of row numbers with a trimmed start."""
+    """An append-only log of the rows that have changed. Old entries can be trimmed from its start."""
 
     __slots__ = ("_asked", "_distinct", "_last", "_noted", "base", "rows")
 
     def __init__(self) -> None:
         self.rows: list[int] = []
         self.base = 0  # how many were trimmed
-        self._asked = -1, -1  # many ask for the same
+        self._asked = -1, -1  # the last query, which many readers repeat
         self._distinct: list[int] = []
         self._last: IntArray = np.zeros(0, dtype=np.int64)  # the position after the last entry of each row
         self._noted = 0  # up to this position
@@ -32,8 +32,9 @@ class RowLog:
         return self.base + len(self.rows)
 
     def since(self, position: int, limit: int) -> list[int] | None:
-        """Rows logged since `position`, each once; None if that is trimmed away or more than `limit`. The list is the
-        log's own."""
+        """Return the distinct rows logged since `position`. Return None if that position has been trimmed, or there are
+        more than `limit` rows. The caller must not change the list.
+        """
         rows = self.rows
         start = position - self.base
         count = len(rows) - start
@@ -50,11 +51,15 @@ class RowLog:
         return self._distinct if len(self._distinct) <= limit else None
 
     def few_since(self, position: int, limit: int) -> list[int] | None:
-        """The same for who takes `all_since` otherwise: None also where it would take as long to find out."""
+        """Return the distinct rows logged since `position`, as `since` does. Also return None if the log has so many
+        entries that `all_since` is as fast.
+        """
         return self.since(position, limit) if self.position - position <= 4 * limit else None
 
     def all_since(self, position: int) -> IntArray | None:
-        """The same for those who take many rows at once, in ascending order; None only if that is trimmed away."""
+        """Return the distinct rows logged since `position` as an ascending array, or None if that position has been
+        trimmed. This is the fast way for many rows.
+        """
         if position < self.base:
             return None
         first, end = max(self._noted, self.base), self.position
@@ -64,7 +69,7 @@ class RowLog:
         return (self._last > position).nonzero()[0]
 
     def _note(self, rows: list[int], position: int) -> None:
-        """These rows were logged from this position on."""
+        """Record the latest log position of each of `rows`, which were logged from `position` on."""
         if (short := max(rows) + 1 - len(self._last)) > 0:
             self._last = np.concatenate((self._last, np.zeros(short, dtype=np.int64)))
         last = self._last.data
@@ -73,7 +78,9 @@ class RowLog:
             last[row] = position
 
     def trim(self, keep: int) -> None:
-        """Forget all but the last `keep` entries, or a few more: each time all that stay are moved."""
+        """Drop all but the last `keep` entries. Nothing is dropped until the excess is an eighth of `keep`, because
+        trimming moves all remaining entries.
+        """
         drop = len(self.rows) - keep
         if drop > keep // 8:
             del self.rows[:drop]

@@ -15,16 +15,17 @@ MEMORY: Final = 1
 PODS: Final = 2
 FIRST = ("cpu", "memory", "pods")
 MOST_UNOFFERED = 32
-"""So many columns there may be for resources that are asked for and offered by no node. Each column costs memory in
-every table, and a user may ask for any name. Resources that nodes offer always get a column."""
+"""The most columns for resources that are requested but that no node offers. Each column costs memory in every table,
+and a user may request any name. Resources that nodes offer always get a column.
+"""
 MOST_OF_ONE = 100
-"""So many kinds of resources one object may name."""
+"""The most resource names that one object may have."""
 NO_COLUMN = "is offered by no node, and too many other resources are asked for already"
 """The flaw of an object that is refused because of `MOST_UNOFFERED` contains this text."""
 
 
 class Space:
-    """Resource name -> column. `names[c]` is the name of column c; `width` the number of columns.
+    """Assigns a column index to each resource name. `names[c]` is the name of column c; `width` the number of columns.
 
     `version` grows whenever `names` changes. `unoffered` has the names with a column that no node has offered.
     """
@@ -42,15 +43,18 @@ class Space:
         return len(self.names)
 
     def offer(self, names: Iterable[str]) -> bool:
-        """A node offers these resources. True if none did before."""
+        """Record that a node offers these resources, and give them columns. Return whether any of them was not offered
+        before.
+        """
         new = self._add(names)
         first = new or not self.unoffered.isdisjoint(names)
         self.unoffered.difference_update(names)
         return first
 
     def ask(self, names: Collection[str], *, is_of_admin: bool = False) -> str:
-        """An object asks for these resources, so each needs a column. Gives "", or why they get none. `MOST_UNOFFERED`
-        does not apply to an object that only administrators can write."""
+        """Give columns to the resources that an object requests. Return "", or the reason why the object is refused.
+        `MOST_UNOFFERED` does not apply with `is_of_admin`, for an object that only administrators can write.
+        """
         if len(names) > MOST_OF_ONE:
             return f"{len(names)} kinds of resources are named; at most {MOST_OF_ONE} are read"
         new = [name for name in names if name not in self.index]
@@ -63,7 +67,7 @@ class Space:
         return ""
 
     def free(self, names: Collection[str]) -> None:
-        """Take the columns from unoffered resources that nothing refers to any more, and keep them for `ask`."""
+        """Release the columns of unoffered resources that nothing refers to any more, so that `ask` can reuse them."""
         for column in sorted([self.index[name] for name in names], reverse=True):
             self._rename(column, f"(free column {column})")  # no resource can have this name
             self._freed.append(column)
@@ -90,5 +94,5 @@ class Space:
         self._grow.append(grow)
 
     def ranked(self, columns: Iterable[int]) -> list[int]:
-        """Columns in the order in which resources are named to people: cpu, memory, then by name."""
+        """Return columns in the order in which resources are shown to users: cpu, memory, and then by name."""
         return sorted(columns, key=lambda c: (c > MEMORY, self.names[c] if c > MEMORY else "", c))

@@ -8,13 +8,17 @@ from sys import getsizeof
 from typing import Any
 
 ENTRY_BYTES = 160
-"""More than a dict has for an entry just after it has grown, so that it does not shrink and grow in turns."""
+"""The bytes per entry above which a dict is shrunk. It is more than a dict uses just after growing, so that it does not
+alternately shrink and grow.
+"""
 
 SMALL_BYTES = 4096
 
 
 def shrink(*indexes: dict[Any, Any]) -> None:
-    """Make each as small as its entries need, if it is much larger; their order stays. Nobody may be reading it."""
+    """Rebuild each dict in place if it uses much more memory than its entries need. The order is preserved. Nothing may
+    be iterating over the dicts.
+    """
     for index in indexes:
         if getsizeof(index) > SMALL_BYTES + ENTRY_BYTES * len(index):
             entries = list(index.items())

@@ -26,7 +26,7 @@ Cells = list["memoryview[float]"]  # one memoryview per resource column
 
 
 def cells(array: Any) -> Any:
-    """A memoryview of a one-dimensional array: reads single cells at a third of the cost of numpy."""
+    """Return a memoryview of a one-dimensional array, which reads single cells at a third of the cost of numpy."""
     return memoryview(array)
 
 
@@ -40,7 +40,7 @@ PAD = 8  # rows of a block do not start a power of two apart, or the cells of on
 
 
 class Sums:
-    """A table as its readers know it; `Table` adds what changes it."""
+    """The read-only part of a table's interface. `Table` adds the methods that change it."""
 
     __slots__ = ("capacity", "cells", "n", "space")  # read quicker than what is in a dict
 
@@ -50,13 +50,14 @@ class Sums:
     cells: Any
 
     def amounts_of(self, name: str, row: int) -> dict[str, float]:
-        """The non-zero amounts of one row, by resource name, in column order. GPU types are left out."""
+        """Return the non-zero amounts of one row, by resource name, in column order. GPU types are left out."""
         column = getattr(self, name)[:, row]
         return {self.space.names[c]: float(v) for c, v in enumerate(column) if v and ":" not in self.space.names[c]}
 
 
 class Table(Sums):
-    """Rows `0..n-1` have been given out; a freed row waits in the free list unless `ordered`.
+    """A growing table of numpy columns, with one row for each object. Rows `0..n-1` have been handed out. A freed row
+    is reused unless the table is `ordered`.
 
     Columns are `AMOUNTS` (one float64 per resource) and `NUMBERS` (name -> dtype). A subclass takes them from the class
     given as `columns`, whose annotations declare them. Each is an array under its name, and memoryviews in `cells`.
@@ -96,7 +97,9 @@ class Table(Sums):
         return self.n - len(self._free)
 
     def new_row(self) -> int:
-        """A zeroed row. In an ordered table rows are append-only, so row order is first-seen order."""
+        """Allocate a zeroed row and return its number. An ordered table only appends, so its rows are in order of
+        creation.
+        """
         if self._free:
             return self._free.pop()
         if self.n == self.capacity:
@@ -126,7 +129,9 @@ class Table(Sums):
         self.n = len(rows)
 
     def vector(self, amounts: Mapping[str, Mapping[int, float]], numbers: Mapping[str, float]) -> FloatArray:
-        """What adds these amounts (column name -> resource -> amount) and numbers to a row in `block`."""
+        """Return a vector that, added to a row of `block`, adds these `amounts` (column name -> resource -> amount) and
+        `numbers`.
+        """
         vector = np.zeros(len(self.block))
         for place, name in enumerate(self.AMOUNTS):
             for column, amount in amounts.get(name, {}).items():

@@ -14,8 +14,11 @@ EXACT = 2.0**53
 
 
 class TreeSums:
-    """`ways` has, for each row, the rows that it counts for: itself and those above it. `total` is float64[rows, C],
-    `of_all` has by column what all rows have together; NaN once that was too much to be counted exactly."""
+    """For each row of a tree, the sum of its own amounts and those of its descendants.
+
+    `ways` maps each row to itself and its ancestors. `total` has the sums, as float64[rows, C]. `of_all` has the sum of
+    all rows by column, or NaN once that has been too large to be exact.
+    """
 
     def __init__(self, ways: Mapping[int, Sequence[int]], own: FloatArray) -> None:
         self._width, rows = len(own), own.shape[1]
@@ -27,11 +30,11 @@ class TreeSums:
         self.update(list(range(rows)), [cells(column) for column in own])
 
     def at(self, row: int, column: int) -> float:
-        """One cell of `total`."""
+        """Return one cell of `total`."""
         return self._total[row * self._width + column]
 
     def update(self, rows: list[int], own: Cells) -> dict[int, None]:
-        """Take in what some rows have themselves now; returns the rows whose sums are others."""
+        """Update the sums from the current own amounts of `rows`. Return the rows whose sums have changed."""
         width, before, total = len(own), self._own, self._total
         above: dict[int, None] = {}
         for row in rows:

@@ -1,4 +1,5 @@
-"""scheduler.conf: its text read, checked and kept in force, without a session.
+"""Reads and validates scheduler.conf, and tracks which configuration is in force. It does not depend on sessions.
 
-`reader` makes a `Configuration` of a text, `loader` keeps the last good one, `advice` says what is doubtful in it.
+`reader` parses a text into a `Configuration`, `loader` keeps the last valid one, and `advice` reports doubtful
+settings.
 """

@@ -55,4 +55,4 @@ DECLARE: dict[str, Callable[[Arguments], None]] = {
     "gangpreempt": _for_gangs,
     "gangreclaim": _reclaiming_for_gangs,
 }
-"""By action: a function that reads all its arguments, which declares them and reports wrong values."""
+"""For each action, a function that reads all its arguments, and thereby declares them and reports invalid values."""

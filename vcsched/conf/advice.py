@@ -1,8 +1,8 @@
 """Findings about a valid configuration that its author probably did not intend (spec 02 §6.3 and W21, spec 04 §1,
 spec 05 §2).
 
-Two of them refuse the text: proportion and a hierarchical drf in one tier, as in Volcano, and a plugin that
-nobody knows, since a misspelt `proportion` would take all quotas away.
+Two findings make the configuration invalid: proportion and a hierarchical drf in one tier, as in Volcano, and an
+unknown plugin, since a misspelt `proportion` would take all quotas away.
 """
 
 from collections.abc import Collection, Iterator
@@ -24,7 +24,7 @@ def advise(
     known_actions: Collection[str] | None,
     known_plugins: Collection[str] | None,
 ) -> Iterator[Finding]:
-    """All findings about names and combinations, in no particular order."""
+    """Yield all findings about a configuration's names and combinations of settings, in no particular order."""
     return chain(
         _unknown_names(configuration, known_actions, known_plugins),
         _listed_twice(configuration),
@@ -121,7 +121,9 @@ def _extender(conf: Configuration) -> Iterator[Finding]:
 
 
 def _fairshare(conf: Configuration) -> Iterator[Finding]:
-    """The first plugin with a preference decides an order, and proportion divides the cluster when it is opened."""
+    """Warn if fairshare is listed after a plugin that overrides it. The first plugin with a preference decides an
+    order, and proportion divides the cluster when it is opened.
+    """
     earlier: set[str] = set()
     for entry in conf.entries():
         if entry.name == "fairshare":

@@ -53,7 +53,8 @@ def _log_warning(_key: str, sentence: str) -> None:
 
 
 class Arguments(Mapping[str, Any]):
-    """The map `arguments` of one entry; `owner` is its name in warnings (`plugin binpack`).
+    """The `arguments` of a plugin or an action, with typed getters. `owner` names the plugin or action in warnings, as
+    in `plugin binpack`.
 
     `report` takes the key and the finished sentence of a warning; by default it goes to the log.
     """
@@ -97,21 +98,23 @@ class Arguments(Mapping[str, Any]):
         return f"Arguments({self._values!r}, {self.owner!r})"
 
     def reported_to(self, report: Callable[[_Str, _Str], object]) -> Arguments:
-        """A copy in which no key was read yet, with another function that receives the warnings."""
+        """Return a copy that sends its warnings to `report`, and in which no key has been read yet."""
         return Arguments(self._values, self.owner, report)
 
     def unasked(self) -> tuple[_Str, ...]:
-        """The keys that have not been read so far, in their order, and then those of the sections."""
+        """Return the keys that have not been read so far, in their order, and then those of the sections."""
         inner = [f"{name}: {key}" for name, section in self._sections.items() for key in section.unasked()]
         return (*(key for key in self._values if key not in self._asked), *inner)
 
     def asked(self) -> tuple[_Str, ...]:
-        """The keys that have been read, present or not, in order of their names."""
+        """Return the keys that have been read, present or not, in order of their names."""
         inner = [f"{name}: {key}" for name, section in self._sections.items() for key in section.asked()]
         return tuple(sorted([*self._asked, *inner]))
 
     def declared(self) -> tuple[Argument, ...]:
-        """The arguments that have been read or declared so far, in that order, and then those of the sections."""
+        """Return the arguments that have been read or declared so far, in that order, and then those of the
+        sections.
+        """
         inner = [
             each._replace(key=f"{name}: {each.key}")
             for name, section in self._sections.items()
@@ -125,7 +128,9 @@ class Arguments(Mapping[str, Any]):
             self._declared[key] = Argument(key, kind, default, about)
 
     def section(self, key: _Str) -> Arguments:
-        """The map under a key as arguments of its own. Any other value is reported and counts as an empty map."""
+        """Return the map under a key as nested `Arguments`. Any other value gives a warning and counts as an
+        empty map.
+        """
         value = self.get(key)
         if value is not None and not (isinstance(value, Mapping) and all(isinstance(name, _Str) for name in value)):
             value = self.unusable(key, value, "a map of names to values", {})
@@ -136,7 +141,9 @@ class Arguments(Mapping[str, Any]):
     def int(
         self, key: _Str, default: _Int, *, about: _Str = "", least: _Float = -math.inf, most: _Float = math.inf
     ) -> _Int:
-        """A YAML integer of at most 64 bits; a float or a quoted number is not one."""
+        """Return an integer argument of at most 64 bits. A float, a quoted number or a value out of range gives a
+        warning and the default.
+        """
         wanted = f"integer{_range(least, most)}"
         self.declare(key, wanted, default, about)
         value = self.get(key, default)
@@ -147,7 +154,9 @@ class Arguments(Mapping[str, Any]):
     def float(
         self, key: _Str, default: _Float, *, about: _Str = "", least: _Float = -math.inf, most: _Float = math.inf
     ) -> _Float:
-        """A YAML float; an integer is widened."""
+        """Return a numeric argument as a float. Any other value, or one out of range, gives a warning and the
+        default.
+        """
         limits = _range(least, most)
         self.declare(key, f"number{limits}", default, about)
         value = self.get(key, default)
@@ -156,7 +165,9 @@ class Arguments(Mapping[str, Any]):
         return self.unusable(key, value, f"a number{limits}", default)
 
     def bool(self, key: _Str, default: _Bool, *, about: _Str = "") -> _Bool:
-        """A YAML boolean, or one of the texts that Go reads as one (`"true"`, `"1"`, `"F"`, …)."""
+        """Return a boolean argument. Strings that Go parses as booleans (`"true"`, `"1"`, `"F"`, …) are
+        accepted too.
+        """
         self.declare(key, "boolean", default, about)
         value = self.get(key, default)
         if isinstance(value, _Bool):
@@ -166,7 +177,7 @@ class Arguments(Mapping[str, Any]):
         return self.unusable(key, value, "a boolean", default)
 
     def str(self, key: _Str, default: _Str = "", *, about: _Str = "") -> _Str:
-        """A YAML string; a number or boolean is not one."""
+        """Return a string argument. A number or boolean gives a warning and the default."""
         self.declare(key, "string", default, about)
         value = self.get(key, default)
         if isinstance(value, _Str):
@@ -174,7 +185,7 @@ class Arguments(Mapping[str, Any]):
         return self.unusable(key, value, "a string", default)
 
     def names(self, key: _Str, *, about: _Str = "") -> tuple[_Str, ...]:
-        """Names, as a YAML list or as one string with commas; none by default."""
+        """Return an argument that lists names, as a YAML list or as a comma-separated string. The default is empty."""
         self.declare(key, "names", "", about)
         value = self.get(key)
         listed = value.split(",") if isinstance(value, _Str) else [] if value is None else value
@@ -183,7 +194,9 @@ class Arguments(Mapping[str, Any]):
         return tuple(dict.fromkeys(name.strip() for name in listed if name.strip()))
 
     def duration_s(self, key: _Str, default: _Str, *, about: _Str = "", may_be_zero: _Bool = False) -> _Float:
-        """The seconds of a duration above 0, written like `5m` or `1d12h`; so is `default`."""
+        """Return a duration argument in seconds. Both the value and `default` are written like `5m` or `1d12h`. It must
+        be positive, or with `may_be_zero` at least 0.
+        """
         self.declare(key, "duration", default, about)
         text = self.get(key, default)
         try:
@@ -195,7 +208,7 @@ class Arguments(Mapping[str, Any]):
         return parse_duration(self.unusable(key, text, "a duration such as 5m", default), with_days=True)
 
     def typed[T](self, key: _Str, shape: type[T], default: T, *, about: _Str = "") -> T:
-        """A list, map, struct or number of the given type, converted by structure.
+        """Return an argument converted to the type `shape`, which may be a list, map, struct or number.
 
         Numbers turn into each other (a float is cut), a struct's field names are matched without regard to
         case, and nothing turns into or from text.
@@ -211,7 +224,9 @@ class Arguments(Mapping[str, Any]):
         return converted
 
     def silent(self, key: _Str, instead: _Str) -> None:
-        """Say of an argument that Volcano reads and we do not what happens `instead`."""
+        """Declare an argument that Volcano reads and vcsched ignores, and warn if it is set. `instead` says what
+        vcsched does.
+        """
         self.declare(key, "any", None, f"Accepted without effect: {instead}.")
         if key in self:
             self._report(key, f"{self.owner}: argument {key} has no effect: {instead}")

@@ -21,7 +21,7 @@ def _switch(key: str, default: Any, reference: Any, why: str) -> Any:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Compatibility:
-    """The switches in force. A boolean is true if Volcano's behaviour is kept."""
+    """The compatibility switches in force. For a boolean switch, true selects Volcano's behaviour."""
 
     profile: Profile = "default"
     victim_restart: bool = _switch(
@@ -414,7 +414,7 @@ class Compatibility:
 
     @classmethod
     def of(cls, profile: Profile = "default", **switches: Any) -> Compatibility:
-        """The switches of a profile, some of them set by field name."""
+        """Return the switches of a profile, with the overrides in `switches`, which are given by field name."""
         base: dict[str, Any] = {s.field: s.reference for s in SWITCHES} if profile == "reference" else {}
         return cls(profile=profile, **(base | switches))
 
@@ -442,7 +442,7 @@ BY_KEY = {switch.key: switch for switch in SWITCHES}
 
 
 def read_switch(key: str, value: Any) -> bool | str:
-    """The value of a known switch; the ValueError says which values it takes."""
+    """Validate and return the value of a known switch. Raises ValueError with the allowed values."""
     switch = BY_KEY[key]
     for allowed in switch.values:
         if type(value) is type(allowed) and value == allowed:
@@ -452,6 +452,6 @@ def read_switch(key: str, value: Any) -> bool | str:
 
 
 def differences(compatibility: Compatibility) -> Mapping[str, bool | str]:
-    """The switches, by key, that are not as the default profile has them."""
+    """Return the switches whose values differ from the default profile, by key."""
     current = {s.key: getattr(compatibility, s.field) for s in SWITCHES}
     return {s.key: current[s.key] for s in SWITCHES if current[s.key] != s.default}

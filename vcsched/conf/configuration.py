@@ -23,7 +23,9 @@ class PluginEntry:
     places: Mapping[str, Place] = field(default_factory=dict, compare=False, repr=False)
 
     def is_enabled(self, switch: str) -> bool:
-        """Whether the plugin answers at the points of this switch; KeyError for a name that is no switch."""
+        """Return whether the plugin is enabled at the extension points of this switch. Raises KeyError for an unknown
+        switch.
+        """
         return self.enabled[switch]
 
 
@@ -36,7 +38,7 @@ class Tier:
 
 @dataclass(frozen=True, slots=True)
 class Configuration:
-    """A whole configuration. `text` is what it was read from, `findings` what is doubtful in it."""
+    """A parsed scheduler.conf. `text` is its source, and `findings` has the warnings and non-fatal errors about it."""
 
     actions: tuple[str, ...]
     tiers: tuple[Tier, ...] = ()
@@ -63,13 +65,13 @@ class Configuration:
         return "reclaim" in self.actions or "gangreclaim" in self.actions
 
     def entries(self) -> Iterator[PluginEntry]:
-        """All plugin entries in tier order."""
+        """Return all plugin entries in tier order."""
         return (entry for tier in self.tiers for entry in tier.plugins)
 
     def arguments_of(self, action: str) -> Arguments:
-        """The arguments of an action, empty where none are configured."""
+        """Return the arguments of an action, empty where none are configured."""
         return self.configurations.get(action) or Arguments(owner=f"action {action}")
 
     def is_hierarchical(self, plugin: str) -> bool:
-        """Whether the first entry of this plugin has `enableHierarchy` on."""
+        """Return whether the first entry of this plugin has `enableHierarchy` on."""
         return next((e.is_enabled("enableHierarchy") for e in self.entries() if e.name == plugin), False)

@@ -28,7 +28,9 @@ _LONGEST_NS = 2**63 - 1
 
 
 def parse_duration(text: str, *, with_days: bool = False) -> float:
-    """The duration in seconds; ValueError says what is wrong with the text. `with_days` adds the units `d` and `w`."""
+    """Parse a Go duration into seconds. Raises ValueError for an invalid text. `with_days` adds the units `d`
+    and `w`.
+    """
     sign, rest = (-1, text[1:]) if text.startswith("-") else (1, text.removeprefix("+"))
     if rest == "0":
         return 0.0
@@ -49,7 +51,9 @@ def _nanoseconds(text: str, with_days: bool) -> int | None:
 
 
 def duration_s(text: str) -> float | None:
-    """Return the seconds of a command's option, or None. `30` and `1:30` are rejected, since their unit is unclear."""
+    """Parse the duration in a command-line option into seconds, or return None. `30` and `1:30` are rejected, since
+    their unit is unclear.
+    """
     if found := _WITH_DAYS.fullmatch(text) or _CLOCK.fullmatch(text):
         parts = zip(found.groups()[::-1], (1, 60, 3600, 86400), strict=False)
         return sum(int(part or 0) * unit_s for part, unit_s in parts)
@@ -60,13 +64,15 @@ def duration_s(text: str) -> float | None:
 
 
 def distance_s(text: str) -> float | None:
-    """Parse a duration for an option that also takes a date; None for `08:00:00` or `12-24`, which look like one."""
+    """Parse a duration for an option that also takes a date. Return None for an invalid text, and for `08:00:00` or
+    `12-24`, which look like a time or date.
+    """
     is_ambiguous = ("-" in text) != (":" in text)
     return None if is_ambiguous else duration_s(text)
 
 
 def format_duration(seconds: float) -> str:
-    """The text Go prints: `0s`, `1.5s`, `300ms`, `1m30s`, `1h0m0s`."""
+    """Format a duration as Go does: `0s`, `1.5s`, `300ms`, `1m30s`, `1h0m0s`."""
     nanos = round(abs(seconds) * 10**9)
     sign = "-" if seconds < 0 and nanos else ""
     if nanos == 0:
@@ -101,7 +107,9 @@ def length(seconds: float) -> str:
 
 
 def age(seconds: int | None) -> str:
-    """Return `12m` or `2h56m`: only a small number has a second unit, as in kubectl. `?` stands for None."""
+    """Format an age as kubectl does, such as `12m` or `2h56m`: only a small number gets a second unit. None
+    gives `?`.
+    """
     if seconds is None:
         return "?"
     for unit, unit_s, smaller, smaller_s in (("d", 86400, "h", 3600), ("h", 3600, "m", 60), ("m", 60, "s", 1)):

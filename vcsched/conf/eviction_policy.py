@@ -1,6 +1,6 @@
-"""How carefully evictions are made: the compatibility switches that concern them, as one value made at load.
+"""The compatibility switches that concern evictions, combined into one value when the configuration is loaded.
 
-Eviction and placement ask what is meant here, not which switch of `compat` it comes from.
+Eviction and placement code reads these properties, and need not know which switch of `compat` each comes from.
 """
 
 from dataclasses import dataclass
@@ -12,22 +12,30 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True)
 class EvictionPolicy:
-    """All true by default; under Volcano's rules none is."""
+    """The safeguards that apply to evictions. All are on by default, and all are off under Volcano's rules."""
 
     protects: bool
-    """Critical pods, higher priorities and what queues deserve are out of reach, whatever the tiers say."""
+    """Whether critical pods, pods of higher priority and a queue's deserved share are safe from eviction, whatever the
+    plugin tiers decide.
+    """
     whole_gangs: bool
-    """What a gang can spare goes first; one that must fall below its minimum goes whole."""
+    """Whether a gang first loses the pods above its minimum, and is evicted as a whole if it must fall below that
+    minimum.
+    """
     asks_filters: bool
-    """All filters are asked again on the node as it will be without the victims."""
+    """Whether all filters are evaluated again on the node as it will be without the victims."""
     keeps_nominations: bool
-    """Room made for somebody is kept for them, and pods that are leaving it count as gone."""
+    """Whether resources freed for a preemptor are held for it, and the victims that are still terminating count as
+    gone.
+    """
     preempt_spares: bool
-    """preempt takes room that is free first, gives back whoever is not needed, and remembers what was in vain."""
+    """Whether `preempt` uses free resources first, spares victims that turn out not to be needed, and remembers failed
+    attempts.
+    """
 
     @classmethod
     def of(cls, compat: Compatibility) -> EvictionPolicy:
-        """As the switches say."""
+        """Return the policy that the compatibility switches select."""
         return cls(
             protects=compat.victim_veto == "protective",
             whole_gangs=not compat.single_pod_victims,
@@ -38,5 +46,7 @@ class EvictionPolicy:
 
     @property
     def reclaim_spares(self) -> bool:
-        """The same for reclaim, which has no switch of its own for it."""
+        """Whether `reclaim` spares victims that turn out not to be needed. It has no switch of its own, and follows
+        `asks_filters`.
+        """
         return self.asks_filters

@@ -8,10 +8,10 @@ Severity = Literal["error", "warning"]
 
 
 class Finding(NamedTuple):
-    """A message about a place in a text; lines and columns count from 1.
+    """An error or warning about a position in a configuration text. Lines and columns count from 1.
 
-    `refuses` tells whether the whole text is refused because of it; other errors affect only the part they name.
-    `unknown`: it is about a name that neither we nor Volcano know.
+    `refuses` means that the whole text is rejected because of it; other errors affect only the part that they name.
+    `unknown` means that it is about a name that neither vcsched nor Volcano knows.
     """
 
     line: int
@@ -27,7 +27,7 @@ class Finding(NamedTuple):
 
 
 class ConfigurationError(ValueError):
-    """A text that cannot be put in force; `findings` holds everything that was found in it."""
+    """Raised for a configuration text that is rejected. `findings` has all errors and warnings about it."""
 
     def __init__(self, findings: Sequence[Finding]) -> None:
         self.findings = tuple(findings)
@@ -37,9 +37,9 @@ class ConfigurationError(ValueError):
 
 
 def did_you_mean(name: str, known: Collection[str]) -> str:
-    """` (did you mean X?)` where a known name is near, else ""."""
+    """Return ` (did you mean X?)` if a known name is similar to `name`, and otherwise ""."""
     home, dot, word = name.rpartition(".")
-    words = {each.removeprefix(home + dot).lower(): each for each in known}  # what they share makes nothing near
+    words = {each.removeprefix(home + dot).lower(): each for each in known}  # ignore the common prefix
     if not home and (prefixed := [each for each in known if each.lower().endswith(f".{word.lower()}")]):
         return f" (did you mean {prefixed[0]}?)"
     near = difflib.get_close_matches(word.lower(), words, n=1, cutoff=0.7)

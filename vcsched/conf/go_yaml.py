@@ -3,8 +3,8 @@
 Plain scalars follow the rules of the Go library, which PyYAML's differ from: `y` and `n` are booleans,
 `1e3` is a float, `08` is the float 8.0, `10:00` is text. Only the first document of a text is read.
 
-A text can be small and mean a lot: aliases of aliases, and merges of merges, double with each line. What a text
-comes to is counted before anybody walks through it, and too much is refused, as the Go library does.
+A small text can expand enormously: aliases of aliases, and merges of merges, double with each line. So the expanded
+size is counted before the tree is walked, and an oversized text is refused, as the Go library does.
 """
 
 import re
@@ -115,7 +115,7 @@ def check_limits(text: str) -> None:
 
 
 def compose(text: str) -> yaml.Node | None:
-    """The node tree of the first document, None for an empty text; YamlError where it cannot be read."""
+    """Parse the first document into a node tree, or return None for an empty text. Raises `YamlError`."""
     check_limits(text)
     try:
         loader = _Loader(text)
@@ -152,7 +152,9 @@ def weigh(node: yaml.Node) -> int:
 
 
 def _weigh(node: yaml.Node, known: dict[int, int]) -> int:
-    """How much a node comes to when every alias is written out; YamlError where that is too much or has no end."""
+    """Return the number of values in a node with all aliases expanded. Raises `YamlError` if there are too many, or the
+    node contains itself.
+    """
     weight = known.get(id(node))
     if weight is None:
         known[id(node)] = 0  # being weighed
@@ -170,7 +172,7 @@ def _weigh(node: yaml.Node, known: dict[int, int]) -> int:
 
 
 def value_of(node: yaml.Node) -> Any:
-    """The plain value of a node: dict, list, str, bool, int, float, date, datetime or None.
+    """Return the plain value of a node: dict, list, str, bool, int, float, date, datetime or None.
 
     A node that several aliases lead to gives one shared value. A node that contains itself, or nests too
     deep, is a YamlError.
@@ -200,7 +202,9 @@ def _value_of_new(node: yaml.Node, known: dict[int, Any], depth: int) -> Any:
 
 
 def pairs(node: yaml.Node, depth: int = 0) -> Iterator[tuple[yaml.Node, yaml.Node]]:
-    """Key and value nodes of a map, `<<` merged first: the map's own keys come later and win."""
+    """Yield the key and value nodes of a map. Entries merged with `<<` come first, so that the map's own keys override
+    them.
+    """
     if depth > _DEEPEST:
         raise YamlError(f"merged more than {_DEEPEST} deep", *place(node))
     own = []
@@ -216,17 +220,17 @@ def pairs(node: yaml.Node, depth: int = 0) -> Iterator[tuple[yaml.Node, yaml.Nod
 
 
 def place(node: yaml.Node) -> tuple[int, int]:
-    """Line and column where the node begins, from 1."""
+    """Return the line and column at which a node begins, counted from 1."""
     return node.start_mark.line + 1, node.start_mark.column + 1
 
 
 def text_of(node: yaml.ScalarNode) -> str:
-    """A scalar where text is wanted: a number, boolean or date is taken as it is written, null as empty."""
+    """Return a scalar node as text. A number, boolean or date is returned as written, and null as ""."""
     return "" if node.tag == _PREFIX + "null" else str(node.value)
 
 
 def scalar(text: str) -> Any:
-    """What a plain scalar means."""
+    """Return the value of an unquoted scalar, by the rules of Go's YAML library."""
     if text in _WORDS:
         return _WORDS[text]
     if text[0] in "0123456789+-.":

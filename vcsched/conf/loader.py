@@ -40,11 +40,12 @@ class KnownNames(Protocol):
 
 
 class Loader:
-    """Holds the configuration in force as `current`.
+    """Loads the configuration file, and holds the configuration in force as `current`.
 
-    `valid` is false while the file cannot be used (the metric `vcsched_configuration_valid` shows it), and `error`
-    says why. The first load raises ConfigurationError where the file has a name that nobody knows, and with `strict`
-    also that or OSError where there is no good file; later a bad edit keeps the last good configuration in either mode.
+    `valid` is false while the file cannot be used (the metric `vcsched_configuration_valid` shows it), and `error` says
+    why. The first load raises ConfigurationError if the file names an unknown action or plugin. With `strict`, it also
+    raises if the file is otherwise invalid or unreadable (OSError). Later, an invalid edit leaves the last valid
+    configuration in force.
     """
 
     def __init__(self, path: str, names: KnownNames, *, strict: bool = False) -> None:
@@ -57,7 +58,7 @@ class Loader:
         self.error = ""
 
     def load(self) -> bool:
-        """Read the file; True if another configuration came into force."""
+        """Read the file, and return whether a new configuration has come into force."""
         first, last = self._read is None, self._read
         try:
             text = self._text()
@@ -93,8 +94,8 @@ class Loader:
 
     def _refuse(self, error: OSError | ConfigurationError, first: bool) -> None:
         self.valid, self.error = False, str(error)
-        nobody_knows = isinstance(error, ConfigurationError) and error.has_unknown_names
-        if first and (self._strict or nobody_knows):
+        has_unknown_names = isinstance(error, ConfigurationError) and error.has_unknown_names
+        if first and (self._strict or has_unknown_names):
             raise error
         self._read = self._read or ""
         kept = "the built-in configuration" if self.current.text == BUILT_IN else "the last good one"

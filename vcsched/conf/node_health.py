@@ -11,8 +11,9 @@ _CONDITIONS = "predicate.BadNodeConditions"
 
 
 class HealthPolicy(NamedTuple):
-    """`conditions` has, by type of node condition, the status that means a fault. From `maintenance_lead_s` before
-    a maintenance, a node takes no job of unknown length."""
+    """The settings for bad nodes and maintenance. `conditions` maps the type of a node condition to the status that
+    means a fault. A node takes no job of unknown run time within `maintenance_lead_s` before a maintenance.
+    """
 
     conditions: dict[str, str]
     set_aside_percent: int
@@ -28,13 +29,15 @@ def health_policy(configuration: Configuration) -> HealthPolicy:
 
 
 def maintenance_lead_s(args: Arguments) -> float:
-    """Read an argument of `predicates`."""
+    """Return the argument `predicate.MaintenanceLeadTime` of the `predicates` plugin, in seconds."""
     about = "How long before a planned maintenance its nodes stop taking notebooks and jobs of unknown length."
     return args.duration_s("predicate.MaintenanceLeadTime", "1d", about=about, may_be_zero=True)
 
 
 def set_aside_arguments(args: Arguments) -> tuple[dict[str, str], int]:
-    """Read the arguments of `predicates`."""
+    """Return the node conditions that set a node aside, and the highest percentage of nodes to set aside, from the
+    arguments of `predicates`.
+    """
     about = "Node conditions that set a node aside, such as `KernelDeadlock` or `GPUReady=False`."
     conditions = {}
     for entry in args.names(_CONDITIONS, about=about):

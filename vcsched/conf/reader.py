@@ -1,10 +1,9 @@
 """The scheduler configuration: actions, tiers of plugins, arguments (spec 02 §6, spec 03 §4).
 
-`parse` turns the text of `scheduler.conf` into a frozen `Configuration` or raises `ConfigurationError` with
-everything that is wrong and where. The grammar is Volcano's: a wrong type or an unknown action refuses the
-whole text, an unknown plugin is skipped, other unknown keys are ignored. `findings` lists everything that the
-reference ignores without a message. A typing error that would lose a plugin refuses the text too. One key is
-ours: `compatibility` (see `compat`).
+`parse` turns the text of `scheduler.conf` into a frozen `Configuration` or raises `ConfigurationError` with everything
+that is wrong and where. The grammar is Volcano's: a wrong type or an unknown action refuses the whole text, an unknown
+plugin is skipped, other unknown keys are ignored. `findings` lists everything that Volcano ignores without a message. A
+typing error that would lose a plugin refuses the text too. One key is ours: `compatibility` (see `compat`).
 
 `loader` decides which text is in force, and what happens to a bad one.
 """
@@ -39,7 +38,9 @@ def parse(
     known_actions: Collection[str] | None = None,
     known_plugins: Collection[str] | None = None,
 ) -> Configuration:
-    """Read a configuration text. Without known names every action or plugin name counts as known."""
+    """Parse a configuration text. If `known_actions` or `known_plugins` is None, every such name is accepted. Raises
+    `ConfigurationError`.
+    """
     reader = _Reader()
     try:
         configuration = reader.read(text, known_actions, known_plugins)
@@ -205,7 +206,9 @@ class _Reader:
     # -- kinds of nodes
 
     def _pairs(self, node: yaml.Node | None, what: str) -> dict[str, tuple[Place, yaml.Node]]:
-        """Key -> (place of the key, value) of a map; null and nothing are empty."""
+        """Return the entries of a map as key -> (position of the key, value). A null or missing node counts as an empty
+        map.
+        """
         if node is None or _is_null(node):
             return {}
         if not isinstance(node, yaml.MappingNode):
@@ -259,7 +262,9 @@ class _Reader:
 
 
 def _may_stand_for(lacking: str, key: str, value: yaml.Node) -> bool:
-    """Return whether an unknown key may be the misspelt `lacking`. One that is only misplaced is for `lost_plugins`."""
+    """Return whether an unknown key may be a misspelling of the missing key `lacking`. Keys that are only misplaced are
+    left to `lost_plugins`.
+    """
     if key in ("tiers", "plugins", "name"):
         return False
     if lacking == "tiers":

@@ -40,4 +40,4 @@ DEFAULTS: Mapping[str, bool] = MappingProxyType(
         )
     }
 )
-"""Switch -> value where the entry does not name it."""
+"""The default value of each enable switch, for a plugin entry that does not set it."""

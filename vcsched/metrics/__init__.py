@@ -1,1 +1,1 @@
-"""What Prometheus is shown about the scheduler, its jobs and its queues. Knows nothing else of vcsched."""
+"""The Prometheus metrics of the scheduler, its jobs and its queues. This package imports nothing else of vcsched."""

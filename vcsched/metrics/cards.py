@@ -14,7 +14,9 @@ class NodeCards(NamedTuple):
 
 
 class CardMetrics:
-    """Keeps what was last shown of each node; the series are summed up when they are scraped."""
+    """The metrics of vGPU cards. It stores the latest state of each node, and computes the series when they are
+    scraped.
+    """
 
     def __init__(self) -> None:
         self._nodes: dict[str, NodeCards] = {}
@@ -31,7 +33,7 @@ class CardMetrics:
         self._nodes = {}
 
     def text(self) -> str:
-        """What a scrape sees; called in the thread that serves it."""
+        """Return the series in the Prometheus text format. Called in the thread that serves the scrape."""
         nodes = self._nodes.copy()
         if not nodes:
             return ""

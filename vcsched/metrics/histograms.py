@@ -1,7 +1,7 @@
 """Histograms of durations: plain numbers until somebody scrapes.
 
-The library's own takes two locks for each value and compares all buckets in turn, which costs 4 µs for each task of a
-session. Ours are written by the session thread alone, and take many values at once.
+The histogram of `prometheus_client` takes two locks for each value and compares all buckets in turn, which costs 4 µs
+for each task of a session. Ours are written by the session thread alone, and take many values at once.
 """
 
 from bisect import bisect_left
@@ -15,7 +15,7 @@ from vcsched.metrics.series import number
 
 
 class Durations:
-    """One series: how many fell into each bucket. They are given in seconds and kept in milliseconds."""
+    """One series of a histogram of durations. Durations are given in seconds and stored in milliseconds."""
 
     def __init__(self, bounds_ms: list[float]) -> None:
         self._bounds_ms = bounds_ms
@@ -23,19 +23,21 @@ class Durations:
         self.sum_ms = 0.0
 
     def observe(self, seconds: float, count: int = 1) -> None:
-        """So many took so long."""
+        """Record `count` observations of a duration."""
         took_ms = milliseconds(seconds)
         self.sum_ms += took_ms * count
         self.counts[0 if took_ms <= self._bounds_ms[0] else bisect_left(self._bounds_ms, took_ms)] += count
 
     def observe_waits(self, since_s: Mapping[float, int], now_s: float) -> None:
-        """Observe the time since each key as often as its value says."""
+        """Record the time from each start time in `since_s` until `now_s`. The map's values are the numbers of
+        observations.
+        """
         for at_s, count in since_s.items():
             self.observe(now_s - at_s, count)
 
 
 class Histogram:
-    """The series of one name, to be registered with the library."""
+    """A labelled histogram of durations, which can be registered with `prometheus_client` as a collector."""
 
     def __init__(self, name: str, help_: str, bounds_ms: list[float], *labels: str) -> None:
         self._name, self._help, self._labels = name, help_, labels
@@ -43,14 +45,14 @@ class Histogram:
         self._series: dict[tuple[str, ...], Durations] = {}
 
     def at(self, *labels: str) -> Durations:
-        """The series with these label values; it exists from now on."""
+        """Return the series with these label values, creating it if needed."""
         series = self._series.get(labels)
         if series is None:
             series = self._series[labels] = Durations(self._bounds_ms)
         return series
 
     def collect(self) -> Iterable[Metric]:
-        """What a scrape sees; called in the thread that serves it."""
+        """Return the histogram's metric family. Called in the thread that serves the scrape."""
         family = HistogramMetricFamily(self._name, self._help, labels=self._labels)
         bounds = [go_bound(number(each)) for each in (*self._bounds_ms, inf)]
         for labels, series in self._series.copy().items():
@@ -59,15 +61,15 @@ class Histogram:
 
 
 def go_bound(text: str) -> str:
-    """An upper bound as Go writes it, 1 and not 1.0: queries name it."""
+    """Format a bucket bound as Go does (`1`, not `1.0`), because queries match the `le` label as text."""
     return text.removesuffix(".0")
 
 
 def buckets(low: float, high: float, count: int) -> list[float]:
-    """`count` upper bounds from `low` to `high` in equal ratios."""
+    """Return `count` exponentially spaced bucket bounds from `low` to `high`."""
     return [low * (high / low) ** (i / (count - 1)) for i in range(count)]
 
 
 def milliseconds(seconds: float) -> float:
-    """A duration as the metrics have it; below 0 (clocks differ) counts as 0."""
+    """Convert seconds to milliseconds. A negative duration, which clock skew can cause, counts as 0."""
     return seconds * 1000.0 if seconds > 0.0 else 0.0

@@ -18,7 +18,9 @@ from vcsched.metrics.series import escaped, head, number
 
 @dataclass(slots=True)
 class _Retries:
-    """Of so many jobs with one name that were retried. The count stays until the last of them is deleted."""
+    """The retry count shared by all jobs with one name. `jobs` is how many of them were retried; the count stays until
+    the last of those is deleted.
+    """
 
     jobs: int = 0
     count: int = 0
@@ -26,7 +28,7 @@ class _Retries:
 
 @dataclass(slots=True)
 class _Numbers:
-    """Those of one job; None: there is no such series."""
+    """The metric values of one job. None means that the job has no such series."""
 
     queue: str = ""
     created_s: float | None = None
@@ -38,8 +40,9 @@ class _Numbers:
 
 
 class JobMetrics:
-    """Durations of jobs, and how many tasks gangs lack. Sessions note numbers by the key of a job; a scrape makes
-    series of them."""
+    """The metrics of jobs: scheduling times, shares, retries and missing tasks. Sessions record numbers by job key, and
+    a scrape turns them into series.
+    """
 
     def __init__(self, registry: CollectorRegistry) -> None:
         latency = Histogram(
@@ -54,29 +57,29 @@ class JobMetrics:
         self._retries: dict[str, _Retries] = {}  # by name
 
     def seen(self, job: str, queue: str, created_s: float) -> None:
-        """A PodGroup was added or changed; `created_s` is its creation in unix seconds."""
+        """Record that a PodGroup was added or changed. `created_s` is its creation as a unix time."""
         self._in_queue(job, queue).created_s = created_s
 
     def placed(self, job: str, queue: str, created_s: float, now_s: float) -> None:
-        """Tasks of this job were allocated or pipelined for good in a session."""
+        """Record that a session has committed the allocation or pipelining of tasks of this job."""
         numbers = self._in_queue(job, queue)
         numbers.waited_ms, numbers.placed_s = milliseconds(now_s - created_s), now_s
         self._job_latency.observe(now_s - created_s)
 
     def set_share(self, job: str, share: float) -> None:
-        """The dominant share of a job."""
+        """Set the dominant share of a job."""
         self._of(job).share = share
 
     def set_unscheduled(self, job: str, count: int) -> None:
-        """How many tasks the gang lacks; 0 when it is ready."""
+        """Set how many tasks a gang lacks for its minimum; 0 when it is ready."""
         self._of(job).lacking = count
 
     def set_unscheduled_jobs(self, count: int) -> None:
-        """How many gangs a session left below their minimum."""
+        """Set how many gangs the last session left below their minimum."""
         self._unscheduled_jobs.set(count)
 
     def retried(self, job: str) -> None:
-        """A session left this gang below its minimum."""
+        """Count one more session that left this gang below its minimum."""
         numbers = self._of(job)
         if numbers.retries is None:
             numbers.retries = self._retries.setdefault(job.partition("/")[2], _Retries())
@@ -92,7 +95,7 @@ class JobMetrics:
                 del self._retries[job.partition("/")[2]]
 
     def texts(self) -> Iterator[str]:
-        """What a scrape sees, name by name; called in the thread that serves it."""
+        """Yield each metric family in the Prometheus text format. Called in the thread that serves the scrape."""
         duration = _Lines("e2e_job_scheduling_duration", "From a PodGroup's creation to its last placement, in ms")
         start = _Lines("e2e_job_scheduling_start_time", "Creation of the PodGroup, unix seconds")
         last = _Lines("e2e_job_scheduling_last_time", "Last placement of a task, unix seconds")
@@ -123,7 +126,7 @@ class JobMetrics:
         return numbers
 
     def _in_queue(self, job: str, queue: str) -> _Numbers:
-        """Its times are forgotten when the queue is another one."""
+        """Return a job's record. If the job has moved to another queue, its times are cleared."""
         numbers = self._of(job)
         if numbers.queue != queue:
             numbers.created_s, numbers.placed_s, numbers.waited_ms, numbers.queue = None, None, None, queue
@@ -131,7 +134,7 @@ class JobMetrics:
 
 
 class _Lines:
-    """Those of one name in one scrape."""
+    """The text lines of one metric family in one scrape."""
 
     def __init__(self, name: str, help_: str, kind: str = "gauge") -> None:
         self._name = f"volcano_{name}"

@@ -21,7 +21,7 @@ class Family[Kind: (Counter, Gauge)]:
         self._children: dict[tuple[str, ...], Kind] = {}
 
     def at(self, *labels: str) -> Kind:
-        """The series with these label values; it exists from now on."""
+        """Return the series with these label values, creating it if needed."""
         child = self._children.get(labels)
         if child is None:
             child = self._children[labels] = self._metric.labels(*labels)
@@ -47,7 +47,9 @@ class PlainCounter(Counter):
 
 
 def exposition(registry: CollectorRegistry, plain: Iterable[str], ours: Iterable[str]) -> bytes:
-    """The text format; the headers of the `plain` counters are given the name their series have."""
+    """Return the registry's metrics in the Prometheus text format, followed by the texts in `ours`. The suffix `_total`
+    is removed from the headers of the counters in `plain`.
+    """
     text = generate_latest(registry)
     for name in plain:
         for header in ("HELP", "TYPE"):

@@ -17,7 +17,9 @@ _NO_LIMIT = 1 << 60  # v1 has a huge number where v2 has "max"
 
 
 class MemoryCollector(Collector):
-    """Sums this process and those in `helpers`. A simulation is left out: it is brief, and shares most of its pages."""
+    """Reports the resident memory of this process and of the pids in `helpers`, and the container's limit. Forked
+    simulations are left out, because they are brief and share most of their pages.
+    """
 
     def __init__(self, cgroup: Path = CGROUP) -> None:
         self.helpers: list[int] = []

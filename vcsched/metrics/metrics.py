@@ -55,7 +55,7 @@ class Metrics:
         self.waiting = WaitingGangs()
 
     def exposition(self) -> bytes:
-        """What `/metrics` answers, in the Prometheus text format."""
+        """Return the response to `/metrics`, in the Prometheus text format."""
         self.queues.refresh()
         ours = [self.queues.evictions.text(), self.waiting.text(time.time()), self.requests.text()]
         ours += [self.queues.tasks.text(), self.namespaces.text(), self.cards.text()]
@@ -164,55 +164,59 @@ class Metrics:
     # -- sessions
 
     def observe_cycle(self, seconds: float) -> None:
-        """A session ended, status writes handed over."""
+        """Record the duration of a whole session, up to handing over its status writes."""
         self._cycle.observe(seconds)
 
     def observe_open(self, seconds: float) -> None:
-        """All plugins have opened the session."""
+        """Record how long it took to open a session and all its plugins."""
         self._open.observe(seconds)
 
     def observe_plugin(self, plugin: str, stage: PluginStage, seconds: float) -> None:
-        """A plugin's open or close hook returned."""
+        """Record the duration of a plugin's hook for opening or closing a session."""
         self._plugin.at(plugin, stage).observe(seconds)
 
     def observe_action(self, action: str, seconds: float) -> None:
-        """An action returned."""
+        """Record the duration of an action."""
         self._action.at(action).observe(seconds)
 
     def observe_stage(self, stage: WorkStage, seconds: float) -> None:
-        """A filter or scoring pass of a task, a pre-binder or a bind took so long."""
+        """Record the duration of one scheduling stage: filtering or scoring for a task, a pre-bind or a bind."""
         self._stage.at(stage).observe(seconds)
 
     def observe_task(self, stage: TaskStage, seconds: float, tasks: int = 1) -> None:
-        """So many tasks reached a stage so long after their pods were created."""
+        """Record that `tasks` tasks reached a stage `seconds` after their pods were created."""
         self._task.at(stage).observe(seconds, tasks)
 
     def observe_tasks(self, stage: TaskStage, created_s: Mapping[float, int], now_s: float) -> None:
-        """Tasks, by when their pods were created, reached a stage."""
+        """Record that tasks reached a stage at `now_s`. `created_s` counts the tasks by the creation time of their
+        pods.
+        """
         if created_s:
             self._task.at(stage).observe_waits(created_s, now_s)
 
     # -- attempts and evictions
 
     def tried(self, result: Result, pods: int) -> None:
-        """So many pods were tried with this result."""
+        """Count `pods` scheduling attempts with this result."""
         if pods:
             self._tries.at(result).inc(pods)
 
     def preemption_tried(self, victims: int) -> None:
-        """A node was examined for preemption; so many victims would be allowed there."""
+        """Count a node that was examined for preemption, and record how many victims the plugins allow there."""
         self._victims.set(victims)
         self._preemptions.inc()
 
     def eviction_committed(self, action: str) -> None:
-        """A statement with evictions was committed; other actions than the evicting four are not counted."""
+        """Count a committed statement with evictions. Only preempt, reclaim, gangpreempt and gangreclaim are
+        counted.
+        """
         if action in _EVICTING:
             self._evictions.at(action).inc()
 
     # -- ours
 
     def gang_evicted(self, action: str) -> None:
-        """A gang was evicted whole."""
+        """Count a gang that was evicted as a whole."""
         self._gangs.at(action).inc()
 
     def set_configuration_valid(self, valid: bool) -> None:
@@ -234,7 +238,7 @@ class Metrics:
         self._failing.set(are_failing)
 
     def set_refused_objects(self, kind: str, count: int) -> None:
-        """How many objects of a kind are refused at present."""
+        """Set how many objects of a kind currently cannot be read or used."""
         self._refused.at(kind).set(count)
 
     def set_evictions_paused(self, is_paused: bool) -> None:

@@ -6,7 +6,9 @@ from vcsched.metrics.series import PlainSeries
 
 
 class NamespaceUse(NamedTuple):
-    """One namespace in one queue. `share` and `used` are in Volcano's units; `fraction` is of the cluster."""
+    """The share and usage of one namespace in one queue. `share` and `used` are in Volcano's units, and `fraction` is a
+    fraction of the cluster.
+    """
 
     namespace: str
     queue: str
@@ -18,7 +20,7 @@ class NamespaceUse(NamedTuple):
 
 
 class NamespaceMetrics:
-    """The series are those of the last call of `show`."""
+    """The fair-share metrics of namespaces. Each call of `show` replaces all series."""
 
     def __init__(self) -> None:
         self._uses: list[NamespaceUse] = []
@@ -27,7 +29,7 @@ class NamespaceMetrics:
         self._uses = uses
 
     def text(self) -> str:
-        """What a scrape sees; called in the thread that serves it."""
+        """Return the series in the Prometheus text format. Called in the thread that serves the scrape."""
         labels = "namespace_name", "queue", "resource"
         share = PlainSeries("volcano_namespace_share", "Max-min share of a namespace in a queue", *labels)
         used = PlainSeries("volcano_namespace_decayed_usage", "Decayed usage in resource-seconds", *labels)

@@ -3,7 +3,8 @@
 A process remembers, per queue, every scalar resource that any family has shown, and sets it to 0 in a family whose
 update does not name it, so that dashboards show no outdated amount.
 
-The gauges are written when somebody scrapes, in the thread that serves it: a session leaves what it takes for that.
+The gauges are written when somebody scrapes, in the thread that serves the scrape. A session only leaves a function
+that writes them.
 """
 
 from collections import deque
@@ -20,7 +21,9 @@ QueueFamily = Literal["allocated", "request", "deserved", "inqueue", "capacity",
 
 
 class QueueMetrics:
-    """What queues use, request, deserve and may use at most. cpu and scalars in thousandths, memory in bytes."""
+    """The metrics of queues: what they use, request, deserve and may use at most. Cpu and scalar resources are in
+    thousandths, and memory is in bytes.
+    """
 
     def __init__(self, registry: CollectorRegistry) -> None:
         self._registry = registry
@@ -59,7 +62,9 @@ class QueueMetrics:
         return Gauge(f"volcano_{name}", help_, labels, registry=self._registry)
 
     def show(self, write: Callable[[], None]) -> None:
-        """At the next scrape `write` sets the gauges, unless a later session has left newer numbers by then."""
+        """Register `write` to set the gauges at the next scrape. It replaces a function that an earlier session has
+        registered.
+        """
         self._latest = write
 
     def refresh(self) -> None:
@@ -79,7 +84,9 @@ class QueueMetrics:
         memory_bytes: float,
         scalars: Mapping[str, float],
     ) -> None:
-        """The amounts of one family; a scalar that any family ever showed for the queue is 0 if missing."""
+        """Set a queue's amounts in one metric family. A scalar resource that is missing from `scalars` is set to 0 if
+        any family has ever shown it for this queue.
+        """
         self._queue_cpu[family].at(queue).set(milli_cpu)
         self._queue_memory[family].at(queue).set(memory_bytes)
         names = self._scalars.setdefault(queue, set())
@@ -88,15 +95,15 @@ class QueueMetrics:
             self._queue_scalar[family].at(queue, name).set(scalars.get(name, 0.0))
 
     def set_share(self, queue: str, share: float) -> None:
-        """The queue's share as its plugin counts it."""
+        """Set a queue's share, as its plugin computes it."""
         self._queue_share.at(queue).set(share)
 
     def set_weight(self, queue: str, weight: float) -> None:
-        """The queue's weight."""
+        """Set a queue's weight."""
         self._queue_weight.at(queue).set(weight)
 
     def set_overused(self, queue: str, overused: bool) -> None:
-        """Whether the queue is overused."""
+        """Set whether a queue is overused."""
         self._queue_overused.at(queue).set(overused)
 
     def evicted(self, queue: str, for_queue: str, action: str, deleted: bool) -> None:
@@ -104,7 +111,9 @@ class QueueMetrics:
         self.evictions.add(action, for_queue, "deleted" if deleted else "refused", queue)
 
     def gone(self, queue: str) -> None:
-        """Remove the series of a deleted queue, and the memory of its scalars. To be told after the next session."""
+        """Remove the series of a deleted queue. Call it only after the next session has ended, so that no pending
+        `show` function still names the queue.
+        """
         for label in ("queue", "for_queue"):
             self.evictions.drop_all(label, queue)
         self.tasks.drop_all("queue_name", queue)

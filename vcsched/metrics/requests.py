@@ -14,7 +14,7 @@ _FAILED_HEAD = (f"# HELP {_FAILED} Writes that were given up, by type and last s
 
 
 class RequestMetrics:
-    """Holds the latest figures, and writes the text of a scrape."""
+    """The metrics of requests to the API server. It keeps the text for the latest counters."""
 
     def __init__(self) -> None:
         self._lines: tuple[str, ...] = _FAILED_HEAD
@@ -28,8 +28,11 @@ class RequestMetrics:
         seconds: Mapping[str, float],
         failed_writes: Mapping[tuple[str, str], int] | None = None,
     ) -> None:
-        """Requests by method and code; by method how many took at most each bound, and how long all took;
-        writes that were given up, by type and code."""
+        """Replace the metrics with the I/O process's counters.
+
+        `ended` counts requests by method and status code. `took` has the latency bucket counts by method, and `seconds`
+        the total latency. `failed_writes` counts abandoned writes by type and status code.
+        """
         failed = (failed_writes or {}).items()
         requests = [
             f'{_REQUESTS}{{code="{code}",host="{host}",method="{method}"}} {count}'
@@ -47,7 +50,7 @@ class RequestMetrics:
         )
 
     def text(self) -> str:
-        """What a scrape sees."""
+        """Return the series in the Prometheus text format."""
         return "".join(f"{line}\n" for line in self._lines)
 
 

@@ -1,4 +1,4 @@
-"""Series of which there may be very many: of 90,000 jobs, or of any two queues.
+"""Metrics with very many series, such as one for each of 90,000 jobs or for each pair of queues.
 
 `prometheus_client` needs 13 µs per series to write the text. With four series a job, a scrape would take five seconds,
 during which sessions are slow.
@@ -30,7 +30,7 @@ class PlainSeries:
         self._values[labels] = value
 
     def add(self, *labels: str) -> None:
-        """Count one more."""
+        """Increase the series with these label values by 1."""
         self._values[labels] = self._values.get(labels, 0.0) + 1.0
 
     def drop_all(self, label: str, value: str) -> None:
@@ -40,7 +40,7 @@ class PlainSeries:
             del self._values[labels]
 
     def text(self) -> str:
-        """What a scrape sees; called in the thread that serves it."""
+        """Return the series in the Prometheus text format. Called in the thread that serves the scrape."""
         line = self._line
         parts = [self._head]
         for labels, value in self._values.copy().items():
@@ -50,15 +50,17 @@ class PlainSeries:
 
 
 def head(name: str, help_: str, kind: str) -> str:
-    """What stands before the series of a name."""
+    """Return the HELP and TYPE lines of a metric family."""
     return f"# HELP {name} {help_}\n# TYPE {name} {kind}\n"
 
 
 def number(value: float) -> str:
-    """A value as the library writes it. That is plain Python, in which a scrape lets a session go on."""
+    """Format a value as `prometheus_client` does. That is pure Python code, so a session thread can run during a
+    scrape.
+    """
     return str(floatToGoString(value))  # type: ignore[no-untyped-call]
 
 
 def escaped(label: str) -> str:
-    """A label's value as the text format needs it, since the name of a queue may contain any character."""
+    """Escape a label value for the text format, since the name of a queue may contain any character."""
     return _UNSAFE.sub(lambda found: _ESCAPES[found[0]], label)

@@ -14,22 +14,26 @@ class _Wait:
 
 
 class WaitingGangs:
-    """Sessions note what changes; a scrape counts. A queue in which none waits has no series."""
+    """The metrics of pending gangs. Sessions record changes, and a scrape counts the gangs. A queue without pending
+    gangs has no series.
+    """
 
     def __init__(self) -> None:
         self._waits: dict[str, _Wait] = {}  # by key of the job
 
     def waits(self, job: str, queue: str, reason: str, since_s: float) -> None:
-        """The gang waits, since this unix time unless that is known already."""
+        """Record that a gang is pending. `since_s` is the unix time at which its wait began, and is ignored if the gang
+        is already recorded.
+        """
         known = self._waits.get(job)
         self._waits[job] = _Wait(queue, reason, known.since_s if known is not None else since_s)
 
     def over(self, job: str) -> None:
-        """The gang has started, or is gone."""
+        """Record that a gang is no longer pending, because it has started or was deleted."""
         self._waits.pop(job, None)
 
     def text(self, now_s: float) -> str:
-        """What a scrape sees; called in the thread that serves it."""
+        """Return the series in the Prometheus text format. Called in the thread that serves the scrape."""
         count = PlainSeries("vcsched_waiting_gangs", "Pending gangs, by queue and reason", "queue", "reason")
         longest = PlainSeries("vcsched_longest_wait_seconds", "Longest wait of a gang in the queue", "queue")
         waits = list(self._waits.values())

@@ -72,10 +72,10 @@ LOGGED = 100_000  # changed rows that are remembered; a reader that is further b
 
 
 class SchedulerCache:
-    """Takes in objects, opens sessions and sends what they decided. `features.new_cache` builds one.
+    """The scheduler's cache: it applies API events to the cluster state, and sends the decisions of sessions.
 
-    `clock` gives unix seconds, to compare with the times in objects. `steady` gives seconds that only go forward, and
-    measures every wait: a clock may be set back by days.
+    `features.new_cache` builds one. `clock` returns unix seconds, for comparison with the times in objects. `steady`
+    returns monotonic seconds, and measures every wait, because the wall clock may be set back.
     """
 
     def __init__(
@@ -129,13 +129,13 @@ class SchedulerCache:
             self.binder.use_intents(self.options.sharding_name, clock)
         self.plugin_state: dict[str, Any] = {}  # by plugin: what outlasts a reload of the configuration
         self.synced: set[type] = set()
-        # why the cluster state of a vital kind grows old; nothing is decided on it
+        # by essential kind: why its watch is failing; nothing is scheduled meanwhile
         self.unwatched: dict[type, str] = {}
         self.refused: dict[tuple[str, str], str] = {}  # (kind, key) -> why an object cannot be used
         self.gone_queues: list[str] = []
         self.questions: list[Question] = []
-        self.on_events: Callable[[Iterable[Inbound]], None] | None = None  # somebody records what arrives
-        self.receivers: dict[type, Callable[[Any], None]] = {}  # of the messages that only a policy reads, by class
+        self.on_events: Callable[[Iterable[Inbound]], None] | None = None  # set while events are recorded
+        self.receivers: dict[type, Callable[[Any], None]] = {}  # policies' message handlers, by message class
         self.policies = [self.cluster_state.add_part(policy(self)) for policy in policies]
         # These run for every event, so the policies that do not define them are left out.
         self._on_arrival = [each.arrived for each in self.policies if type(each).arrived is not Policy.arrived]
@@ -163,7 +163,7 @@ class SchedulerCache:
     # ------------------------------------------------------------------ in
 
     def drain(self) -> bool:
-        """Take in everything that has arrived. True if the cluster state changed."""
+        """Apply all messages that have arrived from the I/O side, and return whether the cluster state changed."""
         messages = self.link.drain()
         if self.on_events is not None:
             self.on_events(messages)
@@ -213,7 +213,7 @@ class SchedulerCache:
                 self._tell(_reference_to(obj), printable(flaw))
 
     def _subject_of(self, kind: type, key: str, uid: str) -> Job | Queue | Node | None:
-        """Return what an error in an object stops: a queue, a node, or the job of a PodGroup or a pod."""
+        """Return the queue, node or job (for a PodGroup or pod) that is suspended if processing an object fails."""
         if kind is PodGroup:
             return self.cluster_state.jobs.get(key)
         if kind is objects.Queue:
@@ -227,7 +227,7 @@ class SchedulerCache:
         flaw = self._handlers[type(obj)].upsert(self, obj) or ""
         for arrived in self._on_arrival:
             arrived(obj)
-        if not flaw and not self.refused:  # the usual case: there is nothing to say, and nothing to take back
+        if not flaw and not self.refused:  # the usual case: no flaw to report or to clear
             return
         resource = KINDS[type(obj)]
         if self.record_flaw(resource.kind, key_of(obj), flaw) and type(obj) is not Pod:  # a pod has it in its condition
@@ -295,8 +295,10 @@ class SchedulerCache:
         return not message.ok or message.obj is not None
 
     def flush(self) -> None:
-        """Hand everything that is decided to the I/O side: binds as far as their volumes are there, evictions when it
-        is their turn."""
+        """Pass all decided writes to the I/O side.
+
+        Binds that wait for volumes and evictions that are not due stay behind.
+        """
         self.cluster_state.held.settle()
         if self.binder.intents is not None:
             self.binder.intents.advance()
@@ -308,7 +310,7 @@ class SchedulerCache:
         self.outbox.flush()
 
     def objects(self) -> Iterator[Object]:
-        """Every node, queue, PriorityClass, PodGroup and pod as it was last seen."""
+        """Yield every node, queue, PriorityClass, PodGroup and pod in its last seen version."""
         cluster_state = self.cluster_state
         yield from cluster_state.priority_classes.values()
         yield from (queue.obj for queue in cluster_state.queues.values())
@@ -328,13 +330,16 @@ class SchedulerCache:
         return self.link
 
     def apply_in_simulation(self) -> None:
-        """What a session decided needs nobody else: controllers of volumes and of pods answer at once."""
+        """Apply the session's decisions as if the pod and volume controllers had already acted.
+
+        For simulations only.
+        """
         self.cluster_state.held.simulate()
         self.binder.held_binds.apply_in_simulation()
         self.finish()
 
     def finish(self) -> None:
-        """The last session has ended: what waits for its turn leaves now."""
+        """Send the delayed evictions and all other queued writes, after the scheduler's last session."""
         self.evictor.partings.finish()
         self.outbox.flush()
 
@@ -353,7 +358,10 @@ class SchedulerCache:
         self._update_sums()
 
     def _settle_jobs_and_queues(self) -> None:
-        """Derive the jobs and queues that no single event defines. Rollouts and stages change what gangs need."""
+        """Update derived gangs and NamespaceQueues, which depend on several objects, and expire terminating pods.
+
+        Rollouts and stages come first, because they change what gangs need.
+        """
         self.rollouts.refresh()
         self.placeholders.expire()
         self.derived.settle()
@@ -362,7 +370,10 @@ class SchedulerCache:
         self.lingering.expire(self.steady())
 
     def _settle_tables(self) -> None:
-        """Drop unused rows, log entries and counters, and charge pods again. Types divide the final charges."""
+        """Drop unused rows, log entries and counters, and update what pods are charged.
+
+        GPU types come last, because they split the final charges.
+        """
         cluster_state = self.cluster_state
         compact_if_due(cluster_state)
         cluster_state.room_log.trim(LOGGED)
@@ -405,8 +416,10 @@ class SchedulerCache:
     # ------------------------------------------------------------------ bad input
 
     def record_flaw(self, kind: str, key: str, flaw: str) -> bool:
-        """Keep what is wrong with an object for `explain` and the metric, or forget it where nothing is. True if it
-        is new; then the log says it, too."""
+        """Record why an object is invalid, for `explain` and the metric; an empty `flaw` clears the record.
+
+        Return whether the flaw is new, in which case it is also logged.
+        """
         name = (kind, key)
         if self.refused.get(name, "") == flaw:
             return False
@@ -418,7 +431,10 @@ class SchedulerCache:
         return True
 
     def resources_came(self) -> None:
-        """Nodes offer resources that none did before, or columns were freed: read again what had got no column."""
+        """Reread the objects whose resource names got no table column.
+
+        Call it when nodes offer a new resource, or columns were freed.
+        """
         pods.read_again(self, [task for task in self.cluster_state.tasks.values() if task.flaw])
         for kind, key in list(self.refused):
             job, queue = self.cluster_state.jobs.get(key), self.cluster_state.queues.get(key)

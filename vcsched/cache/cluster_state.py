@@ -42,11 +42,11 @@ if TYPE_CHECKING:
     from vcsched.model.task import Nomination, Task
 
 REVIEWED = 100
-"""So many running jobs a session looks at because the configuration is another one."""
+"""The number of running jobs that each session re-examines after a configuration reload."""
 
 
 class Priorities:
-    """`counts` has how many jobs with a queue have each priority."""
+    """Counts the jobs of each priority, in `counts`. Jobs without a queue do not count."""
 
     def __init__(self) -> None:
         self.counts: dict[int, int] = {}
@@ -57,7 +57,7 @@ class Priorities:
         self.count(job, 1)
 
     def count(self, job: Job, sign: int) -> None:
-        """A job has come to its queue (1), or is about to leave it (-1)."""
+        """Count a job that has joined a queue (`sign` 1), or is about to leave its queue (`sign` -1)."""
         if job.queue is not None and (jobs := self.counts.pop(job.priority, 0) + sign):
             self.counts[job.priority] = jobs
 
@@ -92,7 +92,7 @@ class ClusterState:
         self.budgets: dict[str, PodDisruptionBudget] = {}
         self.loads: dict[str, NodeLoad] = {}  # by node name, as the source of metrics last reported
         self.vcjobs: dict[str, VolcanoJob] = {}  # by key, if they are watched
-        self.running_estimates: dict[str, str] = {}  # by `scoped_uid` of the vcjob that says so
+        self.running_estimates: dict[str, str] = {}  # run time estimates, by `scoped_uid` of the vcjob
         self.lengths = Lengths(self.running_estimates, lambda task: self.gpu_types.last_charge(task))
         self.workloads: dict[type, dict[str, Any]] = {}  # Services and controllers, for default spreading
 
@@ -107,24 +107,24 @@ class ClusterState:
         self.best_effort: dict[str, Job] = {}
         self.object_faults: ObjectFaults = ObjectFaults(self.queues)
         self.passed_over: PassedOver = PassedOver(self.job_table, self.object_faults)  # admitted, but cannot start
-        self.untried: dict[Job, None] = {}  # that came, changed or are gone, so that nothing is known against them
+        self.untried: dict[Job, None] = {}  # new, changed or deleted jobs, which are not blocked
         self.touched: dict[str, Job] = {}
-        self._waiting: dict[str, Job] = {}  # as of when somebody last asked, or a session ended
-        self.departed: dict[str, Job] = {}  # that left their queue since the last session; they may be back
+        self._waiting: dict[str, Job] = {}  # the last result of `pending_jobs`
+        self.departed: dict[str, Job] = {}  # jobs that left their queue since the last session; they may be back
         self.touched_queues: dict[str, Queue] = {}
-        self.settled: deque[Job] = deque()  # that run, and were not looked at since the configuration was replaced
+        self.settled: deque[Job] = deque()  # running jobs not yet re-examined since a configuration reload
         self._is_renewed = False
         self.earlier: dict[str, Job] = {}  # jobs that changed from the last session's begin to its end
         self.stale_contributions: dict[str, Job] = {}
 
-        self.arrived: dict[float, int] = {}  # when pods were created that came since the last session, for the metrics
+        self.arrived: dict[float, int] = {}  # pods new since the last session, by creation time; for metrics
 
-        self.room_log = RowLog()  # rows whose room, pods or view changed
+        self.room_log = RowLog()  # rows whose free resources, pods or view changed
         self.node_log = RowLog()  # rows whose node object changed
         self.freed_log = RowLog()  # rows that a pod has left for good, or whose node object changed
         self.job_log: ChangeLog[Job] = ChangeLog()  # jobs whose pods, phase, queue or PodGroup changed
         self.queue_log: ChangeLog[Queue] = ChangeLog()  # queues whose jobs or sums changed
-        self.distinct: DistinctRows[NodeTable] = DistinctRows(self.nodes, self.room_log)  # nodes with the same room
+        self.distinct: DistinctRows[NodeTable] = DistinctRows(self.nodes, self.room_log)  # equal free resources
         self.overcounted: dict[str, float] = {}  # by resource: what several nodes offer, and exists only once
         self._totals: dict[str, tuple[tuple[int, int, int], FloatArray]] = {}
         self.job_in_turn = ""  # key of the job that an action last turned to, for the watchdog
@@ -155,12 +155,12 @@ class ClusterState:
 
     @property
     def is_loading(self) -> bool:
-        """Whether the pods of some kind of held resource cannot be placed yet."""
+        """Whether some kind of held resource is still loading, so that pods which use it cannot be placed yet."""
         return any(kind.is_loading() for kind in self.held.kinds)
 
     @property
     def divided_charges(self) -> Mapping[object, DividedCharge]:
-        """What several jobs pay together."""
+        """The charges for resources that several jobs share, such as a common ResourceClaim."""
         return self.held.divided
 
     # -- nodes, as rows
@@ -174,14 +174,14 @@ class ClusterState:
         self.read_node(node)
 
     def read_node(self, node: Node) -> None:
-        """Read labels and attributes off the node object into the interned columns that somebody asks for."""
+        """Copy a node's labels and attributes into the label and attribute columns that are in use."""
         for key, column in self.label_columns.items():
             column.set(node.row, node.labels.get(key))
         for read, attributes in self.attribute_columns.items():
             attributes.set(node.row, read(node))
 
     def label(self, key: str) -> InternColumn[str | None]:
-        """The column of a node label; a missing label is None."""
+        """Return the interned column with each node's value of a label; None for a node without it."""
         column = self.label_columns.get(key)
         if column is None:
             column = self.label_columns[key] = InternColumn(self.nodes.capacity)
@@ -191,7 +191,7 @@ class ClusterState:
         return self._covering(column)
 
     def attribute(self, read: Callable[[Node], Any]) -> InternColumn[Any]:
-        """The column of something read off the node object by a module-level function."""
+        """Return the column with the result of `read(node)` for each node. `read` must be a module-level function."""
         column = self.attribute_columns.get(read)
         if column is None:
             column = self.attribute_columns[read] = InternColumn(self.nodes.capacity)
@@ -207,7 +207,7 @@ class ClusterState:
         return column
 
     def total(self, column: str) -> FloatArray:
-        """float64[C]: the sum of a node column over all live nodes (dead rows are zero)."""
+        """Return the sum of a node table column over all nodes, with one value per resource."""
         log = self.node_log if column == "alloc" else self.room_log
         seen = self.epoch, log.position, self.space.width
         kept = self._totals.get(column)
@@ -222,12 +222,14 @@ class ClusterState:
     # -- jobs
 
     def charged_to_jobs(self) -> Cells:
-        """Return what each job is charged, by resource column and row."""
+        """Return what each job is charged, by resource column and job row."""
         return self.job_table.cells.charged
 
     def pending_jobs(self) -> Mapping[str, Job]:
-        """All jobs that wait, by key. Most jobs run, and to look at them all takes long: what is known is brought up to
-        date by those that changed."""
+        """Return all pending jobs by key.
+
+        The result is updated from the changed jobs only, since scanning all jobs is slow.
+        """
         for key, job in self.touched.items():
             if job.is_waiting() and (job.attached or key in self.jobs):
                 self._waiting[key] = job
@@ -236,8 +238,10 @@ class ClusterState:
         return self._waiting
 
     def looked_at(self) -> None:
-        """Start new sets of changed jobs and queues at the end of a session. The changed jobs stay in `earlier` for one
-        more session, for readers that ran before the last change."""
+        """Start new sets of changed jobs and queues at the end of a session.
+
+        The changed jobs stay in `earlier` for one more session, for readers that ran before the last change.
+        """
         self.pending_jobs()
         self.earlier = self.touched
         self.job_log.end_session()
@@ -246,8 +250,11 @@ class ClusterState:
         shrink(self.waiting_admission, self.placeable, self.best_effort, self._waiting, self.passed_over.jobs)
 
     def renew(self) -> None:
-        """Another configuration is in force. It may say something else of each job: of those that wait at once, of
-        those that run, which are most of them, a few in each session."""
+        """Mark all jobs for re-examination after a configuration reload.
+
+        Pending jobs are examined in the next session. Running jobs, which are the majority, are examined a few per
+        session.
+        """
         self.changes += 1
         waiting = {key: job for key, job in self.attached.items() if job.is_waiting()}
         self.settled = deque([job for key, job in self.attached.items() if key not in waiting])
@@ -256,27 +263,27 @@ class ClusterState:
         self._is_renewed = True
 
     def news(self) -> dict[str, Job]:
-        """The jobs that the plugins of a session do not know as they are: those that changed, for new plugins all."""
+        """Return the jobs that a session's plugins must read: the changed ones or, once after a reload, all."""
         if not self._is_renewed:
             return self.touched
         self._is_renewed = False
         return {**self.attached, **self.touched}
 
     def review(self) -> None:
-        """Touch the next of the jobs that run."""
+        """Mark up to `REVIEWED` running jobs as changed, so that they are re-examined after a configuration reload."""
         for _ in range(min(REVIEWED, len(self.settled))):
             job = self.settled.popleft()
             if self.attached.get(job.key) is job:
                 self.touched.setdefault(job.key, job)
 
     def forget(self, job: Job) -> None:
-        """The job is gone."""
+        """Remove a deleted job from `jobs` and from the sets of changed and pending jobs."""
         del self.jobs[job.key]
         for index in (self.touched, self.stale_contributions, self._waiting):
             index.pop(job.key, None)
 
     def job_priority(self, class_name: str) -> int:
-        """The value of a priority class, else of the global default, else 0 (spec 02 §10.8, §13)."""
+        """Return the value of a priority class, else that of the global default, else 0 (spec 02 §10.8, §13)."""
         found = self.priority_classes.get(class_name) if class_name else None
         if found is not None:
             return found.value

@@ -1,6 +1,7 @@
 """What plugins may read of the cluster beyond jobs, queues, nodes and their sums: `ssn.cluster`.
 
-It is the cluster state itself, typed without what changes it: reading costs nothing, and mypy refuses the rest.
+It is the cluster state itself, typed without the methods that change it. So reading costs nothing, and mypy rejects
+writes.
 """
 
 from collections.abc import Collection, Mapping
@@ -28,29 +29,29 @@ if TYPE_CHECKING:
 
 
 class PodCounts(Protocol):
-    """How many pods that affinity and topology spread ask about are where."""
+    """The read-only view of the per-node pod counts for inter-pod affinity and topology spread."""
 
     @property
     def topology(self) -> Topology:
         """The domains of nodes, by label."""
 
     def relations(self, match: frozenset[int]) -> Relations:
-        """How pods of a shape stand to others; `match` is the shape's."""
+        """Return the affinity terms and needs that apply to pods of a shape, given the shape's `match`."""
 
     def rule_of(self, form: Form) -> PodAffinityRule:
-        """The affinity terms of a form."""
+        """Return the pod affinity and anti-affinity terms of a form."""
 
     def use_default_spread(self) -> None:
-        """Pods without spread constraints are to be counted, too."""
+        """Start counting for pods without spread constraints too, so that their default spread can be scored."""
 
 
 class PassedOverJobs(Protocol):
-    """Admitted jobs that cannot start as things are."""
+    """The admitted jobs that cannot start now, and whose minimum resources are therefore no longer reserved."""
 
     @property
     def jobs(self) -> Mapping[str, Job]: ...
     def asked_from(self, priority: int) -> Mapping[str, float]:
-        """The minima of those of at least this priority."""
+        """Return the summed minimum resources of the passed-over jobs that have at least this priority."""
 
 
 class HealthView(Protocol):
@@ -58,7 +59,7 @@ class HealthView(Protocol):
 
     @property
     def marked(self) -> Mapping[str, Node]:
-        """The nodes that have either, by name."""
+        """The nodes that have a fault or a planned maintenance, by name."""
 
     @property
     def starts(self) -> Collection[float]:
@@ -66,23 +67,23 @@ class HealthView(Protocol):
 
     @property
     def is_active(self) -> bool:
-        """Whether any pod is kept from any node, or avoids one."""
+        """Whether faults or maintenance currently keep any pod off a node, or make it prefer other nodes."""
 
     def exposure(self, task: Task) -> Exposure:
         """Return which faults and maintenance affect a pod. The result is part of the pod's shape."""
 
     def runs_into(self, task: Task) -> float:
-        """Return `Exposure.runs_into` of a pod that starts now."""
+        """Return the latest maintenance start that a pod would run into if it started now (`Exposure.runs_into`)."""
 
     def version(self) -> object:
         """Return a value that changes when `runs_into` may differ for a pod that has not changed."""
 
     def needed_s(self, task: Task) -> float:
-        """How long a pod's node must stay up; the lead time of a maintenance if its run time is unknown."""
+        """Return how long a pod's node must stay up: its run time or, if that is unknown, the maintenance lead time."""
 
 
 class ClusterView(Cluster, Protocol):
-    """See the module's text."""
+    """The read-only view of the cluster state that plugins get as `ssn.cluster`."""
 
     @property
     def counters(self) -> PodCounts: ...
@@ -95,15 +96,15 @@ class ClusterView(Cluster, Protocol):
 
     @property
     def divided_charges(self) -> Mapping[object, DividedCharge]:
-        """What several jobs pay together."""
+        """The charges for resources that several jobs share, such as a common ResourceClaim."""
 
     @property
     def is_loading(self) -> bool:
-        """Whether the pods of some kind of held resource cannot be placed yet, after a start or reload."""
+        """Whether some kind of held resource is still loading after a start or reload, so that its pods must wait."""
 
     @property
     def quotas(self) -> Mapping[str, Mapping[str, ResourceQuota]]:
-        """By namespace and name."""
+        """The ResourceQuotas, by namespace and name."""
 
     @property
     def budgets(self) -> Mapping[str, PodDisruptionBudget]: ...
@@ -111,39 +112,42 @@ class ClusterView(Cluster, Protocol):
     def priority_classes(self) -> Mapping[str, PriorityClass]: ...
     @property
     def loads(self) -> Mapping[str, NodeLoad]:
-        """By node name, as the source of metrics last reported."""
+        """The load of each node as the metrics source last reported it, by node name."""
 
     @property
     def lengths(self) -> Lengths:
-        """How long pods run."""
+        """The estimates of how long pods run."""
 
     @property
     def waiting_admission(self) -> Mapping[str, Job]: ...
     @property
     def placeable(self) -> Mapping[str, Job]:
-        """Jobs with pending pods that ask for something and are not held."""
+        """The jobs with pending pods that request resources and are not gated, by key."""
 
     @property
     def untried(self) -> Mapping[Job, None]:
-        """Jobs that are not blocked. All that have nominated pods are among them."""
+        """The jobs that are not blocked, and so are tried in the next session.
+
+        All jobs with nominated pods are included.
+        """
 
     @property
     def changes(self) -> int:
-        """Grows with everything that comes in from outside and everything committed."""
+        """A counter that grows with every incoming event and every committed decision."""
 
     @property
     def global_version(self) -> int:
-        """Grows with what may change any answer: queues, the clock, the numbers of rows."""
+        """A counter that grows when any cached result may be outdated: by queues, the clock or renumbered rows."""
 
     @property
     def passed_over(self) -> PassedOverJobs: ...
     @property
     def departed(self) -> Mapping[str, Job]:
-        """Jobs that left their queue since the last session, for good or for another one."""
+        """The jobs that left their queue since the last session, because they were deleted or moved, by key."""
 
     @property
     def touched_queues(self) -> Mapping[str, Queue]:
-        """Queues about whose jobs something changed since the last session."""
+        """The queues whose jobs have changed since the last session, by name."""
 
     @property
     def foreign_nominations(self) -> Mapping[str, Nomination]:
@@ -159,15 +163,15 @@ class ClusterView(Cluster, Protocol):
 
     @property
     def node_log(self) -> RowLog:
-        """Rows of nodes whose object changed; its position is a version of all of them."""
+        """The log of the rows whose Node object changed. Its position serves as a version of all Node objects."""
 
     @property
     def room_log(self) -> RowLog:
-        """The same of those whose room or pods changed."""
+        """The log of the rows of nodes whose free resources or pods changed."""
 
     @property
     def freed_log(self) -> RowLog:
-        """The same of those in which resources were freed."""
+        """The log of the rows of nodes on which resources were freed."""
 
     @property
     def tasks(self) -> Mapping[str, Task]:
@@ -175,4 +179,4 @@ class ClusterView(Cluster, Protocol):
 
     @property
     def epoch(self) -> int:
-        """Another one when rows of nodes have new numbers."""
+        """A counter that grows whenever the node rows are renumbered."""

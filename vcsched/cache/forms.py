@@ -41,13 +41,14 @@ ShapeKey = Callable[[Pod], Hashable]
 
 
 class UnreadPod(Exception):
-    """A plugin cannot read the pod; the text names the plugin."""
+    """Raised when a plugin cannot read a pod. The message names the plugin."""
 
 
 class Forms:
-    """Intern tables of forms and requests. `shape_keys` are what enabled plugins read beyond the built-in key.
+    """Interns the forms and requests of pods, so that equal ones share one instance.
 
-    Entries are weak, since every job may bring its own: a form or request is dropped with its last pod.
+    `shape_keys` has the functions by which enabled plugins add to the key of a form. Entries are weak, since every job
+    may bring its own: a form or request is dropped with its last pod.
     """
 
     def __init__(self, space: Space, *, compares_tolerations: bool = False) -> None:
@@ -103,8 +104,10 @@ class Forms:
                     del table[key]
 
     def with_claims(self, request: Request) -> Request:
-        """Return the request of a pod with resource claims. Such a pod is never best effort: its gang waits for it, and
-        its queue's limits apply."""
+        """Return the request to use for a pod with ResourceClaims, which is never best effort.
+
+        So its gang waits for the pod, and its queue's limits apply.
+        """
         return self._replaced(request, {}, None) if request.best_effort else request
 
     def charged(self, asked: Request, charge: Charge) -> Request:
@@ -129,7 +132,7 @@ class Forms:
         return found
 
     def variant(self, asked: Form, request: Request) -> Form:
-        """Return a form like `asked`, with a request in which devices count."""
+        """Return the form `asked` with its request replaced by `request`, which includes the charges for devices."""
         if request is asked.request:
             return asked
         found = self._forms.get((asked, request))
@@ -139,12 +142,15 @@ class Forms:
         return found
 
     def nothing_asked(self) -> Request:
-        """Return the request for a pod whose own is unreadable: one pod slot. It is not best effort, since pending
-        best-effort pods count as ready for their gang, and this pod can never be placed."""
+        """Return the request that is used for a pod whose own request is unreadable: one pod slot.
+
+        It is not best effort, since pending best-effort pods count as ready for their gang, and this pod can never be
+        placed.
+        """
         return self._nothing
 
     def extra(self, pod: Pod) -> tuple[Hashable, ...]:
-        """Return what plugins read of a pod beyond the built-in key. Raises `UnreadPod`."""
+        """Return the values that plugins add to the key of a pod's form. Raises `UnreadPod`."""
         extra: list[Hashable] = []
         for key in self.shape_keys:
             try:

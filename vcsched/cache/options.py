@@ -1,4 +1,4 @@
-"""What the cache is told once at start."""
+"""The cache's start-up options."""
 
 from dataclasses import dataclass
 
@@ -9,14 +9,14 @@ _UNKNOWN_POD = Reference("Pod", "volcano-system", "", "")
 
 @dataclass(frozen=True, slots=True)
 class CacheOptions:
-    """Names served and defaults; the daemon fills this from its flags."""
+    """The cache's start-up options, such as scheduler names and defaults. The daemon fills them from its flags."""
 
     scheduler_names: tuple[str, ...] = ("volcano",)
     default_queue: str = "default"
     node_selector: tuple[tuple[str, str], ...] = ()  # (label, value), any of them; empty: every node
     is_part: bool = False  # other schedulers have the rest of the cluster
     shard: str = ""  # the name of this part, for reasons: "volcano-1 of 3"
-    is_silent: bool = False  # nobody reads why jobs wait, and nothing is spent on saying it
+    is_silent: bool = False  # the reasons why jobs wait are neither computed nor written
     gangs_from: tuple[str, ...] = ()  # "groups", "owners": the sources of `cache.derived`
     bare_pods: bool = True  # pods without PodGroup get a group kept in the cache (`barePods`)
 

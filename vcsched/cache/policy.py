@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 @mypyc_attr(allow_interpreted_subclasses=True)
 class Policy:
-    """Follows events, keeps its own state, and changes jobs or sends writes before a session.
+    """The base class of features that follow events, and change jobs or send writes before a session.
 
     Every method is optional. Each cache has one instance, which other code finds with `ClusterState.part`. A loop over
     jobs, queues or nodes wraps its body in `object_faults.isolate`, so that an error stops only that object.
@@ -48,4 +48,4 @@ class Policy:
         """Update the jobs that have changed or are due. The sums and the rows of nodes are updated afterwards."""
 
     def nodes_settled(self) -> None:
-        """Read the node table, whose rows and columns now stay as they are for the session."""
+        """Read the node table, if needed. It is called once rows and columns are fixed for the coming session."""

@@ -20,7 +20,10 @@ _RETRY_S: Final = 5.0
 
 
 class Shards:
-    """All NodeShards by name. `usable` has the names of the nodes that our own shard wants and no other one uses."""
+    """Tracks the NodeShards, and writes the status of this scheduler's own.
+
+    `usable` has the names of the nodes that our shard wants and no other shard uses.
+    """
 
     def __init__(self, name: str, outbox: Outbox, cluster_state: ClusterState, clock: Callable[[], float]) -> None:
         self.name = name
@@ -49,7 +52,10 @@ class Shards:
             self._publish(own, steady)
 
     def _usable(self, own: NodeShard) -> frozenset[str]:
-        """Of two shards that have taken a node at the same moment, the first by name keeps it."""
+        """Return the nodes that our shard wants and no other uses.
+
+        If two took a node at once, the first by name keeps it.
+        """
         usable, held = set(own.spec.nodes_desired), set(own.status.nodes_in_use)
         for name, other in self.objects.items():
             if name != self.name:

@@ -1,1 +1,1 @@
-"""Which pods stand where, as far as affinity and topology spread ask."""
+"""Per-node pod counts for inter-pod affinity and topology spread constraints."""

@@ -30,13 +30,17 @@ if TYPE_CHECKING:
 NOTHING: frozenset[int] = frozenset()
 SWEEP_EVERY = 64  # sessions
 MOST_PREFERRED = 32
-"""So many preferred terms of a pod count. Each is compared with all other pods, and a pod may have any number."""
+"""The maximum number of a pod's preferred affinity terms that count.
+
+A pod may have any number, and each term is compared with all other pods.
+"""
 
 
 class PodCounters:
-    """Readers call `match` and `relations`; the cache reports changes with `placed` … `workload_changed`.
+    """Counts, per node, the pods that affinity terms and spread constraints select.
 
-    `version` changes when the match of some pod may have changed.
+    Readers call `match` and `relations`. The cache reports changes through the methods from `placed` to
+    `workload_changed`. `version` changes whenever the result of `match` may have changed for some pod.
     """
 
     def __init__(self, cluster: Cluster) -> None:
@@ -61,10 +65,10 @@ class PodCounters:
         self._scopes_are_old = False  # the namespaces that terms select by label may have changed
         self._round = 0
 
-    # ------------------------------------------------------------------ told by accounting and handlers
+    # ------------------------------------------------------------------ called by accounting and handlers
 
     def placed(self, task: Task, row: int) -> None:
-        """The task entered the view of a node."""
+        """Count a task that has become visible to filters on the node in `row`."""
         if not self.active:
             if task.form.spec.affinity is None or not self._owned_terms(task.form):
                 return
@@ -73,22 +77,25 @@ class PodCounters:
             self._place(task, row)
 
     def removed(self, task: Task, row: int) -> None:
-        """The task left the view of a node."""
+        """Stop counting a task that is no longer visible to filters on its node."""
         if self.active:
             pod = self._pods.pop(task.uid)
             if pod is not None:
                 pod.count(-1)
 
     def terminating(self, task: Task) -> None:
-        """The pod got or lost its deletion timestamp; spreading counts no pods that are being deleted."""
+        """Recount a pod that got or lost its deletion timestamp, since topology spread ignores terminating pods."""
         self._place_again(task.uid)
 
     def nodes_changed(self) -> None:
-        """A node was added, deleted (its tasks before it), or has other labels or taints."""
+        """Invalidate the topology domains after a node was added or deleted, or its labels or taints changed.
+
+        The tasks of a deleted node must have been removed first.
+        """
         self.topology.nodes_changed()
 
     def rows_renumbered(self) -> None:
-        """Nodes have new row numbers, so all pods are indexed again."""
+        """Index all pods again after the nodes got new row numbers."""
         self.topology.nodes_changed()
         for uid in list(self._pods.by_uid):
             pod = self._pods.pop(uid)
@@ -98,13 +105,13 @@ class PodCounters:
             self._activate()
 
     def namespace_changed(self, name: str) -> None:
-        """A namespace was added, deleted or relabelled, so terms that select namespaces by label may select others."""
+        """Invalidate the terms that select namespaces by label, after a namespace was added, deleted or relabelled."""
         if self._by_namespace_labels:
             self._by_namespace_labels = False
             self._read_rules_again()
 
     def workload_changed(self, namespace: str) -> None:
-        """A Service or workload controller of a namespace came, went, or selects other pods."""
+        """Note that a Service or workload controller in a namespace was added or deleted, or changed its selector."""
         self._workloads.changed(namespace)
         if self._needs.spreads_by_default:
             self.version += 1
@@ -116,7 +123,7 @@ class PodCounters:
             self.version += 1
 
     def count_all_preferred(self, wanted: bool) -> None:
-        """Whether all preferred terms of a pod count, however many there are."""
+        """Set whether all preferred terms of a pod count, or only the `MOST_PREFERRED` heaviest ones."""
         most = math.inf if wanted else MOST_PREFERRED
         if most != self._most_preferred:
             self._most_preferred = most
@@ -124,14 +131,17 @@ class PodCounters:
 
     def _read_rules_again(self) -> None:
         self._rules.clear()
-        self._needs.forget_wishes()
+        self._needs.invalidate_terms()
         self._scopes_are_old = True
         self.version += 1
 
-    # ------------------------------------------------------------------ asked by the framework and plugins
+    # ------------------------------------------------------------------ read by the framework and plugins
 
     def match(self, task: Task) -> frozenset[int]:
-        """The pod's relations to other pods, as numbers. Pods with equal numbers get the same answers."""
+        """Return the ids of a pod's own affinity needs and of other pods' terms that select the pod.
+
+        Pods with equal sets get equal results from affinity and spread rules.
+        """
         if self._scopes_are_old:
             self._find_scopes()
         numbers: list[int] = []
@@ -147,7 +157,7 @@ class PodCounters:
         return frozenset(numbers) if numbers else NOTHING
 
     def relations(self, match: frozenset[int]) -> Relations:
-        """What the numbers of a match stand for."""
+        """Return the affinity terms and needs for a set of ids from the method `match`."""
         found = self._relations.get(match)
         if found is None:
             terms = [self._term_of[number] for number in sorted(match) if number in self._term_of]
@@ -172,7 +182,7 @@ class PodCounters:
         return list(found)
 
     def rule_of(self, form: Form) -> PodAffinityRule:
-        """The affinity terms of a form, with namespaces as they are now."""
+        """Return a form's affinity terms, with namespace selectors resolved against the current namespaces."""
         rule = self._rules.get(form)
         if rule is None:
             rule = pod_affinity_rule(form.spec, form.namespace, self._namespaces_with)
@@ -181,15 +191,17 @@ class PodCounters:
         return rule
 
     def sweep(self) -> None:
-        """Between sessions, drop the sums, which are computed again when read. Every `SWEEP_EVERY` sessions also drop
-        the counters that have not been read since the last time."""
+        """Drop the cached sums between sessions; they are recomputed when read.
+
+        Every `SWEEP_EVERY` sessions, also drop the counters that were not read during that period.
+        """
         self.topology.forget_sums()
         self._round += 1
         if self._round % SWEEP_EVERY:
             return
         self.topology.forget_counted()
         self._pods.forget_unused_keys()
-        self._needs.forget_wishes()
+        self._needs.invalidate_terms()
         since = self._round - SWEEP_EVERY
         self._relations = {match: each for match, each in self._relations.items() if each.used >= since}
         needs = {relations.needs for relations in self._relations.values()}
@@ -231,7 +243,7 @@ class PodCounters:
             self._place(pod.task, pod.row)
 
     def _find_scopes(self) -> None:
-        """Count the owners of terms again, with the namespaces that their terms select now."""
+        """Recount the pods that have affinity terms, using the namespaces that the terms select now."""
         self._scopes_are_old = False
         for uid in [uid for uid, pod in self._pods.by_uid.items() if pod.owned]:
             self._place_again(uid)
@@ -239,8 +251,10 @@ class PodCounters:
     # ------------------------------------------------------------------ registry
 
     def _owned_terms(self, form: Form) -> tuple[PodTerm, ...]:
-        """The terms of placed pods of this form that affect other pods. Required affinity does not: Volcano
-        gives it weight 0 (spec 06 §3.6)."""
+        """Return the terms by which a placed pod of this form affects other pods.
+
+        Required affinity is left out, because Volcano gives it weight 0 (spec 06 §3.6).
+        """
         rule = self.rule_of(form)
         return (*rule.anti_affinity, *rule.preferred)
 
@@ -272,7 +286,7 @@ class PodCounters:
                     question.tally.add(pod.row, 1)
         return question
 
-    # ------------------------------------------------------------------ proof
+    # ------------------------------------------------------------------ verification
 
     def verify(self) -> None:
         """Recompute everything from the tasks on the nodes. Raises `AssertionError` with what differs."""

@@ -15,7 +15,7 @@ type _Drawer[T] = dict[T, LabelRule | None]
 
 
 class SelectorIndex[T]:
-    """Entries with a selector each; `find` returns those whose selector matches a pod."""
+    """An index of entries that each have a pod selector. `find` returns those whose selector matches a pod."""
 
     def __init__(self) -> None:
         self._by_key: dict[str, dict[tuple[str | None, str], _Drawer[T]]] = {}
@@ -38,7 +38,7 @@ class SelectorIndex[T]:
             self._by_key.pop(selector.index_key[0], None)
 
     def _places(self, selector: Selector) -> Iterator[tuple[dict[Any, _Drawer[T]], Any]]:
-        """The index entries under which a selector belongs; none if it can match no pod."""
+        """Yield (table, key) for each index entry of a selector; nothing if the selector can match no pod."""
         if selector.is_nobody:
             return
         pair = selector.index_key
@@ -49,7 +49,7 @@ class SelectorIndex[T]:
                 yield self._by_key.setdefault(pair[0], {}), (namespace, pair[1])
 
     def find(self, namespace: str, labels: Labels) -> list[T]:
-        """All entries whose selector matches a pod with these labels in this namespace."""
+        """Return all entries whose selector matches a pod with these labels in this namespace."""
         found: list[T] = []
         for key, drawers in self._by_key.items():
             value = labels.get(key)
@@ -79,7 +79,7 @@ class Labelled(Protocol):
 
 
 class PodIndex[L: Labelled]:
-    """Pods by uid, and by namespace and label; a label key is indexed when it is first used."""
+    """An index of pods by uid, and by namespace and label. A label key is indexed when it is first used."""
 
     def __init__(self) -> None:
         self.by_uid: dict[str, L] = {}
@@ -122,7 +122,7 @@ class PodIndex[L: Labelled]:
         self._by_key = {key: values for key, values in self._by_key.items() if values}
 
     def find(self, selector: Selector) -> Iterable[L]:
-        """The pods that a selector matches."""
+        """Yield the pods that a selector matches."""
         if selector.is_nobody:
             return
         namespaces = self._by_namespace if selector.namespaces is None else selector.namespaces

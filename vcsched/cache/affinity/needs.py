@@ -25,15 +25,17 @@ class FindQuestion(Protocol):
 
 
 class Itself(NamedTuple):
-    """Which of its own terms and constraints a pod matches itself."""
+    """Records which of a pod's own affinity terms and spread constraints select the pod itself."""
 
     affinity: bool  # all required affinity terms, so it may be the first such pod in its domain
     hard: tuple[bool, ...]  # per hard spread constraint: it adds to the count of its domain
 
 
 class AffinityTerms:
-    """The terms and constraints of a form with certain labels; `numbers` has the number of the needs for each
-    `Itself`."""
+    """The affinity terms and spread constraints of pods with one form and equal `matchLabelKeys` values.
+
+    `numbers` caches the id of the resulting `Needs` for each `Itself`.
+    """
 
     __slots__ = ("numbers", "rule", "spread")
 
@@ -47,7 +49,7 @@ class AffinityTerms:
         return not (self.rule.terms or self.spread.hard or self.spread.soft)
 
     def met_by(self, namespace: str, labels: Labels) -> Itself:
-        """Which terms and constraints a pod with these labels matches."""
+        """Return which of the terms and constraints select a pod with this namespace and these labels."""
         return Itself(
             bool(self.rule.affinity) and self.rule.matches_itself(namespace, labels),
             tuple(constraint.counts_itself(labels) for constraint in self.spread.hard),
@@ -55,7 +57,10 @@ class AffinityTerms:
 
 
 class PodNeeds:
-    """Needs by number. `question` finds the counter of a selector, `rule_of` the affinity terms of a form."""
+    """Builds the `Needs` of pods, and gives equal needs one id.
+
+    The callback `question` finds the counter of a selector, and `rule_of` finds the affinity terms of a form.
+    """
 
     def __init__(
         self,
@@ -69,12 +74,12 @@ class PodNeeds:
         self._rule_of = rule_of
         self._workloads = workloads
         self._numbers = numbers
-        self._wishes: dict[tuple[object, ...], AffinityTerms] = {}
+        self._terms: dict[tuple[object, ...], AffinityTerms] = {}
         self._number_of: dict[Needs, int] = {}
         self._needs: dict[int, Needs] = {}
 
     def of(self, task: Task) -> int | None:
-        """The number of a pod's needs; None if it has none."""
+        """Return the id of a pod's `Needs`, or None if the pod has no affinity terms or spread constraints."""
         form = task.form
         spec = form.spec
         default = NOBODY
@@ -86,40 +91,42 @@ class PodNeeds:
         if spec.affinity is None and not spec.topology_spread_constraints and default is NOBODY:
             return None
         labels = task.pod.metadata.labels
-        wishes = self._wishes_of(form, labels, default, keys)
-        if wishes.are_none:
+        terms = self._terms_of(form, labels, default, keys)
+        if terms.are_none:
             return None
-        itself = wishes.met_by(form.namespace, labels)
-        number = wishes.numbers.get(itself)
+        itself = terms.met_by(form.namespace, labels)
+        number = terms.numbers.get(itself)
         if number is None:
-            number = wishes.numbers[itself] = self._number(self._build(wishes, itself))
+            number = terms.numbers[itself] = self._number(self._build(terms, itself))
         return number
 
     def at(self, number: int) -> Needs | None:
-        """The needs with this number."""
+        """Return the `Needs` with this id, or None."""
         return self._needs.get(number)
 
-    def forget_wishes(self) -> None:
-        """Compile all needs again, because terms select other namespaces, numbers were dropped, or forms may have
-        gone."""
-        self._wishes.clear()
+    def invalidate_terms(self) -> None:
+        """Drop the compiled terms.
+
+        Call it when terms select other namespaces, ids were dropped, or forms may be gone.
+        """
+        self._terms.clear()
 
     def keep(self, wanted: set[Needs]) -> bool:
-        """Drop the numbers of all other needs; True if there were any."""
+        """Drop the ids of all needs except the `wanted` ones, and return whether any were dropped."""
         if len(wanted) >= len(self._needs):
             return False
         self._needs = {number: needs for number, needs in self._needs.items() if needs in wanted}
         self._number_of = {needs: number for number, needs in self._needs.items()}
-        self.forget_wishes()
+        self.invalidate_terms()
         return True
 
-    def _wishes_of(self, form: Form, labels: Labels, default: LabelRule, keys: tuple[str, ...]) -> AffinityTerms:
+    def _terms_of(self, form: Form, labels: Labels, default: LabelRule, keys: tuple[str, ...]) -> AffinityTerms:
         name = (form, default, *[labels.get(key) for key in keys])
-        wishes = self._wishes.get(name)
-        if wishes is None:
+        terms = self._terms.get(name)
+        if terms is None:
             spread = spread_of(form.spec, form.namespace, labels, default)
-            wishes = self._wishes[name] = AffinityTerms(self._rule_of(form), spread)
-        return wishes
+            terms = self._terms[name] = AffinityTerms(self._rule_of(form), spread)
+        return terms
 
     def _number(self, needs: Needs) -> int:
         number = self._number_of.get(needs)
@@ -128,8 +135,8 @@ class PodNeeds:
             self._needs[number] = needs
         return number
 
-    def _build(self, wishes: AffinityTerms, itself: Itself) -> Needs:
-        rule, spread = wishes.rule, wishes.spread
+    def _build(self, terms: AffinityTerms, itself: Itself) -> Needs:
+        rule, spread = terms.rule, terms.spread
         all_soft = spread.needs_all_keys
         return Needs(
             together=self._question(rule.together) if rule.affinity else None,
@@ -161,6 +168,6 @@ class PodNeeds:
 
 
 def _label_keys(form: Form) -> tuple[str, ...]:
-    """The label keys whose values are part of the form's spread constraints."""
+    """Return the label keys whose values are part of the form's spread constraints."""
     constraints = form.spec.topology_spread_constraints
     return tuple(sorted({key for constraint in constraints for key in constraint.match_label_keys}))

@@ -22,9 +22,9 @@ MOST_READERS = 2000  # sums kept over one partition: at 5,000 nodes 40 kB each
 
 
 class Inclusion(NamedTuple):
-    """On which rows a spread constraint counts.
+    """Says which nodes a spread constraint takes into account.
 
-    Rows whose nodes have all label `keys`. Depending on the constraint's policies they must also match the pod's node
+    A node must have all label `keys`. Depending on the constraint's policies, it must also match the pod's node
     selector and affinity, and have only taints that the pod tolerates.
     """
 
@@ -34,7 +34,10 @@ class Inclusion(NamedTuple):
 
 
 class Topology:
-    """Partitions of the rows, by label key; `changed` is the clock's number of the last change of nodes."""
+    """Cache of the partitions of nodes into topology domains, by label key.
+
+    `changed` is the clock's tick at the last change of nodes.
+    """
 
     def __init__(self, cluster: Cluster, clock: Clock) -> None:
         self._cluster = cluster
@@ -43,7 +46,7 @@ class Topology:
         self.changed = 0
 
     def nodes_changed(self) -> None:
-        """A node was added or removed, or its labels or taints changed."""
+        """Drop all partitions after a node was added or removed, or its labels or taints changed."""
         self.forget_sums()
         self._domains.clear()
         self.changed = self._clock.tick()
@@ -54,20 +57,20 @@ class Topology:
             domains.forget_sums()
 
     def forget_counted(self) -> None:
-        """Drop the partitions that were made for the pods of one form; no sums may be kept over them."""
+        """Drop the partitions that `by_counted_label` built. Call `forget_sums` first."""
         self._domains = {name: domains for name, domains in self._domains.items() if not isinstance(name, tuple)}
 
     def by_label(self, key: str) -> Domains:
-        """Rows with the same value of a label are one domain; rows without it belong to none."""
+        """Return the partition with one domain for each value of a label. Nodes without the label are in no domain."""
         return self._kept(key) or self._keep(key, *self._of_label(key))
 
     def by_row(self) -> Domains:
-        """Each row is a domain of its own."""
+        """Return the partition in which each node is its own domain."""
         n = self._cluster.nodes.n
         return self._kept(None) or self._keep(None, np.arange(n, dtype=np.intp), n)
 
     def by_counted_label(self, key: str, form: Form, inclusion: Inclusion) -> Domains:
-        """`by_label`, without the rows that `inclusion` leaves out for pods of this form."""
+        """Return the partition by a label, without the nodes that `inclusion` leaves out for pods of this form."""
         asks_affinity = inclusion.honors_affinity and rule_of(form).restricts
         who = form if asks_affinity or inclusion.honors_taints else None
         name = (key, who, inclusion)

@@ -17,7 +17,7 @@ from vcsched.model.task import Task
 
 
 class PodCount:
-    """Pods that match `selector`, counted by row; `living`: without those that are being deleted."""
+    """Counts, per node, the pods that match `selector`. If `living` is set, terminating pods do not count."""
 
     __slots__ = ("living", "number", "selector", "tally")
 
@@ -29,8 +29,11 @@ class PodCount:
 
 
 class Term:
-    """Owners, counted by row, of one affinity term. `weight` 0: required anti-affinity; else preferred
-    affinity, or anti-affinity if negative."""
+    """An affinity term, with a per-node count of the placed pods that have it.
+
+    A `weight` of 0 means required anti-affinity. A positive weight means preferred affinity, a negative one preferred
+    anti-affinity.
+    """
 
     __slots__ = ("number", "selector", "tally", "topology_key", "weight")
 
@@ -43,7 +46,7 @@ class Term:
 
 
 class Counted(NamedTuple):
-    """A `PodCount` and the topology key over which it is summed; `weight` as in `Term`."""
+    """A `PodCount` with the topology key over which it is summed, and the weight of its term (0 if required)."""
 
     question: PodCount
     topology_key: str
@@ -51,9 +54,9 @@ class Counted(NamedTuple):
 
 
 class SpreadBy(NamedTuple):
-    """A spread constraint with its counter and the rows it counts on.
+    """A spread constraint with its pod counter and the nodes that it takes into account.
 
-    `counts_itself`: the pod being placed adds to its domain.
+    `counts_itself` says that the pod being placed matches the constraint, and so adds to its domain's count.
     """
 
     constraint: Constraint
@@ -63,10 +66,10 @@ class SpreadBy(NamedTuple):
 
 
 class Needs(NamedTuple):
-    """What a pod asks about other pods.
+    """The pod counters that one pod's own affinity terms and spread constraints read.
 
-    `together` counts the pods that match all its required affinity terms, summed over each of `together_keys`. With
-    `may_start` the pod matches these terms itself, so the first such pod may start alone.
+    `together` counts the pods that match all its required affinity terms, summed over each of `together_keys`.
+    `may_start` says that the pod matches these terms itself, so it may be placed while no other pod matches.
     """
 
     together: PodCount | None
@@ -79,7 +82,7 @@ class Needs(NamedTuple):
     needs_all_keys: bool
 
     def counts(self) -> list[PodCount]:
-        """Every counter that is read."""
+        """Return all counters that these needs read."""
         together = [self.together] if self.together is not None else []
         counted = [each.question for each in (*self.apart, *self.preferred)]
         return together + counted + [each.question for each in (*self.hard, *self.soft)]
@@ -89,7 +92,10 @@ NO_NEEDS = Needs(None, (), False, (), (), (), (), False)
 
 
 class Relations:
-    """Everything a match stands for; `keep_off` and `draw` are the terms of placed pods that match the pod."""
+    """How a pod relates to other pods: its own `needs`, and the terms of placed pods that select it.
+
+    `keep_off` has the required anti-affinity terms, and `draw` the preferred terms.
+    """
 
     __slots__ = ("draw", "filtering", "keep_off", "needs", "scoring", "used")
 

@@ -23,8 +23,10 @@ _OWNERS = {
 
 
 class WorkloadSelectors:
-    """`rule_of(pod)`; it reads the objects of the cluster state, and is told about changes with
-    `changed(namespace)`."""
+    """Finds the selector for a pod's default topology spread, from its Services and its controller.
+
+    Report changes of those objects with `changed(namespace)`.
+    """
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
@@ -35,11 +37,11 @@ class WorkloadSelectors:
         self._all_stale = True
 
     def changed(self, namespace: str) -> None:
-        """A Service or workload of this namespace was added, removed, or selects other pods."""
+        """Note that a Service or workload in this namespace was added or removed, or changed its selector."""
         self._stale.add(namespace)
 
     def rule_of(self, pod: Pod) -> LabelRule:
-        """The pods against which this one is spread; `NOBODY` if no workload selects it."""
+        """Return the selector of the pods from which a pod is spread by default; `NOBODY` if no workload selects it."""
         if self._all_stale or self._stale:
             self._file()
         meta = pod.metadata

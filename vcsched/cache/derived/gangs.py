@@ -36,8 +36,11 @@ log = logging.getLogger(__name__)
 
 
 class DerivedGangs:
-    """`unused` has the generated PodGroups whose pods are in derived gangs, by key. They are kept out of the cluster
-    state, where they would wait for pods for ever and be admitted against their queue."""
+    """Maintains the gangs that are derived from workloads and have no Volcano PodGroup of their own.
+
+    `unused` has, by key, the generated PodGroups whose pods are in derived gangs. They are kept out of the cluster
+    state, where they would wait for pods for ever and be admitted against their queue.
+    """
 
     def __init__(self, cache: SchedulerCache) -> None:
         self.workloads = Workloads(cache.options.gangs_from)
@@ -45,19 +48,19 @@ class DerivedGangs:
         self.unused: dict[str, PodGroup | None] = {}
         self.unused_groups = UnusedGroups(cache, self.unused)
         self._cache = cache
-        self._readers: dict[Name, list[Job]] = {}  # the jobs whose pods looked a name up
-        self._read: dict[Job, list[Name]] = {}  # the same by job
+        self._readers: dict[Name, list[Job]] = {}  # by workload name: the jobs that depend on that workload
+        self._read: dict[Job, list[Name]] = {}  # the inverse of `_readers`
         self._changed: dict[Name, bool] = {}  # since `settle`: whether pods may be in other gangs now
-        self._given: dict[Job, PodGroup | None] = {}  # the PodGroups that are completed, as the API server has them
+        self._given: dict[Job, PodGroup | None] = {}  # the API's version of each PodGroup that is filled in here
         self._stale: dict[Job, None] = {}
-        self._last: tuple[Pod, Member | None] | None = None  # a new pod is asked about twice
+        self._last: tuple[Pod, Member | None] | None = None  # cached, since `member` runs twice for a new pod
         if cache.options.gangs_from:
             cache.groups.on_drop = self._dropped
 
     # ---------------------------------------------------------------- pods
 
     def member(self, pod: Pod) -> Member | None:
-        """Return the place of one of our pods in a derived gang, or None."""
+        """Return the derived gang and role of one of this scheduler's pods, or None if it is in no such gang."""
         if self._last is None or self._last[0] is not pod:
             self.workloads.looked_up = []
             self._last = pod, self.workloads.member(pod)
@@ -88,13 +91,15 @@ class DerivedGangs:
             self._stale[job] = None
 
     def outdate(self, job: Job) -> None:
-        """Have a job's PodGroup derived again, if it is derived or completed here."""
+        """Mark a job's PodGroup for recomputation, if this class derives it or fills in parts of it."""
         if job.derived is not None or job in self._given:
             self._stale[job] = None
 
     def changed(self, job: Job, pod: Pod) -> None:
-        """Note a new or changed pod of a derived gang. A controller names its generated PodGroup on the pod some time
-        after the pod was created."""
+        """Note a new or changed pod of a derived gang, and keep the generated PodGroup that it names out of scheduling.
+
+        A controller adds that name to the pod some time after the pod was created.
+        """
         self._stale[job] = None
         if generated := podflags.job_key(pod):
             self.unused_groups.add(job, generated)
@@ -129,7 +134,7 @@ class DerivedGangs:
                 self._cache.groups.remove(job)
 
     def sets_aside(self, group: PodGroup) -> bool:
-        """Keep a PodGroup if it is one of `unused`, and return whether it is."""
+        """Store a PodGroup in `unused` if its key is listed there, and return whether it is."""
         if is_unused := key_of(group) in self.unused:
             self.unused[key_of(group)] = group
             self.unused_groups.group_changed(key_of(group))
@@ -138,8 +143,11 @@ class DerivedGangs:
     # ---------------------------------------------------------------- PodGroups of operators
 
     def completed(self, group: PodGroup) -> PodGroup:
-        """Return a PodGroup as it is to be scheduled. One of an operator, or of a vcjob in stages, is completed
-        again as its pods come."""
+        """Return a PodGroup with the fields filled in that scheduling needs.
+
+        The PodGroup of an operator or of a staged vcjob is filled in again as its pods arrive; others are returned
+        unchanged.
+        """
         job = self._cache.groups.job(key_of(group))
         if keys.TASK_STAGES in group.metadata.annotations:
             return self._of_vcjob(job, group)
@@ -158,7 +166,7 @@ class DerivedGangs:
             self._last, self.workloads.looked_up = None, []
             group = ray.completed(group, tasks, self.workloads)
             self._track(job)
-        self._stale.pop(job, None)  # by its own placeholders
+        self._stale.pop(job, None)  # its own placeholders have marked it as stale
         return group
 
     def _of_vcjob(self, job: Job, group: PodGroup) -> PodGroup:
@@ -168,7 +176,7 @@ class DerivedGangs:
             group = vcjobs.completed(self._cache, job, group, _existing(job))
         except Obstacle as obstacle:
             self._cache.placeholders.give_up(job, str(obstacle))
-        self._stale.pop(job, None)  # by its own placeholders
+        self._stale.pop(job, None)  # its own placeholders have marked it as stale
         return group
 
     # ---------------------------------------------------------------- workloads and namespaces
@@ -200,7 +208,11 @@ class DerivedGangs:
             self.upsert(kinds.from_metadata(source, resource.api_version, obj.metadata))
 
     def delete(self, uid: str) -> None:
-        """Forget a workload. The pods of a deleted owner stay a gang, or they would start before they are collected."""
+        """Forget a deleted workload.
+
+        The pods of a deleted owner remain a gang, so that they do not start one by one before they are
+        garbage-collected.
+        """
         self._cache.groups.stopped_owners.pop(uid, None)
         if (workload := self.workloads.by_uid.get(uid)) is None:
             return
@@ -290,7 +302,7 @@ class DerivedGangs:
             groups = leaves(self.workloads, origin) if origin is not None and is_kubernetes else []
             derived.groups = tuple(groups)
             stages.follow(cache, job, member, tasks)
-            self._stale.pop(job, None)  # by its own placeholders
+            self._stale.pop(job, None)  # its own placeholders have marked it as stale
             group = derive(job, tasks, member, groups, cache.groups.default_queue(job.namespace))
         except Obstacle as obstacle:
             self._refuse(job, derived, obstacle)
@@ -308,8 +320,11 @@ class DerivedGangs:
         job.obj = group
 
     def _refuse(self, job: Job, derived: Derived, obstacle: Obstacle) -> None:
-        """Hold a gang back. One that has pods on nodes keeps its last PodGroup, so that they still count for its queue,
-        unless its group was deleted."""
+        """Keep a gang from being scheduled because its PodGroup cannot be derived.
+
+        A gang with pods on nodes keeps its last PodGroup, so that they still count for its queue, unless its group
+        object was deleted.
+        """
         if derived.obstacle != str(obstacle) and not obstacle.is_missing:
             log.warning("gang %s: %s", job.key, obstacle)
         derived.obstacle, derived.is_missing = str(obstacle), obstacle.is_missing

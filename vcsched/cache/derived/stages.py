@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 
 def follow(cache: SchedulerCache, job: Job, member: Member | None, tasks: list[Task]) -> None:
-    """Bring `Job.stages` and the placeholders in line with these existing pods. Raises `Obstacle`."""
+    """Update `Job.stages` and the job's placeholders to match its existing `tasks`. Raises `Obstacle`."""
     if member is None or (origin := member.origin) is None or not origin.is_staged:
         job.stages = None
         if not cache.rollouts.is_starting(job):
@@ -51,7 +51,11 @@ def await_roles(cache: SchedulerCache, job: Job, stages: Stages, origin: Workloa
 
 
 def _started(roles: list[Role], live: list[Task], before: frozenset[str]) -> frozenset[str]:
-    """Return the roles that have had their minimum on nodes. A pending pod that others wait for begins a new run."""
+    """Return the roles that have had their minimum on nodes in this run of the gang.
+
+    `before` has the earlier result. It is discarded if a first-stage pod is pending, which shows that a new run has
+    begun.
+    """
     by_name = {role.name: role for role in roles}
     if any(task.status == PENDING and _comes_first(by_name[task.role], task) for task in live):
         before = frozenset()

@@ -22,19 +22,19 @@ if TYPE_CHECKING:
 
 
 class UnusedGroups:
-    """Follows `DerivedGangs.unused`, whose keys are used throughout."""
+    """Writes the status of the generated PodGroups in `DerivedGangs.unused`. Each `key` is such a PodGroup's."""
 
     def __init__(self, cache: SchedulerCache, groups: Mapping[str, PodGroup | None]) -> None:
         self._cache = cache
         self._groups = groups
         self._gangs: dict[str, set[Job]] = {}
-        self._keys: dict[Job, dict[str, None]] = {}  # the same by gang
+        self._keys: dict[Job, dict[str, None]] = {}  # the inverse of `_gangs`
         self._stale: dict[str, None] = {}
         self._in_flight: set[str] = set()
-        self._queues: dict[str, str] = {}  # the last that was followed, so that another writer's edit is not undone
+        self._queues: dict[str, str] = {}  # the gangs' last queue, so that another writer's edit is not undone
 
     def add(self, job: Job, key: str) -> None:
-        """Note that a pod of a gang names a PodGroup."""
+        """Note that a pod of the derived gang `job` names the generated PodGroup `key`."""
         self._gangs.setdefault(key, set()).add(job)
         self._keys.setdefault(job, {})[key] = self._stale[key] = None
 
@@ -50,7 +50,10 @@ class UnusedGroups:
         self._stale.update(self._keys.get(job, ()))
 
     def group_changed(self, key: str) -> None:
-        """Note a change of a PodGroup or its owner, or its deletion: a standby never writes, and must forget it."""
+        """Note that a PodGroup or its owner changed, or that the PodGroup was deleted.
+
+        A deleted one is forgotten here, because a standby scheduler never calls `write`.
+        """
         if key in self._groups:
             self._stale[key] = None
         else:
@@ -58,7 +61,10 @@ class UnusedGroups:
             self._queues.pop(key, None)
 
     def write(self) -> None:
-        """Send what differs from what the PodGroups show. One with a write in flight waits for its end."""
+        """Write each phase and queue that differs from the PodGroup's.
+
+        A PodGroup with a write in flight is deferred.
+        """
         stale, self._stale = self._stale, {}
         for key in stale:
             if key in self._in_flight:
@@ -80,7 +86,11 @@ class UnusedGroups:
         return "" if queue == (group.spec.queue or self._cache.options.default_queue) else queue
 
     def _send(self, key: str, group: PodGroup, phase: str, queue: str) -> None:
-        """Send a write. A PodGroup that has waited without pods, as for another job, is no longer `Unschedulable`."""
+        """Write a PodGroup's phase and queue.
+
+        Any phase but Pending also clears the condition `Unschedulable`, which the PodGroup may have from waiting
+        without pods, as for a dependency.
+        """
         ended = () if phase == "Pending" else (REASON_UNSCHEDULABLE,)
         conditions = tuple(
             replace(each, status="False", reason=REASON_SCHEDULED, message="") if each.type in ended else each
@@ -101,7 +111,7 @@ class UnusedGroups:
 
 
 def _phase(gangs: Collection[Job], shown: str) -> str:
-    """Return the phase for these gangs. Admission is left out, which saves a write for each job."""
+    """Return the phase of a PodGroup whose pods are in these gangs. Inqueue is skipped, to save a write per job."""
     if any(job.phase in ("Running", "Unknown") for job in gangs):
         return "Running"
     is_over = all(job.phase == "Completed" for job in gangs) if gangs else shown == "Completed"

@@ -20,8 +20,10 @@ if TYPE_CHECKING:
 
 
 def completed(cache: SchedulerCache, job: Job, group: PodGroup, tasks: list[Task]) -> PodGroup:
-    """Update the placeholders of a vcjob with these existing pods. Returns its PodGroup, whose minima do not count the
-    later pods that have no placeholders. Raises `Obstacle`."""
+    """Update the placeholders of a vcjob that has these existing `tasks`, and return its PodGroup as it is scheduled.
+
+    The minima of the result leave out the later pods that have no placeholders. Raises `Obstacle`.
+    """
     meta, spec = group.metadata, group.spec
     job.stages = stages = job.stages or Stages()
     try:

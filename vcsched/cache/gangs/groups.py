@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 
 
 class Groups:
-    """Keeps jobs, sub-jobs and their attachment in step with PodGroups, queues and priority classes."""
+    """Keeps jobs, their sub-jobs and their queue membership in step with PodGroups, queues and priority classes."""
 
     def __init__(
         self, cluster_state: ClusterState, accounting: Accounting, default_queue: str, gone: list[Job]
@@ -197,8 +197,10 @@ class Groups:
         return self.namespace_queues.get(namespace) or self._default_queue
 
     def name_queue(self, job: Job, reference: str) -> None:
-        """Put a job into the queue that it asks for, unless that was denied. `QueueAccess` judges a new request before
-        the next session."""
+        """Put a job into the queue that it names, unless access to that queue was already denied.
+
+        `QueueAccess` judges a newly named queue before the next session.
+        """
         name = queue_name(reference, job.namespace)
         if name != job.named_queue and job.pending:
             self.pod_queues.moved[job] = None
@@ -209,7 +211,10 @@ class Groups:
                 self._accounting.touch(job)
 
     def place_in_queue(self, job: Job, name: str, *, is_kept_out: bool = False) -> None:
-        """Attach a job to a queue, or remember that it waits for one that does not exist or keeps it out."""
+        """Attach a job to a queue.
+
+        If the queue does not exist or `is_kept_out` is set, record that the job waits for it.
+        """
         self._forget_waiting(job)
         job.queue_name = name
         queue = None if is_kept_out or job.awaited is not None else self._cluster_state.queues.get(name)
@@ -293,7 +298,7 @@ class Groups:
             task.subjob.tasks[task.uid] = task
 
     def _set_minimum(self, job: Job) -> None:
-        """Read spec.minResources into the job's column; an unreadable list counts as nothing asked."""
+        """Copy `spec.minResources` into the job table. An unreadable list counts as empty."""
         assert job.obj is not None
         stopped, owners = self.stopped_owners, job.obj.metadata.owner_references
         is_stopped = bool(stopped) and any(stopped.get(each.uid) == job.namespace for each in owners)
@@ -309,7 +314,10 @@ class Groups:
 
 
 def _decides_queue(job: Job, task: Task) -> bool:
-    """Return whether a pod that joins a job without a PodGroup is its only one, or has the latest template."""
+    """Return whether a pod that joins a job without a PodGroup decides the job's queue.
+
+    It does if it is the job's only pod, or the newest pod of a scalable owner.
+    """
     is_scaled = any(each.controller and each.kind in SCALED_OWNERS for each in task.pod.metadata.owner_references)
     return all(is_scaled and task.created >= other.created for other in job.tasks.values())
 

@@ -64,7 +64,11 @@ def counts_as_running(cluster_state: ClusterState, job: Job) -> bool:
 
 
 def needed_pods(cluster_state: ClusterState, job: Job) -> int:
-    """Return a job's minimum. While a Job has no pods, its generated PodGroup lacks that of the gang they will form."""
+    """Return how many pods a job needs to start.
+
+    For a Job without pods, this is the size of the gang that they will form, which its generated PodGroup does not show
+    yet.
+    """
     owner = None if job.tasks else owner_of(cluster_state, job)
     if owner is None or owner.source != kinds.JOB.name or job.name != generated_name(owner.metadata.uid):
         return job.min_available
@@ -84,7 +88,10 @@ def awaits_resume(job: Job) -> bool:
 
 
 def summary_for(cluster_state: ClusterState, owner: Workload | None) -> Summary | None:
-    """Return what an owner says about its state. A RayJob speaks for its RayCluster, and a TrainJob for its JobSet."""
+    """Return the status summary of an owner.
+
+    The state of a RayJob overrides that of its RayCluster, and the state of a TrainJob that of its JobSet.
+    """
     if owner is None:
         return None
     outer = None if owner.source == kinds.JOB.name else _controller(cluster_state, owner.metadata)
@@ -116,7 +123,7 @@ def _controller(cluster_state: ClusterState, meta: ObjectMeta) -> Workload | Non
 
 
 def _is_terminating(cluster_state: ClusterState, job: Job, owner: Workload | None) -> bool:
-    """Return whether a job without live pods has terminating ones, and is not known to need others in their place."""
+    """Return whether a job without live pods is terminating: some pods are being deleted, and need no replacement."""
     leaving = [task for task in job.tasks.values() if task.pod.metadata.deletion_timestamp is not None]
     if not leaving:
         return False
@@ -129,8 +136,10 @@ def _is_terminating(cluster_state: ClusterState, job: Job, owner: Workload | Non
 
 
 def _lacks_finished_pods(job: Job) -> bool:
-    """Return whether a job has its minimum, or its driver's success, only by pods that were interrupted and exited
-    with 0."""
+    """Return whether a job only seems to have succeeded, because interrupted pods exited with 0.
+
+    That is so if its driver was interrupted or, without a driver, if it lacks its minimum without the interrupted pods.
+    """
     pods = [task.pod for task in job.tasks.values() if task.status == status.SUCCEEDED and was_interrupted(task.pod)]
     if drivers := [task.pod for task in job.tasks.values() if pods and is_driver(task.pod.metadata.labels)]:
         return any(pod in pods for pod in drivers)
@@ -138,7 +147,7 @@ def _lacks_finished_pods(job: Job) -> bool:
 
 
 def _end_after_failure(job: Job) -> str:
-    """Return the state of a job without an owner's status whose pods have all ended, some with a failure."""
+    """Return the final state of a job whose pods have all ended, some as failed, and whose owner reports no state."""
     if drivers := [task.status for task in job.tasks.values() if is_driver(task.pod.metadata.labels)]:
         return FAILED if status.FAILED in drivers else COMPLETED
     return COMPLETED if job.min_available and job.has_started() else FAILED  # an ended vcjob has lost its minimum

@@ -15,14 +15,17 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 OVERDUE_S: Final = 120.0
-"""How long after the end of its grace period a pod is still expected to go."""
+"""How long after the end of its grace period a terminating pod is still expected to free its resources."""
 AT_LEAST_S: Final = 30.0
-"""A pod is awaited for this long in any case, because this machine's clock may be ahead of the API server's."""
+"""The shortest wait for a terminating pod. It allows for this machine's clock being ahead of the API server's."""
 AT_MOST_S: Final = 3_600.0
 
 
 def longest_wait_s(pod: Pod, now: float) -> float:
-    """Return `AT_MOST_S` minus the time since a pod's deletion was requested, so a restart does not extend the wait."""
+    """Return how much longer a terminating pod may be waited for.
+
+    The limit `AT_MOST_S` counts from the deletion request, so a scheduler restart does not extend it.
+    """
     meta = pod.metadata
     if meta.deletion_timestamp is None:
         return AT_MOST_S
@@ -31,7 +34,10 @@ def longest_wait_s(pod: Pod, now: float) -> float:
 
 
 class LingeringPods:
-    """The deadlines of terminating pods, on the steady clock. With `are_awaited`, no deadline applies."""
+    """Tracks the deadlines by which terminating pods should be gone, on the monotonic clock.
+
+    If `are_awaited` is set, pods are waited for without a deadline.
+    """
 
     def __init__(self, accounting: Accounting) -> None:
         self._accounting = accounting
@@ -46,7 +52,7 @@ class LingeringPods:
             heappush(self._deadlines, (steady + wait_s, task.uid))
 
     def expire(self, steady: float) -> None:
-        """Stop expecting the resources of overdue pods, and of overdue leftovers such as attached volumes."""
+        """Stop expecting resources from overdue terminating pods and stale allocations, such as attached volumes."""
         state = self._accounting.cluster_state
         if not self.are_awaited:
             for name in [name for kind in state.held.in_use for name in kind.expire(steady)]:

@@ -9,7 +9,10 @@ from vcsched.kube.watch.uids import digest
 
 
 class Shelf:
-    """The cache's side of `EndedJobs`. `take` puts messages into the cluster state."""
+    """Moves ended jobs between the cluster state and their compressed store, `EndedJobs`.
+
+    The callback `take` applies messages to the cluster state.
+    """
 
     def __init__(self, take: Callable[[list[Inbound]], object], steady: Callable[[], float]) -> None:
         self._take = take
@@ -17,16 +20,22 @@ class Shelf:
         self._jobs: EndedJobs | None = None
 
     def open(self) -> None:
-        """Begin to shelve jobs. Call this before the first lists, and `listed` after them."""
+        """Start moving ended jobs to the compressed store.
+
+        Call this before the initial lists, and `listed` after them.
+        """
         self._jobs = EndedJobs(self._steady)
 
     def listed(self) -> None:
-        """Take in the ended parts of the jobs that go on."""
+        """Load the shelved objects of the jobs that have not ended, once the initial lists are complete."""
         if self._jobs is not None:
             self._take(self._jobs.listed())
 
     def sift(self, messages: list[Inbound], *, is_live: bool) -> list[Inbound]:
-        """Return the messages that the cluster state gets in place of these. A trial shelves nothing."""
+        """Return the messages to apply: these, less those about shelved jobs, plus deletions for newly shelved jobs.
+
+        A trial (`is_live` false) shelves no further jobs.
+        """
         if self._jobs is None:
             return messages
         shelved = self._jobs.shelve_due() if is_live else []

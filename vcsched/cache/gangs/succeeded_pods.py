@@ -24,7 +24,10 @@ _MOST_RESTORED: Final = 10_000  # pods of one gang
 
 
 class History:
-    """Maintains `Job.collected`. With `is_kept` off, deleted pods are forgotten as in Volcano."""
+    """Keeps counting a gang's succeeded pods, in `Job.collected`, after they are deleted.
+
+    If `is_kept` is false, deleted pods are forgotten, as in Volcano.
+    """
 
     def __init__(self, accounting: Accounting) -> None:
         self.is_kept = True
@@ -49,7 +52,7 @@ class History:
             self._accounting.count_collected(job, task.name, task.role, sub)
 
     def arrived(self, task: Task) -> None:
-        """Continue the history of a new pod's job, or drop that history if the pod begins a new run."""
+        """Restore the count of deleted succeeded pods for a new pod's job, or reset it if the pod begins a new run."""
         job = task.job
         if job is None or not (job.collected or self._parked):
             return
@@ -64,7 +67,10 @@ class History:
         self._assign_roles(job)
 
     def park(self, job: Job) -> None:
-        """Keep the history of a group without PodGroup whose last pod is gone, since its owner may create more."""
+        """Save the succeeded pods of a job without a PodGroup when its last pod is gone.
+
+        Its owner may create more pods.
+        """
         if (job.bare or job.derived is not None) and job.collected:
             self._parked[job.key] = job.collected
             if len(self._parked) > _MOST_PARKED:
@@ -87,9 +93,12 @@ class History:
         self._assign_roles(job)
 
     def _assign_roles(self, job: Job) -> None:
-        """Count the restored pods for the roles that have fewer pods than their minimum, and the rest for one that has
-        started. A role may only be waiting for a replacement, so each new pod corrects the guess. The owner of a
-        derived gang reports its finished roles itself."""
+        """Guess the roles of the succeeded pods whose number was restored after a restart.
+
+        They count for the roles that are below their minimum, and the rest for a role that has started. A role may only
+        be waiting for a replacement, so each new pod corrects the guess. The owner of a derived gang reports its
+        finished roles itself.
+        """
         if not job.restored or job.derived is not None or not job.enforced_roles:
             return
         names = [_restored_name(number) for number in range(job.restored)]

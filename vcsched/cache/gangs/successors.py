@@ -51,8 +51,10 @@ class Lost(NamedTuple):
 
 
 class Successors:
-    """Remembers the pods that gangs have lost, until they are replaced or their time is up. `expected` has the
-    placeholders of the running session."""
+    """Remembers the pods that gangs have lost, and inserts placeholders for them until they are replaced or time out.
+
+    `expected` has the placeholders of the current session.
+    """
 
     def __init__(self, cache: SchedulerCache) -> None:
         self.are_awaited = True
@@ -159,7 +161,7 @@ class Successors:
         return len(roles)
 
     def come(self) -> None:
-        """Drop expired entries, and insert the placeholders for the session that begins."""
+        """Insert placeholders for the expected replacement pods at the start of a session, and drop expired entries."""
         now, replacing = self._cache.steady(), self._cache.cluster_state.replacing
         faults = self._cache.cluster_state.object_faults
         for job in faults.select(replacing, lambda job: replacing[job] <= now or not self._still_lacks_pods(job)):
@@ -188,7 +190,10 @@ class Successors:
                 pods.insert(self._cache, task, PENDING)
 
     def _still_lacks_pods(self, job: Job) -> bool:
-        """Return whether a gang is partially bound, or is recovering with no pod on a node and no stopped owner."""
+        """Return whether a gang still awaits replacement pods.
+
+        It does if it is partially bound, or if it is restarting with no pod on a node and its owner has not stopped.
+        """
         if readiness.holding(job.counts) or not job.is_recovering:
             return job.is_partial_gang()
         owner = owner_of(self._cache.cluster_state, job)
@@ -226,7 +231,7 @@ def _is_of_batch_job(pod: Pod) -> bool:
 
 
 def _within_s(job: Job) -> float:
-    """Return in how many seconds a lost pod's successor is due: the pause of the Job controller and a margin."""
+    """Return in how many seconds a lost pod's replacement is due: the Job controller's back-off plus a margin."""
     pause_s: float = min(MOST_JOB_PAUSE_S, JOB_PAUSE_S * 2.0 ** max(0, len(job.failures) - 1))
     return pause_s + WITHIN_S - JOB_PAUSE_S
 

@@ -21,7 +21,7 @@ _IGNORED: Final = "TopologyIgnored"
 
 
 def names_topology(annotations: dict[str, str]) -> bool:
-    """Return whether an object needs a `report`. This is all that other objects cost."""
+    """Return whether any annotation name may concern topology. This is a cheap check before `report`."""
     for name in annotations:  # noqa: SIM110  # compiled, the loop allocates nothing
         if "opolog" in name:
             return True
@@ -29,7 +29,10 @@ def names_topology(annotations: dict[str, str]) -> bool:
 
 
 def report(cache: SchedulerCache, job: Job, obj: Pod | PodGroup, noted: str = "") -> None:
-    """Send a job's one event, to the controller of `obj` if it has one. `noted` is what its owner is told anyway."""
+    """Send a warning event about the topology annotations of `obj` that vcsched ignores, at most once per job.
+
+    The event goes to the controller of `obj` if it has one. Annotations named in `noted` were reported already.
+    """
     meta, reported = obj.metadata, cache.groups.reported_unread
     if job in reported or not (note := note_on_annotations([name for name in meta.annotations if name not in noted])):
         return
@@ -43,7 +46,7 @@ def report(cache: SchedulerCache, job: Job, obj: Pod | PodGroup, noted: str = ""
 
 
 def topology_warnings(job: Job) -> list[str]:
-    """Return the warnings about what a job is placed without: unread requirements, and a topology that is ignored."""
+    """Return warnings about a job's topology requirements that vcsched does not read or has ignored."""
     noted = job.derived.note if job.derived is not None else ""
     names = {name for task in job.tasks.values() for name in task.pod.metadata.annotations}
     ignored = ""

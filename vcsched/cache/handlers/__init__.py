@@ -1,7 +1,7 @@
-"""Event handlers, one module a kind: how an object that arrived changes the cluster state (spec 02 §10).
+"""Event handlers that apply API objects to the cluster state, with one module for each kind (spec 02 §10).
 
-Each has `upsert(cache, obj)`, which gives what is wrong with the object if anything is, and
-`delete(cache, key, uid)`; `HANDLERS` says which kind goes where. The kinds of held resources add their own.
+Each has `upsert(cache, obj)`, which returns why the object is invalid if it is, and `delete(cache, key, uid)`.
+`HANDLERS` maps kinds to handlers. The kinds of held resources add their own.
 """
 
 from collections.abc import Callable
@@ -17,10 +17,10 @@ from vcsched.cache.handlers import (
     pods,
     queues,
     shards,
+    small_objects,
     vcjobs,
     workloads,
 )
-from vcsched.cache.handlers import small_objects as policies
 from vcsched.kube.objects import (
     HyperNode,
     Namespace,
@@ -56,9 +56,9 @@ HANDLERS: dict[type, Handler] = {
     Queue: Handler(queues.upsert, queues.delete),
     NamespaceQueue: Handler(namespace_queues.upsert, namespace_queues.delete),
     NodeShard: Handler(shards.upsert, shards.delete),
-    PriorityClass: Handler(policies.upsert_priority_class, policies.delete_priority_class),
-    ResourceQuota: Handler(policies.upsert_quota, policies.delete_quota),
-    PodDisruptionBudget: Handler(policies.upsert_budget, policies.delete_budget),
+    PriorityClass: Handler(small_objects.upsert_priority_class, small_objects.delete_priority_class),
+    ResourceQuota: Handler(small_objects.upsert_quota, small_objects.delete_quota),
+    PodDisruptionBudget: Handler(small_objects.upsert_budget, small_objects.delete_budget),
     VolcanoJob: Handler(vcjobs.upsert, vcjobs.delete),
     HyperNode: Handler(hypernodes.upsert, hypernodes.delete),
     Namespace: Handler(namespaces.upsert, namespaces.delete),

@@ -11,7 +11,7 @@ if TYPE_CHECKING:
 def upsert(cache: SchedulerCache, obj: NamespaceQueue) -> str:
     key = key_of(obj)
     cache.namespace_queues.upsert(key, obj)
-    return cache.refused.get(("NamespaceQueue", key), "")  # not judged here, so what was wrong still is
+    return cache.refused.get(("NamespaceQueue", key), "")  # it is validated later; keep the earlier flaw
 
 
 def delete(cache: SchedulerCache, key: str, uid: str) -> None:

@@ -1,4 +1,4 @@
-"""Namespaces: their labels decide which pods an affinity term with a namespaceSelector means (spec 06 §2.12)."""
+"""Handlers for Namespaces, whose labels are matched by the namespaceSelector of affinity terms (spec 06 §2.12)."""
 
 from typing import TYPE_CHECKING
 

@@ -23,7 +23,7 @@ Capacity = tuple[dict[str, float], dict[str, float]]
 
 
 def upsert(cache: SchedulerCache, obj: NodeObject) -> str:
-    """A node was added or changed. One that no longer matches --node-selector leaves."""
+    """Apply an added or changed node, and return its flaw or "". A node that fails --node-selector is removed."""
     name = obj.metadata.name
     node = cache.cluster_state.nodes_by_name.get(name)
     if not _selected(cache, obj):
@@ -132,7 +132,7 @@ def _countable(amounts: resources.Amounts) -> resources.Amounts:
 
 
 def oversubscription_of(obj: NodeObject) -> resources.Amounts:
-    """The oversubscribed cpu and memory of a node; the result always has both."""
+    """Return the extra cpu and memory that a node's oversubscription annotations offer; both keys are always set."""
     annotations = obj.metadata.annotations
     return {
         resources.CPU: _amount(annotations.get(OVERSUBSCRIPTION_CPU)),
@@ -141,8 +141,7 @@ def oversubscription_of(obj: NodeObject) -> resources.Amounts:
 
 
 def _amount(text: str | None) -> float:
-    """An oversubscription annotation; cut to whole units, so that sums stay exact. A value that cannot be read counts
-    as 0."""
+    """Parse an oversubscription annotation, truncated to whole units so that sums stay exact; 0 if it is invalid."""
     try:
         amount = float(text or 0)
     except ValueError:

@@ -18,8 +18,11 @@ if TYPE_CHECKING:
 
 
 def upsert(cache: SchedulerCache, obj: PodGroup) -> str:
-    """A PodGroup was added or changed. A minimum below 0 makes it invalid until it changes. A spec with a list
-    beyond its limit is not taken in: the last good one stays in force, and without one the pods wait."""
+    """Apply an added or changed PodGroup, and return why it is invalid, or "".
+
+    A negative minimum is reported and counts as 0. A spec with a list beyond its size limit is rejected: the last valid
+    spec stays in force, and without one the pods wait.
+    """
     if cache.options.gangs_from and cache.derived.sets_aside(obj):
         return ""
     known = cache.cluster_state.jobs.get(f"{obj.metadata.namespace}/{obj.metadata.name}")
@@ -39,12 +42,15 @@ def upsert(cache: SchedulerCache, obj: PodGroup) -> str:
                 report(cache, job, obj)
             return "; ".join(_flaws(cache, job, obj))
         _show_status(cache, known, obj)
-    return cache.refused.get(("PodGroup", known.key), "") if cache.refused else ""  # not read: what was wrong still is
+    return cache.refused.get(("PodGroup", known.key), "") if cache.refused else ""  # keep the earlier flaw
 
 
 def _show_status(cache: SchedulerCache, job: Job, obj: PodGroup) -> None:
-    """Take in a status. If a write of ours is on its way, its end says whether this is what was written; somebody
-    else's is compared with ours, but the job goes on waiting as it did."""
+    """Apply a PodGroup update that changed only the status.
+
+    If a status write of ours is in flight, the comparison waits for its result. Otherwise the job is marked so that its
+    status is compared with ours, but a blocked job stays blocked.
+    """
     job.obj = obj
     if job.status_write:
         return
@@ -55,8 +61,10 @@ def _show_status(cache: SchedulerCache, job: Job, obj: PodGroup) -> None:
 
 
 def _says_the_same(job: Job, obj: PodGroup) -> bool:
-    """Whether nothing came but conditions and counts, as after a write of our own. The same object is to be read again,
-    as what is known beside it has changed."""
+    """Return whether an update of a PodGroup changed only conditions and counts, as our own status writes do.
+
+    The result is False for the identical object, which is passed again when related state has changed.
+    """
     known = job.obj
     return (
         known is not None
@@ -78,7 +86,7 @@ def _flaws(cache: SchedulerCache, job: Job, obj: PodGroup) -> list[str]:
 
 
 def is_older(obj: Object, known: Object) -> bool:
-    """Whether a watch event is older than the object that the reply to a write contained."""
+    """Return whether `obj` is an older version of `known`, as a watch event can be after the reply to a write."""
     new, old = obj.metadata.resource_version, known.metadata.resource_version
     return obj.metadata.uid == known.metadata.uid and new.isdigit() and old.isdigit() and int(new) < int(old)
 

@@ -28,15 +28,21 @@ if TYPE_CHECKING:
 
 
 def _status(cache: SchedulerCache, pod: Pod) -> int:
-    """What the pod shows. Who was told to end has not done its work, unless its Job counts it."""
+    """Return the task status for a pod.
+
+    A pod that was stopped and exited with 0 counts as failed, unless its Job counts it as a success.
+    """
     status = status_of(pod)
     was_stopped = status == SUCCEEDED and podflags.was_stopped(pod)
     return FAILED if was_stopped and cache.successors.are_awaited else status
 
 
 def _is_stray(cache: SchedulerCache, pod: Pod) -> bool:
-    """Return whether nothing but a pod's `nodeName`, which any user can write, says that its node exists. A pod that
-    a scheduler has bound or a kubelet has taken is on a real node, even if that is deleted or not selected."""
+    """Return whether a pod is stray: its `nodeName`, which any user can write, names a node that may not exist.
+
+    A pod that a scheduler has bound or a kubelet has accepted is never stray, even if its node is deleted or not
+    selected.
+    """
     name, status = pod.spec.node_name, pod.status
     if not name or status.phase != "Pending" or name in cache.cluster_state.nodes_by_name:
         return False
@@ -45,14 +51,14 @@ def _is_stray(cache: SchedulerCache, pod: Pod) -> bool:
 
 
 def node_came_or_went(cache: SchedulerCache, tasks: Iterable[Task]) -> None:
-    """Read those pods of a node again whose charge depends on whether it exists."""
+    """Reread the pods that became or ceased to be stray because their node was deleted or added."""
     for task in list(tasks):
         if task.is_stray != _is_stray(cache, task.pod):
             rejoin(cache, task)
 
 
 def upsert(cache: SchedulerCache, pod: Pod) -> str:
-    """A pod was added or changed."""
+    """Apply an added or changed pod, and return why it is invalid, or ""."""
     uid = pod.metadata.uid
     known = cache.cluster_state.tasks.get(uid)
     ours = pod.spec.scheduler_name in cache.options.scheduler_names
@@ -94,7 +100,7 @@ def _follow_nomination(cache: SchedulerCache, pod: Pod) -> None:
 
 
 def delete(cache: SchedulerCache, key: str, uid: str) -> None:
-    """A pod is gone. Looked up by uid, so that a successor of the same name is safe."""
+    """Remove a deleted pod. It is looked up by uid, so a newer pod of the same name is not affected."""
     cache.cluster_state.foreign_nominations.pop(uid, None)
     known = cache.cluster_state.tasks.get(uid)
     if known is not None:
@@ -123,13 +129,13 @@ def _update(cache: SchedulerCache, task: Task, pod: Pod, ours: bool) -> None:
     ):
         fresh = build(cache, pod, ours)
         if not (same_labels and _reads_alike(task, fresh)):
-            _read_anew(cache, task, fresh, status, unconfirmed=unconfirmed)
+            _reinsert(cache, task, fresh, status, unconfirmed=unconfirmed)
             return
         if task.job is not None and task.job.derived is not None:
             cache.derived.changed(task.job, pod)
         task.match_version = -1  # its owner determines against which pods it is spread
         if status == PENDING and task.job is not None:
-            cache.accounting.touch(task.job)  # it may have said how long it runs, which opens nodes that are kept
+            cache.accounting.touch(task.job)  # a new run time may let it use reserved nodes
     if task.job is not None and has_other_terms(old.metadata.annotations, pod.metadata.annotations):
         cache.accounting.touch(task.job)
     elif task.job is not None and cache.cluster_state.budgets and podflags.is_ready(old) != podflags.is_ready(pod):
@@ -148,9 +154,12 @@ def _update(cache: SchedulerCache, task: Task, pod: Pod, ours: bool) -> None:
 
 
 def _still_stopped(old: Pod, new: Pod) -> Pod:
-    """Return a deleted pod with a grace period if it was deleted while it ran. The kubelet sets that period to 0 once
-    the containers have ended, and a pod that a finalizer keeps would then look as if it had ended by itself.
-    A success that its Job has counted likewise keeps the finalizer that shows it."""
+    """Return the new version of a deleted pod, keeping the evidence of how it ended.
+
+    The kubelet sets the deletion grace period to 0 once the containers have ended, and a stopped pod that a finalizer
+    keeps would then seem to have ended by itself. So the period is restored. Likewise, a success that its Job has
+    counted keeps the finalizer that shows this.
+    """
     if podflags.is_counted_success(old):
         return replace(new, metadata=replace(new.metadata, finalizers=old.metadata.finalizers))
     if new.metadata.deletion_grace_period_seconds or old.metadata.deletion_timestamp is None:
@@ -162,14 +171,14 @@ def _still_stopped(old: Pod, new: Pod) -> Pod:
 
 
 def _is_unconfirmed(task: Task, pod: Pod, status: int) -> bool:
-    """Whether the pod does not show yet what was assumed: our binding or eviction is on its way."""
+    """Return whether our bind or eviction of a task is not yet visible in this version of its pod."""
     if not task.assumed:
         return False
     return (status == PENDING and not pod.spec.node_name) or (task.status == RELEASING and status in (BOUND, RUNNING))
 
 
 def _reads_alike(task: Task, fresh: Task) -> bool:
-    """Whether the pod, read again, gives the same task; only status and node may differ."""
+    """Return whether `fresh`, built from a newer version of the pod, equals `task` apart from status and node."""
     return (
         fresh.form is task.form.as_asked()
         and fresh.job_key == task.job_key
@@ -185,12 +194,14 @@ READ = (
     "best_effort", "flaw", "form", "gated", "gates", "is_stray", "job_key", "preemptable", "priority", "request",
     "role", "work_kind",
 )  # fmt: skip
-"""What a task has from reading its pod; status and node may be ahead of it."""
+"""The task fields that are derived from the pod. Status and node are left out, since they may be ahead of the pod."""
 
 
-def _read_anew(cache: SchedulerCache, task: Task, fresh: Task, status: int, *, unconfirmed: bool) -> None:
-    """The pod says something else about itself: the task is taken out, changed, and put back in. It stays the
-    same object, since writes on their way know it."""
+def _reinsert(cache: SchedulerCache, task: Task, fresh: Task, status: int, *, unconfirmed: bool) -> None:
+    """Remove a task from the cluster state, copy the fields of `fresh` into it, and insert it again.
+
+    The task stays the same object, because writes in flight refer to it.
+    """
     job = task.job
     remove(cache, task, dropping=False)
     task.show(fresh.pod)
@@ -206,12 +217,12 @@ def _read_anew(cache: SchedulerCache, task: Task, fresh: Task, status: int, *, u
 
 
 def _forget_group(task: Task) -> None:
-    """In a function of its own: in place, mypyc would take the job for None also once the task has one again."""
+    """Unlink a task from its job. If this were inline, mypyc would assume that `task.job` stays None afterwards."""
     task.job, task.subjob, task.tallies, task.match_version, task.attempt = None, None, (), -1, None
 
 
 def _same_spec(cache: SchedulerCache, old: Pod, new: Pod) -> bool:
-    """Whether the pod asks for the same. That it has a node says nothing new, but to plugins that read pods."""
+    """Return whether two versions of a pod have equal specs. `nodeName` counts only if plugins add shape keys."""
     if new.spec.node_name == old.spec.node_name:
         return new.spec == old.spec
     return not cache.forms.shape_keys and new.spec == replace(old.spec, node_name=new.spec.node_name)
@@ -223,7 +234,7 @@ def _same_flags(old: Pod, new: Pod) -> bool:
 
 
 def _same_reports(old: Pod, new: Pod) -> bool:
-    """Whether the kubelet says the same about what the containers have: a request counts that, too."""
+    """Return whether two versions of a pod agree in the status fields from which its request is computed."""
     a, b = old.status, new.status
     return (
         a.container_statuses == b.container_statuses
@@ -236,7 +247,7 @@ def _same_reports(old: Pod, new: Pod) -> bool:
 
 
 def _move(cache: SchedulerCache, task: Task, status: int) -> None:
-    """The same pod with another status, node, or a confirmation of what was assumed."""
+    """Apply a task's new status or node, or the confirmation of an assumed bind or eviction."""
     task.assumed = False
     task.attempt = None
     task.write = 0
@@ -259,9 +270,12 @@ def _move(cache: SchedulerCache, task: Task, status: int) -> None:
 
 
 def build(cache: SchedulerCache, pod: Pod, ours: bool) -> Task:
-    """A task from a pod. A request that cannot be read is said once, and counts as asking for nothing but a
-    place: such a pod is held back while pending, and still occupies its node while running. A pod that a plugin
-    cannot read is held back, too, as is one with a list beyond its limit."""
+    """Build a task from a pod.
+
+    A pod whose request is unreadable counts as requesting only a pod slot: it is not scheduled while pending, and still
+    occupies its node while running. A pod that a plugin cannot read, or that has a list beyond its size limit, is not
+    scheduled either. `Task.flaw` gives the reason.
+    """
     flaw, read = "", pod
     if not pod.spec.node_name and (excess := limits.pod_excess(pod)):
         flaw, read = f"{excess}; the pod is not scheduled", limits.without_constraints(pod)
@@ -279,7 +293,7 @@ def build(cache: SchedulerCache, pod: Pod, ours: bool) -> Task:
         try:
             extra = cache.forms.extra(read)
         except UnreadPod as error:
-            if not pod.spec.node_name:  # who has a node needs no plugin to find one
+            if not pod.spec.node_name:  # a bound pod needs no plugin to find a node
                 flaw = flaw or f"{error}; the pod waits until the plugins are reloaded"
     job_key = podflags.job_key(pod)
     member = cache.derived.member(pod) if ours and cache.options.gangs_from else None
@@ -307,7 +321,7 @@ def build(cache: SchedulerCache, pod: Pod, ours: bool) -> Task:
 
 
 def _mark_flaw(cache: SchedulerCache, task: Task) -> None:
-    """Say on a waiting pod that it cannot be read."""
+    """Write the flaw of an invalid pending pod into its `PodScheduled` condition."""
     if task.flaw and task.status == PENDING:
         cache.status_writer.mark(task, REASON_UNSCHEDULABLE, task.flaw)
 
@@ -333,7 +347,7 @@ def insert(cache: SchedulerCache, task: Task, status: int) -> None:
 
 
 def remove(cache: SchedulerCache, task: Task, *, dropping: bool = True) -> None:
-    """Take a task out of it. `dropping`: for good."""
+    """Remove a task from the cluster state. Pass `dropping=False` if it will be inserted again at once."""
     cluster_state, node = cache.cluster_state, task.node
     cache.accounting.remove_task(task)
     del cluster_state.tasks[task.uid]
@@ -357,7 +371,7 @@ def _count_kind(cache: SchedulerCache, task: Task, sign: int) -> None:
 
 
 def _unpark(cache: SchedulerCache, task: Task) -> None:
-    """The task waits for its node no longer, or for another one."""
+    """Remove a task from `tasks_without_node`, the index of tasks whose node is unknown."""
     parked = cache.cluster_state.tasks_without_node
     waiting = parked.get(task.node_name)
     if waiting is not None:
@@ -367,14 +381,16 @@ def _unpark(cache: SchedulerCache, task: Task) -> None:
 
 
 def _forget_bind(cache: SchedulerCache, task: Task) -> None:
-    """A bind that waits for volumes is not sent any more, and what was chosen for it is free again."""
+    """Cancel a task's held bind, if it has one, and release the volumes and devices that were chosen for it."""
     if cache.binder.held_binds or task.is_placeholder:
         cache.binder.held_binds.forget(task)
 
 
 def _node(cache: SchedulerCache, task: Task, status: int) -> Node | None:
-    """The node that the task sits on now; finished tasks take no room. A task whose node has not come yet
-    waits for it (spec 02 §10.1)."""
+    """Return the node that a task occupies; None if it has none or has finished.
+
+    A task whose node is unknown is also added to `tasks_without_node` (spec 02 §10.1).
+    """
     name = task.node_name
     if not name or status in TERMINATED:
         return None
@@ -385,8 +401,10 @@ def _node(cache: SchedulerCache, task: Task, status: int) -> Node | None:
 
 
 def read_again(cache: SchedulerCache, tasks: Iterable[Task]) -> None:
-    """Read pods again whose objects did not change, but what is known beside them: the resources that nodes offer, the
-    plugins, or whether pods without a PodGroup are ours."""
+    """Reread unchanged pods after a change in what they are read against.
+
+    That may be the resources that nodes offer, the plugins, or whether pods without a PodGroup are scheduled.
+    """
     for task in list(tasks):
         with cache.cluster_state.object_faults.isolate_pod(task):
             _read_again(cache, task)
@@ -397,22 +415,22 @@ def _read_again(cache: SchedulerCache, task: Task) -> None:
     is_same = fresh.form is task.form.as_asked()
     read = fresh.flaw, fresh.job_key, fresh.role, fresh.work_kind
     if read != (task.flaw, task.job_key, task.role, task.work_kind):
-        _read_anew(cache, task, fresh, task.status, unconfirmed=task.assumed)
+        _reinsert(cache, task, fresh, task.status, unconfirmed=task.assumed)
         cache.record_flaw("Pod", task.key, task.flaw)
     elif not is_same and (task.held or cache.cluster_state.held.of(fresh)):
-        _read_anew(cache, task, fresh, task.status, unconfirmed=task.assumed)
+        _reinsert(cache, task, fresh, task.status, unconfirmed=task.assumed)
     elif not is_same:
         task.form, task.match_version = fresh.form, -1
 
 
 def rejoin(cache: SchedulerCache, task: Task) -> None:
-    """Take a task out and put it back, because the objects of what it holds have changed."""
+    """Remove a task and insert it again, after objects that it uses, such as its claims, have changed."""
     fresh = build(cache, task.pod, ours=task.pod.spec.scheduler_name in cache.options.scheduler_names)
-    _read_anew(cache, task, fresh, task.status, unconfirmed=task.assumed)
+    _reinsert(cache, task, fresh, task.status, unconfirmed=task.assumed)
 
 
 def revert(cache: SchedulerCache, task: Task) -> None:
-    """What was assumed about a task did not come true: it is what its pod says."""
+    """Undo an assumed bind or eviction: reset a task's status and node to what its pod shows."""
     if task.uid in cache.cluster_state.tasks:
         _unpark(cache, task)
         task.node_name = task.pod.spec.node_name

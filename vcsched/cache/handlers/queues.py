@@ -61,9 +61,10 @@ def delete(cache: SchedulerCache, key: str, uid: str) -> None:
 
 
 def limits_of(obj: QueueObject, space: Space) -> dict[str, tuple[resources.Amounts, str]]:
-    """Return a queue's capability, guarantee and deserved by column name, each as its amounts and its error or "".
+    """Return a queue's capability, guarantee and deserved by field name, each as (amounts, error or "").
 
-    An unreadable entry affects no other. If a list gets no columns, its limits on offered resources still hold.
+    An unreadable entry affects no other. If a list names too many unknown resources, its limits on the resources that
+    nodes offer still apply.
     """
     found: dict[str, tuple[resources.Amounts, str]] = {}
     spec = obj.spec

@@ -1,4 +1,4 @@
-"""NodeShards; `cache.shards` works out what follows from them (spec 02 §21.2)."""
+"""Handlers for NodeShards. `cache.shards` computes the usable nodes from them (spec 02 §21.2)."""
 
 from typing import TYPE_CHECKING
 

@@ -1,4 +1,4 @@
-"""vcjobs: how long each says it will run (spec 09 §1.1), and what dependencies read."""
+"""Handlers for vcjobs, which store each one's run time estimate (spec 09 §1.1) and the fields for dependencies."""
 
 from typing import TYPE_CHECKING
 
@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
 
 def upsert(cache: SchedulerCache, obj: VolcanoJob) -> None:
-    """A job that waits is tried again if its vcjob says something new: nodes that are kept may be open to it."""
+    """Store a vcjob. If its run time estimate changed, retry its pending job, which may now fit on reserved nodes."""
     meta, estimates = obj.metadata, cache.cluster_state.running_estimates
     kept = replace(meta, labels={}, annotations={AFTER: meta.annotations[AFTER]} if AFTER in meta.annotations else {})
     cache.cluster_state.vcjobs[f"{meta.namespace}/{meta.name}"] = replace(obj, metadata=kept)

@@ -11,7 +11,7 @@ if TYPE_CHECKING:
 
 
 def upsert_for(kind: type) -> Callable[[SchedulerCache, Any], None]:
-    """The handler for added and changed objects of one of the kinds."""
+    """Return the handler for added and changed objects of a Service or workload controller kind."""
 
     def upsert(cache: SchedulerCache, obj: Any) -> None:
         known = cache.cluster_state.workloads.setdefault(kind, {})
@@ -28,7 +28,7 @@ def upsert_for(kind: type) -> Callable[[SchedulerCache, Any], None]:
 
 
 def delete_for(kind: type) -> Callable[[SchedulerCache, str, str], None]:
-    """The handler for deleted objects of one of the kinds."""
+    """Return the handler for deleted objects of a Service or workload controller kind."""
 
     def delete(cache: SchedulerCache, key: str, uid: str) -> None:
         cache.derived.delete(uid)
@@ -51,7 +51,7 @@ def delete_admission_rule(cache: SchedulerCache, key: str, uid: str) -> None:
 
 
 def upsert(cache: SchedulerCache, obj: Workload) -> None:
-    """An owner of pods, or a group of another API, was added or changed."""
+    """Apply an added or changed workload: an owner of pods, or a pod group of another API."""
     cache.derived.upsert(obj)
 
 

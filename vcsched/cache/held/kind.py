@@ -29,7 +29,7 @@ class HeldResource:
     recorded: ClassVar[tuple[type[Object], ...]] = ()
     """The objects whose events go into a recording."""
     reads: ClassVar[frozenset[str]] = frozenset()
-    """The annotations that it reads, unless the scheduler knows them. A recording leaves out all others."""
+    """The annotations that only this kind reads. A recording leaves out annotations that nothing reads."""
 
     def __init__(self, cache: SchedulerCache) -> None:
         self.cache = cache
@@ -51,18 +51,20 @@ class HeldResource:
         """Follow a change of a task's status, node or visibility. A session may undo it with the opposite change."""
 
     def observed(self, task: Task) -> None:
-        """Take in a task's pod after the API server has reported a change of its node, status or annotations."""
+        """Update this kind's state after the watch has shown a change of a task's node, status or annotations."""
 
     def leave(self, task: Task, old: Node | None, *, for_good: bool) -> None:
         """Forget a task that has been taken off its node. Unless it is gone `for_good`, it joins again at once."""
 
     def for_lost_pods(self, like: Task, pods: list[Pod]) -> list[Pod]:
-        """Return the placeholders for lost pods, which are copies of a surviving one, with objects of their own instead
-        of those that the survivor holds."""
+        """Return the placeholder `pods` with their own claims in place of those of `like`.
+
+        The placeholders stand for lost pods of a gang, and are copies of the surviving task `like`.
+        """
         return pods
 
     def for_later_pod(self, pod: Pod) -> Pod:
-        """Return the placeholder for a pod of a later stage, without the objects that may be created with that pod."""
+        """Return a placeholder for a later stage's pod, without references to claims that do not exist yet."""
         return pod
 
     # ------------------------------------------------------------------ what it requires of a node
@@ -76,11 +78,11 @@ class HeldResource:
         return False
 
     def is_selective(self, task: Task) -> bool:
-        """Return whether the task may not fit a node that has the amounts of its request."""
+        """Return whether this kind may reject a node for the task even if the node has enough free resources."""
         return True
 
     def ties(self, task: Task) -> bool:
-        """Return whether the node of another pod can decide where this one may go."""
+        """Return whether the placement of another pod can restrict this task's nodes, as with a shared claim."""
         return False
 
     def rivals(self, task: Task) -> list[Task]:
@@ -94,8 +96,11 @@ class HeldResource:
         return {}
 
     def charge(self, task: Task) -> Charge | None:
-        """Return what the task takes, or would take if it is pending. The amounts replace requests of the same name.
-        The kind adds a task to `HeldResources.outdated` when the answer may have changed."""
+        """Return the amounts that a task is charged for this kind, or would be if it is pending.
+
+        They replace requests of the same name. The kind adds a task to `HeldResources.outdated` when the result may
+        have changed.
+        """
         return None
 
     def charge_on(self, task: Task, node: Node) -> Amounts | None:
@@ -109,14 +114,14 @@ class HeldResource:
     # ------------------------------------------------------------------ what a leaving pod frees
 
     def hide_leftovers(self, node: Node) -> bool:
-        """Let filters see as free what a node's former pods still hold. Returns whether that has to be undone."""
+        """Make filters treat as free what a node's former pods still hold. Return whether to call `show_leftovers`."""
         return False
 
     def show_leftovers(self, node: Node) -> None:
         """Undo `hide_leftovers`."""
 
     def expire(self, steady: float) -> Iterable[str]:
-        """Stop counting on leftovers that are overdue, and return the names of their nodes."""
+        """Stop expecting overdue allocations of former pods to be released, and return the names of their nodes."""
         return ()
 
     # ------------------------------------------------------------------ the bind
@@ -130,7 +135,7 @@ class HeldResource:
         return None
 
     def locks(self, task: Task) -> list[str]:
-        """Return the node annotations that must be taken before the task is bound."""
+        """Return the keys of the node annotations that must be acquired as locks before the task is bound."""
         return []
 
     def awaits_admissions(self, task: Task) -> bool:
@@ -140,17 +145,17 @@ class HeldResource:
     # ------------------------------------------------------------------ nodes and time
 
     def node_changed(self, node: Node, *, is_new: bool) -> str:
-        """Read a node's object. Returns what is wrong with it, or ""."""
+        """Read a new or changed node. Return why its data for this kind is invalid, or ""."""
         return ""
 
     def capacity_written(self, node: Node) -> None:
-        """Write this kind's own cells of a node again, after its allocatable amounts were written."""
+        """Write this kind's own cells of a node's table row again, after its allocatable amounts were overwritten."""
 
     def node_gone(self, node: Node) -> None:
         """Forget a deleted node. Its tasks have left it."""
 
     def settle(self) -> None:
-        """Read what has been marked as outdated, once for all events of a drain."""
+        """Recompute the state that was marked as outdated. It is called once after each batch of events."""
 
     def is_loading(self) -> bool:
         """Return whether the kind's pods cannot be placed yet, because something is still being read after a start."""
@@ -162,12 +167,12 @@ class HeldResource:
     # ------------------------------------------------------------------ simulations and recordings
 
     def simulate(self) -> None:
-        """Assume from now on that controllers and node agents follow every placement and every end at once."""
+        """Switch to simulation: assume that controllers and node agents react at once when a pod is placed or ends."""
 
     def objects(self) -> Iterable[Object]:
         """Return the objects with which a recording begins."""
         return ()
 
     def for_recording(self, obj: Object) -> Object | None:
-        """Return what is recorded of a new version of an object; None if it only follows from decisions."""
+        """Return the version of a changed object to record; None if the scheduler's decisions caused the change."""
         return obj

@@ -22,9 +22,12 @@ if TYPE_CHECKING:
 
 
 class HeldResources:
-    """`kinds` has all kinds, and `in_use` those that have applied to a pod. `outdated` has the tasks whose charge may
-    have changed, until `recharge`. `varies` is set once the charge of a pending pod has depended on its node.
-    A kind lists in `divided` what several jobs pay together, under keys of its own."""
+    """Passes events on to all kinds of held resources, and keeps the requests of tasks in step with their charges.
+
+    `kinds` has all kinds, and `in_use` those that have applied to a pod. `outdated` has the tasks whose charge may have
+    changed, until `recharge`. `varies` is set once the charge of a pending pod has depended on its node. In `divided`,
+    each kind lists the charges that several jobs share, under keys of its own.
+    """
 
     def __init__(self, cache: SchedulerCache, kinds: Iterable[type[HeldResource]]) -> None:
         self._accounting, self._forms, self._gpu_types = cache.accounting, cache.forms, cache.cluster_state.gpu_types
@@ -64,7 +67,7 @@ class HeldResources:
     # ------------------------------------------------------------------ charges
 
     def request_of(self, task: Task, node: Node | None = None) -> Request:
-        """Return what a task takes as things are or, if it is pending and a node is given, what it would take there."""
+        """Return a task's request including its charges. For a pending task, `node` gives the charges on that node."""
         least: Amounts = {}
         most: Amounts = {}
         for kind in task.held:
@@ -77,7 +80,9 @@ class HeldResources:
         return self._forms.charged(asked, Charge(least, most)) if most and not task.is_stray else asked
 
     def charged_for(self, asked: Mapping[str, float]) -> Amounts:
-        """Return the sum of the requests of pods that do not exist yet, with the least that the kinds would charge."""
+        """Return `asked`, the summed requests of pods that do not exist yet, with the least charges of all kinds
+        applied.
+        """
         amounts = dict(asked)
         for kind in self.in_use:
             amounts.update(kind.charge_for(asked))
@@ -112,20 +117,20 @@ class HeldResources:
     # ------------------------------------------------------------------ nodes
 
     def offered(self, node: Node) -> Amounts:
-        """Return what a node has of all kinds."""
+        """Return the amounts of all kinds of held resources that a node offers."""
         amounts: Amounts = {}
         for kind in self.kinds:
             amounts.update(kind.offered(node))
         return amounts
 
     def node_changed(self, node: Node, *, is_new: bool) -> str:
-        """Let every kind read a node. Returns what is wrong with it, or ""."""
+        """Let every kind read a new or changed node. Return why the node's data is invalid, or ""."""
         return "; ".join([flaw for kind in self.kinds if (flaw := kind.node_changed(node, is_new=is_new))])
 
     # ------------------------------------------------------------------ time
 
     def settle(self) -> None:
-        """Let every kind read what is outdated, and charge the tasks again."""
+        """Let every kind recompute its outdated state, and update the charges of the affected tasks."""
         for kind in self.kinds:
             kind.settle()
         if self.outdated:
@@ -138,6 +143,6 @@ class HeldResources:
             kind.begin_session()
 
     def simulate(self) -> None:
-        """Assume from now on that controllers and node agents follow every placement and every end at once."""
+        """Switch to simulation: assume that controllers and node agents react at once when a pod is placed or ends."""
         for kind in self.kinds:
             kind.simulate()

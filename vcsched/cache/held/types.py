@@ -17,22 +17,22 @@ class ResourceTypes(Protocol):
 
     @property
     def columns(self) -> TypeColumns:
-        """The resource columns of the types."""
+        """The resource columns of the GPU types."""
 
     def read_node(self, node: Node, amounts: Amounts) -> None:
-        """Take in the amounts that a node offers. A deleted node offers none."""
+        """Record the amounts that a node offers. For a deleted node, pass no amounts."""
 
     def offered(self, node: Node) -> Amounts:
-        """Return what a node has in the columns of types."""
+        """Return the amounts that a node offers, by GPU type."""
 
     def request_of(self, task: Task, plain: Request, node: Node | None) -> Request:
-        """Return a pod's request with types, on a node or without one."""
+        """Return the request `plain` with amounts per GPU type added, for a task on `node` or without a node."""
 
     def on_node(self, task: Task, request: Request, node: Node | None) -> Request:
-        """Return what a request with types becomes when its pod moves to a node, or off one."""
+        """Return a task's request with the GPU types of `node`, or with its pending types if `node` is None."""
 
     def last_charge(self, task: Task) -> Request:
         """Return the request that a finished pod had on its node."""
 
     def settle(self) -> None:
-        """Give new types their columns, and charge the pods again whose types have changed."""
+        """Add columns for new GPU types, and recharge the pods whose types have changed."""

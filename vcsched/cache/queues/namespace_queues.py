@@ -25,7 +25,10 @@ _PAUSE_S: Final = 5.0  # between two writes of one queue's conditions, in case a
 
 
 class NamespaceQueues:
-    """The NamespaceQueues by key. `refresh` judges all of them again when the spec of any queue has changed."""
+    """Stores the NamespaceQueues by key, and maintains a queue for each.
+
+    `refresh` validates all of them again when the spec of any queue has changed.
+    """
 
     def __init__(self, cache: SchedulerCache) -> None:
         self._cache = cache
@@ -85,7 +88,10 @@ class NamespaceQueues:
         )
 
     def _report(self, key: str, obj: NamespaceQueue, verdict: Verdict) -> None:
-        """Write the conditions if they differ. A condition that is rightly True keeps another writer's text."""
+        """Write a NamespaceQueue's conditions if they changed.
+
+        A condition that stays True keeps another writer's text.
+        """
         cache, meta = self._cache, obj.metadata
         allowed = f"Queue {verdict.top} allows namespace {meta.namespace}"
         wanted = [

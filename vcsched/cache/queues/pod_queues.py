@@ -19,7 +19,10 @@ if TYPE_CHECKING:
 
 
 class PodQueues:
-    """`moved` has the jobs with waiting pods that have got another queue since `outdated` was last called."""
+    """Checks that a pod's queue annotation agrees with its job's queue.
+
+    `moved` has the jobs with pending pods whose queue has changed since the last call of `outdated`.
+    """
 
     def __init__(self, cluster_state: ClusterState) -> None:
         self._state = cluster_state
@@ -36,7 +39,7 @@ class PodQueues:
         return f"{_said(named)} its job is in queue {job.named_queue}; name the same queue on all its pods"
 
     def outdated(self) -> list[Task]:
-        """Return the waiting pods of the moved jobs that must be read again."""
+        """Return the pending pods that must be read again because their job's queue has changed."""
         jobs, self.moved = self.moved, {}
         return [
             task for job in jobs for task in job.pending.values() if task.flaw or self.hold_reason(task.pod, job.key)

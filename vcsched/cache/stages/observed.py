@@ -1,6 +1,6 @@
-"""What webhooks and optional admission plugins will add to a later pod, as far as an existing pod of its gang shows it.
+"""Predicts what webhooks and admission plugins will add to a gang's later pods, from one of its existing pods.
 
-In doubt a placeholder fits too many nodes: one that fits too few would keep its gang waiting for ever.
+In doubt, a placeholder is made to fit too many nodes: one that fits too few would keep its gang waiting for ever.
 """
 
 from typing import TYPE_CHECKING
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 
 class ObservedAdmission:
-    """The difference between an existing pod and its template, which has these `traits`."""
+    """What admission added to the existing pod `sibling`, found by comparing it with its template's `traits`."""
 
     def __init__(self, cache: SchedulerCache, sibling: Task, traits: TemplateTraits) -> None:
         self._traits = traits
@@ -37,7 +37,10 @@ class ObservedAdmission:
         self._is_of_template = bool(traits.containers) and names.issuperset(traits.containers)
 
     def apply(self, pod: Pod, traits: TemplateTraits) -> Pod:
-        """Return a pod, whose template has these traits, with the same additions."""
+        """Return a placeholder pod with the additions that admission made to its sibling.
+
+        `traits` are its template's.
+        """
         spec, seen = pod.spec, self._spec
         # As the admission plugin ExtendedResourceToleration does.
         extended = [
@@ -58,7 +61,7 @@ class ObservedAdmission:
         return replace(pod, spec=admitted)
 
     def _injected(self, containers: tuple[Container, ...], traits: TemplateTraits) -> tuple[Container, ...]:
-        """Return the containers that neither template has, if both ask the same of injectors."""
+        """Return the sibling's injected containers, if a pod with these template traits would get them too."""
         if not self._is_of_template or traits.injection != self._traits.injection:
             return ()
         stated = self._traits.containers + traits.containers

@@ -1,8 +1,8 @@
 """The placeholders of gangs whose pods come in stages (docs/concepts/workloads.md#stages).
 
 A placeholder stands for each pod that is still to come. It is a task like any other, so the gang is ordered, limited,
-placed, reserved for and evicted as a whole. Only nothing is written about it: its bind just holds its resources, until
-the real pod inherits its node as a nomination or the time is up.
+placed, reserved for and evicted as a whole. But nothing is written to the API server for it: its bind only holds its
+resources, until the real pod inherits its node as a nomination or the time is up.
 """
 
 from collections import defaultdict, deque
@@ -34,11 +34,14 @@ NOT_HELD = "LaterPodsNotHeld"
 
 
 class Unforeseeable(Exception):
-    """The later pods of a gang can get no placeholders; the text says why."""
+    """Raised when no placeholders can be built for a gang's later pods. The message says why."""
 
 
 class Slot(NamedTuple):
-    """One pod to come. If it follows pods that have not ended, `beyond` is what it needs besides their resources."""
+    """Identifies one future pod of a gang by role and number.
+
+    If the pod runs after pods that have not ended yet, `beyond` is what it needs in addition to their resources.
+    """
 
     role: Role
     number: int
@@ -46,16 +49,19 @@ class Slot(NamedTuple):
 
 
 class Forecast(Protocol):
-    """Says which pods one gang still gets; `most` is an upper bound. Both methods may raise `Unforeseeable`."""
+    """Predicts the pods that will still be created for one gang; `most` is an upper bound on their number.
+
+    Both methods may raise `Unforeseeable`.
+    """
 
     most: int
     obstacle: str  # after `slots`: why some of them can never fit, or ""
 
     def slots(self, present: list[Task]) -> list[Slot]:
-        """Return the pods that the gang needs besides these."""
+        """Return a slot for each pod that the gang needs in addition to the `present` ones."""
 
     def pod(self, slot: Slot) -> Pod:
-        """Return the placeholder for one of them."""
+        """Return the placeholder pod for a slot."""
 
 
 def live_pods(job: Job) -> list[Task]:
@@ -70,7 +76,11 @@ def _is_unprepared(task: Task) -> bool:
 
 @dataclass(slots=True)
 class StagedGang:
-    """`bound_at` is when a pod was last being bound, and `until` when its hold ends; both are unix times."""
+    """The placeholders of one staged gang.
+
+    `bound_at` is when one of its pods was last being bound, and `until` is when the placeholders expire; both are unix
+    times.
+    """
 
     placeholders: dict[Slot, Task] = field(default_factory=dict)
     bound_at: float = 0.0
@@ -80,7 +90,7 @@ class StagedGang:
 
 
 class Placeholders:
-    """Keeps the placeholders of all staged gangs. `outdate` asks for an `update` before the next session."""
+    """Maintains the placeholder pods of all staged gangs. The callback `outdate` schedules a gang's next `update`."""
 
     def __init__(self, cache: SchedulerCache, outdate: Callable[[Job], None]) -> None:
         self._cache = cache
@@ -101,8 +111,11 @@ class Placeholders:
     # ---------------------------------------------------------------- sessions
 
     def expire(self) -> None:
-        """Outdate the gangs whose time is up, whose new pods may be prepared now, or that have lost a node; and
-        sequences whose surroundings have changed."""
+        """Mark the gangs whose placeholders need an update.
+
+        These are gangs whose hold has expired, whose new pods may be ready for placement, or that have lost a node, and
+        gangs with sequential stages after a change of nodes or limits.
+        """
         faults = self._cache.cluster_state.object_faults
         for job in faults.select(self._sequences, lambda job: self._sequences[job] != self._surroundings(job)):
             self._outdate(job)
@@ -114,12 +127,15 @@ class Placeholders:
                     self._outdate(job)
 
     def _surroundings(self, job: Job) -> Hashable:
-        """Return a value that changes with the nodes and the limits. They decide what a stage leaves to the next."""
+        """Return a value that changes with the nodes and queue limits.
+
+        These decide what one stage frees for the next.
+        """
         state = self._cache.cluster_state
         return state.node_log.position, state.global_version, job.queue
 
     def bind(self, task: Task) -> None:
-        """Keep an allocated placeholder on its node. It is Binding for as long as a pod of its gang is."""
+        """Keep an allocated placeholder on its node. Its status is Binding while that of any pod of its gang is."""
         assert task.node is not None
         assert task.job is not None
         self._cache.accounting.place(task, BINDING, task.node)
@@ -150,7 +166,7 @@ class Placeholders:
         return self._gangs[job].obstacle
 
     def apply_in_simulation(self) -> list[Task]:
-        """Turn the placeholders that have a node into pods, and return them. This is for trials."""
+        """Turn the placeholders that have a node into real pods, and return them. For simulations only."""
         tasks = self.held()
         for task in tasks:
             task.is_placeholder = False
@@ -164,7 +180,7 @@ class Placeholders:
             self._release(job, gang)
 
     def rebuild(self, namespace: str) -> None:
-        """Have the pending placeholders in a namespace made again; with "" those in all."""
+        """Remove the pending placeholders in a namespace, so that they are built again; "" means all namespaces."""
         for job, gang in list(self._gangs.items()):
             if namespace in ("", job.namespace):
                 self._remove(gang, [slot for slot, task in gang.placeholders.items() if task.status == PENDING])
@@ -176,8 +192,11 @@ class Placeholders:
         self._remove(gang, list(gang.placeholders))
 
     def update(self, job: Job, forecast: Forecast | None, *, is_waiting: bool) -> None:
-        """Bring a gang's placeholders in line with its pods; without a forecast it awaits none. A gang that
-        `is_waiting` has pending pods which must not start without them, also after its hold has ended."""
+        """Update a gang's placeholders to match its pods and the forecast.
+
+        Without a forecast, all are removed. `is_waiting` says that the gang has pending pods that must not start
+        without placeholders, even after its hold has ended.
+        """
         gang, live = self._gangs.setdefault(job, StagedGang()), live_pods(job)
         forecast = forecast if self._hold_s else None
         self._sequences.pop(job, None)

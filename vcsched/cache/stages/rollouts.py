@@ -26,7 +26,10 @@ if TYPE_CHECKING:
 
 
 class Rollouts:
-    """Lowers the minima of revisions, and keeps their placeholders. A StatefulSet is its own only revision."""
+    """Lowers the gang minimum of each revision during a rolling update, and keeps placeholders for its missing pods.
+
+    A revision is a ReplicaSet of a Deployment; a StatefulSet counts as a single revision.
+    """
 
     def __init__(self, cache: SchedulerCache) -> None:
         self._cache = cache
@@ -67,7 +70,10 @@ class Rollouts:
                     cache.groups.lower_minimum(job, 0, is_superseded=False)
 
     def _follow(self, revisions: list[ReplicaSet | StatefulSet]) -> bool:
-        """Update the jobs of a workload's revisions, the oldest first. Returns whether they depend on its pods."""
+        """Update the jobs of a workload's revisions, given oldest first.
+
+        Return whether the workload must be checked again in the next session, because the minima depend on its pods.
+        """
         jobs = {job: each for each in revisions for job in self._jobs(each)}
         if all(job.stated_minimum <= 1 for job in jobs):
             return len(revisions) > 1  # the gang may be still to come
@@ -108,7 +114,7 @@ class Rollouts:
 
 
 class _Copies:
-    """The `Forecast` of a revision: copies of one of its pods, until it has `most`."""
+    """The `Forecast` for a revision: copies of the pod `like`, until the revision has `most` pods."""
 
     def __init__(self, like: Task, most: int) -> None:
         self._like, self.most, self.obstacle = like, most, ""

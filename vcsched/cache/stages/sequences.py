@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from vcsched.model.node import Node
 
 Taken = dict[str, list[float]]
-"""By resource, the amounts that some pods take."""
+"""The amounts that a group of pods takes, by resource, with one entry for each pod."""
 Beyond = tuple[tuple[str, float], ...]
 """What a placeholder takes, by resource."""
 
@@ -35,8 +35,10 @@ _CLAIMS = "claims/"  # begins a resource name that stands for the device claims 
 
 
 class Peak(NamedTuple):
-    """What is taken or held for a role together with the stages before it. `pod` is one of the role's pods, and `nodes`
-    are those that they have."""
+    """The peak resources (`taken`) of a role together with the stages before it.
+
+    `pod` is one of the role's pods, and `nodes` are the nodes on which its pods are placed.
+    """
 
     role: Role
     pod: Pod
@@ -45,7 +47,7 @@ class Peak(NamedTuple):
 
 
 def taken_by(pods: list[Pod], placeholders: list[Beyond], earlier: Taken) -> Taken:
-    """Return what some pods and placeholders take together with `earlier`."""
+    """Return, by resource, the amounts in `earlier` plus the amount of each pod and placeholder."""
     taken: Taken = defaultdict(list, {name: list(amounts) for name, amounts in earlier.items()})
     for amounts in [*map(_asked_by, pods), *map(dict, placeholders)]:
         for name, amount in amounts.items():
@@ -61,15 +63,18 @@ def _asked_by(pod: Pod) -> Amounts:
 
 
 def limits_of(state: ClusterState, job: Job | None) -> Amounts:
-    """Return the lowest capabilities over a job."""
+    """Return, by resource, the lowest capability among the queue limits that apply to a job."""
     over = [] if job is None or job.queue is None else state.limits.over(job)
     lowest = [min(column) for column in zip(*[each.most for each in over], strict=True)]
     return {name: limit for name, limit in zip(state.space.names, lowest, strict=False) if limit < inf}
 
 
 def freed_for(state: ClusterState, pod: Pod, count: int, peaks: list[Peak], limits: Amounts) -> Taken:
-    """Return what earlier roles leave to `count` such pods when they end. Those on nodes that the pod cannot use leave
-    only their part of a limit which both stages together would exceed."""
+    """Return the resources that earlier roles will free for `count` copies of `pod`.
+
+    A role on nodes that the pod cannot use counts only for resources of which both stages together would exceed
+    `limits`.
+    """
     usable, request = _capacity_for(state, pod), pod_request(pod)
     nodes = state.nodes_by_name.values()
     shared = [each for each in peaks if any(map(usable, each.nodes or filter(_capacity_for(state, each.pod), nodes)))]
@@ -81,7 +86,7 @@ def freed_for(state: ClusterState, pod: Pod, count: int, peaks: list[Peak], limi
 
 
 def shortage(state: ClusterState, role: Role, pod: Pod, count: int) -> str:
-    """Return that `count` such pods would not fit even if all nodes were empty, or ""."""
+    """Return a message if `count` copies of `pod` would not fit even on empty nodes, and otherwise ""."""
     fitting = 0
     for fitting in accumulate(map(_capacity_for(state, pod), state.nodes_by_name.values())):
         if fitting >= count:
@@ -90,7 +95,7 @@ def shortage(state: ClusterState, role: Role, pod: Pod, count: int) -> str:
 
 
 def _capacity_for(state: ClusterState, pod: Pod) -> Callable[[Node], int]:
-    """Return a function that counts how many such pods could run on a node if that were empty."""
+    """Return a function that counts how many copies of `pod` fit on a given node when that node is empty."""
     rule, request, alloc = node_rule(pod.spec), pod_request(pod), state.nodes.alloc
     # What no node reports may be a fraction of a shared device.
     asked = [(at, request[name]) for at, name in enumerate(state.space.names) if request.get(name) and alloc[at].any()]
@@ -113,7 +118,7 @@ def _together(peaks: list[Peak]) -> Taken:
 
 
 def beyond(pod: Pod, count: int, earlier: Taken) -> list[Beyond]:
-    """Return what each of `count` such pods needs beyond `earlier`."""
+    """Return what each of `count` copies of `pod` needs in addition to the resources that `earlier` stages free."""
     request = _asked_by(pod)
     new = [name for name in request if "/" in name and name not in earlier]
     old = [name for name in earlier if "/" in name and name not in request]
@@ -124,10 +129,10 @@ def beyond(pod: Pod, count: int, earlier: Taken) -> list[Beyond]:
 
 
 def _remainders(asked: float, count: int, earlier: list[float]) -> list[float]:
-    """Deal out the earlier amounts to equal pods, and return what each then lacks, the least first.
+    """Distribute the `earlier` amounts over `count` pods that each need `asked`; return what each lacks, ascending.
 
-    A pod's amounts and its remainder fit wherever the pod would. An amount that is larger than a pod cancels as many
-    pods as cover it, since their remainder might fit on no node although each stage does.
+    A pod's share and its remainder fit wherever the pod would. An amount larger than `asked` covers several pods,
+    rounded up, since their remainder might fit on no node although each stage does.
     """
     dealt = [0.0] * count
     for used in sorted(earlier, reverse=True) if asked else ():
@@ -141,7 +146,10 @@ def _remainders(asked: float, count: int, earlier: list[float]) -> list[float]:
 
 
 def reduced(pod: Pod, amounts: Amounts) -> Pod:
-    """Return a placeholder that takes only these amounts, and nothing that a pod of an earlier stage may hold too."""
+    """Return a placeholder that requests only `amounts`, without the volumes, ports and pod affinity of `pod`.
+
+    These could conflict with the pods of an earlier stage.
+    """
     names = [name for name, amount in amounts.items() if amount and name != keys.PODS]
     asked: Quantities = {**quantities({name: amounts[name] for name in names if not name.startswith(_CLAIMS)})}
     affinity = pod.spec.affinity

@@ -38,7 +38,7 @@ def number_of(role: Role, task: Task) -> int | None:
 
 
 class FromTemplates:
-    """The `Forecast` of some roles of one gang. `sibling` is one of its existing pods."""
+    """The `Forecast` that builds a gang's future pods from the templates of `roles`. `sibling` is an existing pod."""
 
     def __init__(self, cache: SchedulerCache, origin: Workload, roles: list[Role], sibling: Task) -> None:
         self._cache, self._origin, self._sibling = cache, origin, sibling
@@ -73,7 +73,10 @@ class FromTemplates:
         return found
 
     def _freed_for(self, role: Role, pod: Pod, count: int, peaks: dict[str, sequences.Peak]) -> sequences.Taken:
-        """Return what the stages before a role leave to it; nothing if it can never fit, so that its gang waits."""
+        """Return the resources that earlier stages free for a role.
+
+        The result is empty if the role can never fit, so that its gang waits.
+        """
         state, before = self._cache.cluster_state, [peaks[name] for name in role.after if name in peaks]
         if not before:
             return {}
@@ -118,7 +121,7 @@ class FromTemplates:
 
 
 def _missing(role: Role, tasks: list[Task]) -> list[int]:
-    """Return the numbers of the late pods that a role needs besides these."""
+    """Return the indexes of the pods that are still to be created for a role, given its existing `tasks`."""
     taken = {number_of(role, task) for task in tasks}
     free = [number for number in range(role.minimum) if number not in taken]
     succeeded = sum(task.status == SUCCEEDED for task in tasks)

@@ -2,7 +2,7 @@
 
 A task's contribution to every sum is a function of (request, status, node, hidden). `place` takes the old contribution
 away and adds the new one, so undoing a move is the move back, in whatever order (docs/design.md#undo-journal).
-Everything a sum depends on is changed here and nowhere else; `support.verify` recomputes it all from the objects.
+Everything a sum depends on is changed here and nowhere else; `tests/support/verify` recomputes it all from the objects.
 """
 
 from collections.abc import Iterable, Mapping
@@ -29,28 +29,32 @@ class Accounting:
 
     def __init__(self, cluster_state: ClusterState) -> None:
         self.cluster_state = cluster_state
-        self.quiet = False  # set while a session's leftovers are undone, which is no reason to touch a job
+        self.quiet = False  # set while a session's uncommitted moves are undone; jobs are not touched then
         self.tentative = False  # set while a session's moves may still be undone
         nodes, jobs, queues = cluster_state.nodes, cluster_state.job_table, cluster_state.queue_table
         self._on_node = [
             [Deltas(nodes, _seen(SIGNS[effect], hidden), counts_pods=not hidden) for effect in ON_NODE]
             for hidden in (False, True)
         ]
-        """[hidden][status]: what a task on a node adds to it."""
+        """The deltas that a task adds to its node's sums, indexed by [hidden][status]."""
         first = [COUNTS_IN.index(counts) for counts in COUNTS_IN]  # statuses that count alike share their deltas
         changes = {(a, b): _change(jobs, queues, COUNTS_IN[a], COUNTS_IN[b]) for a in set(first) for b in set(first)}
         self._moves = [[changes[old, new] for new in first] for old in first]
-        """[old][new]: what a change of status adds to a job and its queue; None: nothing."""
+        """The deltas that a status change adds to a job and its queue, indexed by [old][new]; None if nothing changes.
+        """
         self._members = [
             [(Deltas(jobs, {**counts, "total": 1, "gated": gated}), Deltas(queues, counts)) for counts in COUNTS_IN]
             for gated in (0, 1)
         ]
-        """[has_foreign_gate][status]: what a task adds to its job and to the queue of the job."""
+        """The deltas that a task adds to its job and its queue, indexed by [has_foreign_gate][status]."""
 
     # ------------------------------------------------------------------ tasks
 
     def place(self, task: Task, status: int, node: Node | None, *, hidden: bool = False) -> None:
-        """Give a task another status and node. `hidden`: evicted in this session, so filters no longer see it there."""
+        """Set a task's status and node, and update all sums.
+
+        `hidden` marks a task that was evicted in this session, so that filters no longer see it on the node.
+        """
         old, old_node, job, was_hidden = task.status, task.node, task.job, task.hidden
         same_room = old_node is node and hidden == task.hidden and ON_NODE[old] == ON_NODE[status]
         if old_node is not None and not same_room:
@@ -200,7 +204,7 @@ class Accounting:
         task.node = None
 
     def count_collected(self, job: Job, name: str, role: str, sub: SubJob | None = None) -> None:
-        """Count a pod without a task as succeeded, for its job, its role and its sub-group."""
+        """Count a deleted pod as succeeded for its job, its role and its sub-group."""
         if name not in job.collected:
             if sub is not None and sub.policy:
                 sub.collected += 1
@@ -211,7 +215,7 @@ class Accounting:
             self.touch(job)
 
     def move_collected(self, job: Job, name: str, role: str) -> None:
-        """Count a pod of `count_collected` for this role instead."""
+        """Change the role for which a deleted succeeded pod counts (see `count_collected`)."""
         if role != job.collected[name]:
             job.role_counts[job.collected[name]][SUCCEEDED] -= 1
             job.role_counts.setdefault(role, [0] * (STATUSES + 1))[SUCCEEDED] += 1
@@ -370,7 +374,7 @@ class Accounting:
 
 
 def _keep(index: dict[str, Job], job: Job, belongs: bool) -> None:
-    """Add a job to an index set or remove it. A job without a queue is in none."""
+    """Add a job to an index if it `belongs` there and has a queue; otherwise remove it."""
     if belongs and job.queue is not None:
         index[job.key] = job
     else:

@@ -18,8 +18,11 @@ MOST_ABSENT = 64  # columns of labels that pods name and no node has
 
 
 def compact_if_due(cluster_state: ClusterState) -> None:
-    """Compact when a quarter of the rows are tombstones, or most values of a column are outdated. Each rule is tried on
-    every value, and some differ for each node and time, as an autoscaler's taints do."""
+    """Compact the node table if a quarter of its rows are deleted nodes, or most values of a column are outdated.
+
+    Outdated values cost time, because rules are evaluated for every value, and some values, such as an autoscaler's
+    taints, differ for each node and time.
+    """
     rows, labels = cluster_state.nodes.n, cluster_state.label_columns
     dead = rows - len(cluster_state.nodes_by_name)
     values = max([len(each.values) for each in (*labels.values(), *cluster_state.attribute_columns.values())] + [0])

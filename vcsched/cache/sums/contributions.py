@@ -22,10 +22,12 @@ INQUEUE, ADMITTED, RUNNING_RESERVE, ELASTIC = range(4)
 def contribution(job: Job, cluster_state: ClusterState) -> Contribution:
     """Return what a job adds to the reserved sums of its queue now.
 
-    A job in phase Inqueue reserves what its minimum lacks; so does a running one while it holds at least its minimum
-    number of pods (one whose driver is done must not reserve again), or has just lost pods. Overcommit counts the whole
-    minimum of an Inqueue job, and what a running job lacks. What a job holds beyond its minimum is elastic. A job that
-    was passed over, is denied its queue, has a fault or has a stray task reserves nothing.
+    A job in phase Inqueue reserves what it lacks of its minimum resources. So does a running job that has just lost
+    pods, or that holds at least its minimum number of pods; one whose driver is done must not reserve again. For
+    overcommit, the whole minimum of an Inqueue job counts, and what a running job lacks. What a job holds beyond its
+    minimum counts as elastic.
+
+    A job reserves nothing if it was passed over, is denied its queue, has a fault or has a stray task.
     """
     holding = readiness.holding(job.counts)
     found: list[tuple[int, int, float]] = []

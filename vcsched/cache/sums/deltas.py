@@ -20,8 +20,11 @@ LIMIT = 2_000  # requests whose vectors are kept
 
 
 class Deltas(dict[Request, FloatArray]):
-    """`deltas[request]` is added to a row of the table. `signs`: how often the request counts in which column of
-    amounts; `counts_pods`: whether the pod counts in the numbers that Kubernetes' scorers read."""
+    """Cache of the vector that a request adds to a row of a table, read as `deltas[request]`.
+
+    `signs` gives the request's factor for each column of amounts. `counts_pods` says whether the pod also counts in the
+    numbers that Kubernetes' scorers read.
+    """
 
     def __init__(self, table: Table, signs: Mapping[str, int], *, counts_pods: bool = False) -> None:
         super().__init__()

@@ -52,6 +52,9 @@ def _unused(state: ClusterState) -> set[str]:
 
 
 def _has_amounts(state: ClusterState, column: int) -> bool:
-    """Return whether a node or a job has an amount in a column. Nodes have those of GPU types without offering them."""
+    """Return whether any node or job has a nonzero amount in a resource column.
+
+    Nodes are checked because they have amounts in the columns of GPU types without offering those resources.
+    """
     tables = state.job_table, state.nodes
     return any(getattr(table, name)[column, : table.n].any() for table in tables for name in table.AMOUNTS)

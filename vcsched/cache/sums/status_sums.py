@@ -1,6 +1,6 @@
 """Which sums a task counts in, by its status: those of its node, its job and its queue (spec 01 §5.2).
 
-`accounting` adds them up as tasks change their status, `verify` recomputes them from the objects.
+`accounting` adds them up as tasks change their status, `tests/support/verify` recomputes them from the objects.
 """
 
 from typing import TYPE_CHECKING
@@ -33,7 +33,7 @@ SIGNS: tuple[dict[str, int], ...] = (
     {"idle": -1, "used": 1, "releasing": 1},
     {"pipelined": 1, "future": -1},
 )
-"""SIGNS[effect]: how often the request counts in which sum of the node."""
+"""The factor with which a request counts in each sum of its node, indexed by the effect from `ON_NODE`."""
 
 # which sums of its job and queue a task counts in, by status
 HOLDS = [status in (ALLOCATED, BINDING, BOUND, RUNNING) for status in range(STATUSES)]

@@ -41,13 +41,16 @@ class NodeColumns[Amounts, Number, Flag]:
 
 
 class NodeSums(Sums, NodeColumns[FloatArray, FloatArray, BoolArray]):
-    """One row a node, in first-seen order; a removed node leaves a tombstone (`alive` 0)."""
+    """The read-only view of the node table, with one row for each node in first-seen order.
+
+    A deleted node leaves a row in which `alive` is 0.
+    """
 
     cells: NodeColumns[Cells, memoryview[float], memoryview[int]]
 
 
 class NodeTable(Table, NodeSums, columns=NodeColumns):
-    """`NodeSums`, to be written by `accounting`."""
+    """The writable node table. Only `accounting` writes to it; readers see `NodeSums`."""
 
     def __init__(self, space: Space) -> None:
         super().__init__(space, capacity=256, ordered=True)
@@ -65,13 +68,13 @@ class JobColumns[Amounts]:
 
 
 class JobSums(Sums, JobColumns[FloatArray]):
-    """One row a job."""
+    """The read-only view of the job table, with one row for each job."""
 
     cells: JobColumns[Cells]
 
 
 class JobTable(Table, JobSums, columns=JobColumns):
-    """`JobSums`, to be written by `accounting`."""
+    """The writable job table. Only `accounting` writes to it; readers see `JobSums`."""
 
     BY_ROW = True  # jobs are mostly read one by one
 
@@ -94,7 +97,7 @@ class Cluster(Protocol):
         """Services and controllers by kind and key."""
 
     def label(self, key: str) -> InternColumn[str | None]:
-        """The interned column of a node label."""
+        """Return the interned column with each node's value of a label."""
 
     def attribute(self, read: Callable[[Node], Any]) -> InternColumn[Any]:
-        """The interned column of something read off the node object."""
+        """Return the interned column with the result of `read(node)` for each node."""

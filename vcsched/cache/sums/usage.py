@@ -14,8 +14,11 @@ if TYPE_CHECKING:
 
 
 class ResourceUsers(NamedTuple):
-    """The users of a resource: the number of this scheduler's `jobs`, and the `largest`, which uses `most`. `used`
-    includes the pods of other schedulers."""
+    """Who uses one resource.
+
+    `jobs` counts this scheduler's jobs that use it, and `largest` is the job that uses most, namely `most`. `used` is
+    the total, including the pods of other schedulers.
+    """
 
     used: float
     jobs: int

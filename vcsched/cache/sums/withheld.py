@@ -29,9 +29,12 @@ _ANY_QUEUE: Final = "*"  # stands for each queue without firm holds, so that the
 
 
 class HoldTable:
-    """The holds in columns, with one entry for each hold and node. `of_job` has the holds with nodes, by job key.
-    `first_in` has each queue's first hold that all jobs respect, and `admitted` is the first hold without nodes.
-    `of_capability` has the holds that concern only a capability, by job key; these appear nowhere else."""
+    """The holds of a session as arrays, with one entry for each hold and node.
+
+    `of_job` has the holds with nodes, by job key. `first_in` has each queue's first hold that all jobs respect, and
+    `admitted` is the first hold without nodes. `of_capability` has the holds that concern only a capability, by job
+    key; these appear nowhere else.
+    """
 
     def __init__(self, holds: list[Hold], width: int) -> None:
         self.of_capability = {hold.job.key: hold for hold in holds if hold.job is not None and hold.is_of_capability}
@@ -54,7 +57,7 @@ class HoldTable:
         self.admitted = next((hold for hold in holds if not hold.rows), None)
 
     def scope_of(self, job: Job, end: float) -> HoldScope:
-        """Return the holds that a job must respect if it would end at this unix time."""
+        """Return the `HoldScope` that selects the holds a job must respect, if it would end at the unix time `end`."""
         own = job.row if job.key in self.of_job else _NO_JOB
         meets_firm = job.priority > self._lowest_firm and not job.partially_bound
         queue = job.queue_name if job.queue_name in self._with_firm else _ANY_QUEUE
@@ -77,8 +80,11 @@ class HoldTable:
 
 
 class Withheld:
-    """The holds of the last session. They are collected when first read, and are unknown once the node
-    table is laid out again. `unbound` are the tasks that occupy a node in the cluster state for the sake of a hold."""
+    """Collects the holds of the last session: idle resources that are kept for particular jobs.
+
+    They are computed when first read, and dropped when the node table's layout changes. `unbound` has the tasks that
+    occupy a node in the cluster state only to hold its resources.
+    """
 
     def __init__(self, cluster_state: ClusterState) -> None:
         self._cluster_state = cluster_state
@@ -90,7 +96,10 @@ class Withheld:
         self.version = 0
 
     def begin(self) -> None:
-        """Start a session. The old holds stay until it closes, because a question may open one only to read orders."""
+        """Start collecting a session's holds.
+
+        The old holds stay until `publish`, because an API question may open a session only to read job orders.
+        """
         self._reported = []
 
     def report(self, source: Callable[[], list[Hold]]) -> None:

@@ -19,8 +19,11 @@ _MOST_TREES: Final = 32
 
 
 class Domains:
-    """Cache of trees. Key: a `TreeKey`. A tree is built when it is first asked for, so a cluster without topology has
-    none. All are dropped when a node is added, deleted or relabelled, or when a HyperNode's spec changes."""
+    """Stores the HyperNodes, and caches the trees of topology domains by `TreeKey`.
+
+    A tree is built when it is first asked for, so a cluster without topology has none. All are dropped when a node is
+    added, deleted or relabelled, or when a HyperNode's spec changes.
+    """
 
     def __init__(self, cluster_state: ClusterState) -> None:
         self._state = cluster_state

@@ -1,7 +1,7 @@
-"""Domains from HyperNode objects (spec 07 §3).
+"""Builds topology domains from HyperNode objects (spec 07 §3).
 
-A fault affects only the HyperNodes that have it. A member that is missing or cannot be read is left out, so its
-HyperNode is smaller. A HyperNode that two others list belongs to the first by name. Those on a cycle are left out.
+An error affects only the HyperNodes that have it. A member that is missing or cannot be read is left out. A HyperNode
+that two others list belongs to the first by name. HyperNodes that form a cycle are left out.
 """
 
 from collections.abc import Callable, Mapping

@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 LASTS_S: Final = 120.0
-"""Twice the time for which the writer tries a bind."""
+"""The lifetime of a bind intent: twice the time for which the I/O side retries a bind."""
 
 _TIDY_S: Final = 1.0
 
@@ -42,8 +42,10 @@ def _decoded(text: str) -> Intents:
 
 
 class _Held:
-    """A bind that waits until the intents of its whole gang are written. `known` are the others' intents at the time
-    of its placement."""
+    """A bind that waits until the intents of its whole gang are written.
+
+    `known` has the uids in the intents that other schedulers had on the node when the pod was placed.
+    """
 
     def __init__(self, task: Task, node: Node, message: Bind, known: set[str]) -> None:
         self.task = task
@@ -55,8 +57,9 @@ class _Held:
 
 
 class BindIntents:
-    """`release(task, node, message)` lets a bind go on. `refuse(task, message, wrote)` takes it back.
+    """Holds binds until they are announced in an annotation of their node, where other schedulers see them.
 
+    The callback `release(task, node, message)` lets a bind proceed, and `refuse(task, message, wrote)` cancels it.
     `contended` has, by node, the intents of other schedulers whose pods have not been seen bound, with their expiry.
     """
 
@@ -136,7 +139,7 @@ class BindIntents:
         return {uid for uid, intent in _decoded(text).pods.items() if intent.shard != self._shard}
 
     def _text(self, node: Node) -> str:
-        """Return the newest annotation that is known of a node."""
+        """Return the newest known value of a node's bind intents annotation, from the watch or from our last write."""
         shown, written = node.obj.metadata.annotations.get(BIND_INTENTS, ""), self._written.get(node.name)
         if written is not None and _decoded(written).serial > _decoded(shown).serial:
             return written

@@ -4,8 +4,9 @@ If a pod or its gang lacks volumes or devices, the message waits for them (`held
 
 A bound task has the assumed status Binding until the watch shows the pod on its node. If a bind fails for good, the
 task gets the status that its pod shows (usually Pending), and the reason is written on the pod (spec 02 §14). Other
-pods of the gang may be bound already. Such a gang is marked as torn and completed before other jobs start, because
-the room it holds is of no use until then. This also applies to gangs that an earlier scheduler left partly bound.
+pods of the gang may be bound already. Such a gang is marked as partially bound and completed before other jobs start,
+because the resources that it holds are of no use until then. This also applies to gangs that an earlier scheduler left
+partially bound.
 """
 
 import logging
@@ -43,7 +44,7 @@ _V4 = logging.INFO - 4
 _BACK_OFF = BackOff(2.0, 60.0, at_once=1)
 
 _NAMESPACE_ENDS = "because it is being terminated"
-"""Ends the API server's message about everything new in a namespace that is being deleted."""
+"""The end of the API server's error message for any creation in a namespace that is being deleted."""
 
 
 class Binder:
@@ -138,7 +139,10 @@ class Binder:
             self._outbox.send(message)
 
     def _not_announced(self, task: Task, message: Bind, wrote: Wrote) -> None:
-        """Take back a bind whose intent was not written. Losing a node to another scheduler is no failure."""
+        """Cancel a bind whose intent could not be written.
+
+        A conflict with another scheduler is not reported as a failure.
+        """
         if task.status == BINDING and task.write == message.no and self._cluster_state.tasks.get(task.uid) is task:
             self._revert(task)
             if wrote.status != 409:
@@ -178,7 +182,7 @@ class Binder:
         self._tell(task, why, f"failed to bind to node {node}: {wrote.reason}", is_first=is_first)
 
     def _pre_bind_failed(self, task: Task, failure: PreBindFailure | None) -> None:
-        """The volumes of a pod do not come: it waits again, and its gang with it unless that is whole without it."""
+        """Make a pod pending again after its held bind was cancelled, and report the `failure`, if there is one."""
         if task.status != BINDING:
             return
         self.failed += 1
@@ -202,7 +206,7 @@ class Binder:
             self.stalled.add(job, task, failure.is_stalled, self._steady(), self.held_binds.timeout_s)
 
     def _tell(self, task: Task, why: Why, text: str, *, is_first: bool) -> None:
-        """The job waits for a while, and it and the pod say why; `text` is Volcano's."""
+        """Back off a job after a failed bind, and report the reason on job and pod. `text` is in Volcano's wording."""
         job = task.job
         if job is not None:
             self._back_off(job)
@@ -218,7 +222,7 @@ class Binder:
             job.pause = _BACK_OFF.pause("its binds keep failing", now, job.bind_failures)
 
     def _give_up(self, task: Task) -> None:
-        """The namespace is being deleted, and with it the pod: nothing is bound there any more."""
+        """Pause a task's job for good, because its namespace is being deleted."""
         if task.job is not None:
             task.job.pause = Pause("its namespace is being deleted", math.inf)
             task.job.refusal = messages.NAMESPACE_ENDS(namespace=task.namespace)

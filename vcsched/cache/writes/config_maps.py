@@ -10,7 +10,10 @@ if TYPE_CHECKING:
     from vcsched.cache.writes.outbox import Outbox
 
 Done = Callable[[dict[str, str], str], None]
-"""Gets the data that was read (empty for a write, or if there is no such ConfigMap), and the error or ""."""
+"""The callback for a ConfigMap read or write.
+
+It gets the data that was read (empty for a write, or if there is no such ConfigMap), and the error or "".
+"""
 
 
 class ConfigMaps:

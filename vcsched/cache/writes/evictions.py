@@ -1,4 +1,4 @@
-"""Evictions that were made, evictions that were refused, and which jobs took room from which queues (spec 02 §15,
+"""Records of evictions, of refused evictions, and of which jobs reclaimed resources from which queues (spec 02 §15,
 docs/design.md#writes).
 
 If the API server refuses an eviction (a webhook, a missing right, an overloaded server), it is tried again at once,
@@ -66,13 +66,16 @@ class Refusal(NamedTuple):
 
 
 class EvictionLedger:
-    """`latest` are the last evictions, oldest first; `refusals`, by pod uid, are those that failed since."""
+    """Remembers recent evictions, refused evictions, and which jobs reclaimed resources from which queues.
+
+    `latest` has the last evictions, oldest first. `refusals` has the pods whose eviction was refused, by uid.
+    """
 
     def __init__(self) -> None:
         self.latest: deque[Evicted] = deque(maxlen=_SHOWN)
         self.refusals: dict[str, Refusal] = {}
         self._ended: list[Evicted] = []
-        # origin of a job -> queues that lost its room; to find the oldest, a plain dict walks over all that have gone
+        # by `_origin` of a job: the queues that it took resources from. An OrderedDict finds its oldest key faster.
         self._won: dict[str, dict[str, Pause]] = OrderedDict()
 
     def end(self, entry: Evicted, outcome: str) -> None:
@@ -81,7 +84,7 @@ class EvictionLedger:
         self._ended.append(entry)
 
     def take_ended(self) -> list[Evicted]:
-        """Those that were answered since the last call."""
+        """Return the evictions that the API server has answered since the last call."""
         ended, self._ended = self._ended, []
         return ended
 
@@ -96,19 +99,22 @@ class EvictionLedger:
         return refusal
 
     def let_go(self, task: Task) -> None:
-        """Forget earlier refusals: the API server deletes the pod."""
+        """Forget the refused evictions of a pod, because the API server has now accepted one."""
         self.refusals.pop(task.uid, None)
 
     def refused_until(self, task: Task) -> float:
-        """The steady time before which the pod is no victim; 0 if it may be one."""
+        """Return the monotonic time until which a pod is not evicted again after a refusal; 0 if there was none."""
         refusal = self.refusals.get(task.uid) if self.refusals else None
         return refusal.pause.until if refusal is not None else 0.0
 
-    # ------------------------------------------------------------------ who won from whom
+    # ------------------------------------------------------------------ pauses against reclaiming back
 
     def won(self, winner: Job, loser: Job | None, queue: str, now: float) -> None:
-        """A job got the room of another, which is of this queue: it is in the place of all that have lost that room
-        before. Where a queue takes back what it has lost, the pause until the next time is twice as long."""
+        """Record that `winner` took resources from `loser`, a job in `queue`.
+
+        That queue may then not reclaim from the winner for a while, nor may the queues that had to leave the loser
+        alone. If the winner's queue takes back resources that it lost earlier, the pause doubles.
+        """
         before = self._won.get(_origin(loser), {}) if loser is not None else {}
         pause = _TRUCE.after(
             before.get(winner.queue_name, NO_PAUSE), "that job has reclaimed its resources from this queue", now
@@ -122,13 +128,13 @@ class EvictionLedger:
         _forget_oldest(self._won)
 
     def truce(self, job: Job, queue: str) -> Pause | None:
-        """That a job got room at the expense of this queue."""
+        """Return the pause during which a queue must not reclaim from a job that took its resources, or None."""
         won = self._won.get(_origin(job)) if self._won else None
         return won.get(queue) if won else None
 
 
 def _origin(job: Job) -> str:
-    """What a job is known by, also when its controller has made its PodGroup again."""
+    """Return a key for a job that stays the same when its controller recreates its PodGroup."""
     owners = job.obj.metadata.owner_references if job.obj is not None else ()
     uid = next((owner.uid for owner in owners if owner.controller), "") or job.uid
     return scoped_uid(job.namespace, uid) if uid else job.key

@@ -48,7 +48,10 @@ if TYPE_CHECKING:
 log = logging.getLogger(__name__)
 
 FREED_FOR_S = 3600.0
-"""How long after an eviction the job's retries keep the resources. The six retries of a Job take eleven minutes."""
+"""For how long after an eviction the freed resources are kept for the preemptor's retries.
+
+The six retries of a Job take eleven minutes.
+"""
 
 _V3 = logging.INFO - 3
 _FOR_ITS_GANG = "releasing the nodes of a gang that is below its minimum"
@@ -84,8 +87,10 @@ class Evictor:
         self.partings = Partings(outbox, cluster_state, steady)
 
     def set_pause(self, pause: str) -> None:
-        """Begin or end the pause. Evictions that were committed before it are completed, so that no gang is left in
-        part."""
+        """Pause evictions with this message, or resume them with "".
+
+        Evictions that were committed earlier are completed, so that no gang is left partly evicted.
+        """
         if pause != self.pause:
             log.warning("%s", pause or "evictions and force deletions are resumed")
             self.pause = pause
@@ -196,8 +201,7 @@ class Evictor:
                     self._status_writer.clear_nomination(waiting)
 
     def _readiness(self, task: Task) -> PodCondition | None:
-        """The pod's condition Ready as its kubelet wrote it, even while the conditions of the last attempt are being
-        removed."""
+        """Return a pod's Ready condition as its kubelet wrote it, even if a refused eviction has overwritten it."""
         shown = next((c for c in task.pod.status.conditions if c.type == POD_READY), None)
         known = self.ledger.refusals.get(task.uid)
         return known.was_ready if known is not None and shown is not None and shown.reason == REASON_EVICT else shown
@@ -219,7 +223,10 @@ class Evictor:
 
 
 def _for_whom(task: Task, winner: Job | None) -> str:
-    """The job that gets the room, as told to the owner of the pod: jobs of other namespaces are not named."""
+    """Return the part of an eviction message that names the preemptor.
+
+    For another namespace, only its queue is named.
+    """
     if winner is None:
         return ""
     if winner.namespace == task.namespace:
@@ -229,14 +236,17 @@ def _for_whom(task: Task, winner: Job | None) -> str:
 
 
 def _uid_of(winner: Job | None) -> str:
-    """Return a uid by which the history finds a job. Unlike a name, it tells the victim's owner nothing."""
+    """Return a uid by which the history finds the preemptor.
+
+    Unlike a name, it reveals nothing to the victim's owner.
+    """
     if winner is None:
         return ""
     return next((task.uid for task in winner.tasks.values() if not task.is_placeholder), winner.uid)
 
 
 def _group_or_owner(victim: Task) -> Reference | None:
-    """What gets an event beside the victim itself: its PodGroup, or its controller if it has no PodGroup."""
+    """Return the object that gets an eviction event besides the victim: its PodGroup, or else its controller."""
     if victim.job is not None and victim.job.obj is not None:
         return reference_of(victim.job)
     owner = controller_ref(victim.pod.metadata)

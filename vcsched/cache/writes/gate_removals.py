@@ -15,8 +15,11 @@ RETRY_S: Final = 10.0
 
 
 class GateRemovals:
-    """`requested` has the uids of pods whose gate is being removed, until `forget`; each is patched once. `failed` has,
-    by uid, when a removal may be tried again and why it failed."""
+    """Removes queue allocation gates from pods, at most `at_a_time` at once.
+
+    `requested` has the uids of pods whose gate is being removed, until `forget`; each is patched once. `failed` has, by
+    uid, when a removal may be tried again and why it failed.
+    """
 
     def __init__(self, outbox: Outbox, accounting: Accounting, at_a_time: int, steady: Callable[[], float]) -> None:
         self._outbox = outbox

@@ -32,15 +32,19 @@ class HeldBind:
     def __init__(self, task: Task, node: Node, message: Bind, since: float) -> None:
         self.task = task
         self.node = node
-        self.node_obj = node.obj  # as it was when the filters took it
+        self.node_obj = node.obj  # the version that passed the filters
         self.is_nominated = False
         self.message = message
         self.since = since
 
 
 class HeldBinds:
-    """`failed(task, failure)` takes back a bind; without a failure the pod only follows its gang. With `are_checked`, a
-    pod that waits is nominated for its node, and its bind is taken back when the node no longer takes it."""
+    """Holds the binds of a gang until the pre-bind steps, such as volume provisioning, are done for its minimum.
+
+    The callback `failed(task, failure)` cancels a bind; `failure` is None if only other pods of the gang failed. If
+    `are_checked` is set, a waiting pod is nominated to its node, and its bind is cancelled if the node stops being
+    suitable.
+    """
 
     def __init__(
         self,
@@ -129,7 +133,7 @@ class HeldBinds:
                 self._fail(held, failure)
 
     def forget(self, task: Task, *, has_failed: bool = False) -> None:
-        """The pod is gone, or is no longer to be bound."""
+        """Drop a pod's held bind and end its pre-bind steps, once it is bound, gone or no longer to be bound."""
         for step in self.steps:
             step.end(task, has_failed=has_failed)
         held = self._held.get(task.job_key)
@@ -139,14 +143,17 @@ class HeldBinds:
                 del self._held[task.job_key]
 
     def apply_in_simulation(self) -> None:
-        """Bind all that wait, as if their volumes were there, for trials and replays, where nobody makes them. What was
-        chosen stays chosen: a claim that is bound stays where it is."""
+        """Send all held binds as if their volumes existed.
+
+        For trials and replays, where nothing provisions volumes. The volumes that were chosen for claims stay assigned
+        to them.
+        """
         held, self._held = self._held, {}
         for gang in held.values():
             for each in gang.values():
                 self._outbox.send(each.message)
 
-    # ------------------------------------------------------------------ going on
+    # ------------------------------------------------------------------ progress
 
     def advance(self) -> None:
         """Send the binds whose steps are done, and take back those that have failed."""
@@ -168,7 +175,7 @@ class HeldBinds:
                 self._advance_or_fail(list(self._held[key].values()), overdue)
 
     def _advance_or_fail(self, gang: list[HeldBind], overdue: float) -> None:
-        """After an error, take back the binds that are still held, so that the stopped job keeps no nodes."""
+        """Advance a gang's held binds. On an error, cancel those still held, so that the stopped job keeps no nodes."""
         faults, first = self._cluster_state.object_faults, gang[0].task
         with faults.isolate_pod(first):
             self._advance(gang, overdue)
@@ -213,7 +220,7 @@ class HeldBinds:
                 self._status_writer.nominate(held.task, held.node.name)
 
     def _node_change(self, held: HeldBind) -> str:
-        """Return what has happened to a pod's node so that it no longer takes the pod, or ""."""
+        """Return why the node of a held bind is no longer suitable for its pod, or ""."""
         node, before, tolerations = held.node, held.node_obj, held.task.form.spec.tolerations
         if self._cluster_state.nodes_by_name.get(node.name) is not node:
             return f'node "{node.name}" was deleted'
@@ -241,7 +248,7 @@ class HeldBinds:
 
 
 def _is_whole(job: Job, without: list[Task] | tuple[Task, ...]) -> bool:
-    """Whether the gang has its minimum without these tasks; all that hold room count."""
+    """Return whether a gang has its minimum without the tasks in `without`. Every task that holds resources counts."""
     if readiness.counted(job.counts) - len(without) < job.min_available:
         return False
     if job.role_minimum and job.roles_enforced:

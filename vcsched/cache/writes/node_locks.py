@@ -24,9 +24,9 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 RETRY_S: Final = 10.0
-"""A lock that is not seen to be released is tried this often, because it expires."""
+"""How often to retry a node lock that still seems taken, since it may have expired."""
 ADMISSION_S: Final = 60.0
-"""When a kubelet has not admitted a pod in this time, its node is passed over and waiting binds are taken back."""
+"""How long a kubelet may take to admit a pod. After that its node is skipped, and waiting binds are cancelled."""
 
 
 class LockedBind:
@@ -47,7 +47,11 @@ class LockedBind:
 
 
 class NodeLocks:
-    """The last stop of every bind. `failed` takes a bind back, given the result of the lock's write."""
+    """Sends the binds of pods with shared devices one at a time per node, taking the node's locks first.
+
+    It is the last step before such a bind is sent. The callback `failed` cancels a bind, given the result of the lock's
+    write.
+    """
 
     def __init__(
         self,
@@ -117,7 +121,7 @@ class NodeLocks:
             self._outbox.send(LockNode(self._outbox.number(self._locked, first), name, first.keys[0], first.value))
 
     def told(self, job_key: str) -> str:
-        """Return which binds of a job wait for their turn, or ""."""
+        """Return a message about a job's binds that wait for their turn on a node, or "" if there are none."""
         own = [bind for queue in self._waiting.values() for bind in queue if bind.task.job_key == job_key]
         text = f"{len(own)} pods have their nodes, and wait until earlier pods there have been given their cards"
         return f"{text}, as on node {own[0].node.name}" if own else ""
@@ -186,4 +190,4 @@ def _is_admitted(task: Task) -> bool:
 
 
 def _ignore(bind: LockedBind, wrote: Wrote) -> None:
-    """Take the result of a release. A lock that stays expires."""
+    """Ignore the result of releasing a lock. A lock that could not be released expires."""

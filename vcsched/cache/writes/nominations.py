@@ -1,4 +1,4 @@
-"""Nominations: the node that a pending pod was promised (spec 04 §10)."""
+"""Nominations: the node to which a pending pod is nominated (spec 04 §10)."""
 
 from typing import TYPE_CHECKING
 
@@ -7,6 +7,9 @@ if TYPE_CHECKING:
 
 
 def nominated_node_name(task: Task) -> str:
-    """The name, "" for none: as last written, also where the watch has not shown it yet."""
+    """Return the name of a task's nominated node, or "".
+
+    Our last write counts even if the watch has not shown it yet.
+    """
     said = task.marked
     return str(said.nominated if said is not None else task.nominated)

@@ -19,8 +19,7 @@ class Outbox:
         self._last_no = 0
 
     def number[T](self, when_done: Callable[[T, Wrote], None], about: T) -> int:
-        """A number for a write; `when_done` is called in a later drain, with what the write is `about` and its
-        result."""
+        """Return a new write number, and register `when_done(about, result)` to be called when the result arrives."""
         self._last_no += 1
         self._waiting[self._last_no] = when_done, about
         return self._last_no
@@ -42,7 +41,9 @@ class Outbox:
             self.flush()
 
     def about(self, number: int) -> object:
-        """Return what a write is about: the value given to `number`, or its first part. None if nobody waits for it."""
+        """Return the subject that was registered for a write number, or its first item if it is a tuple; None if
+        unknown.
+        """
         about = self._waiting[number][1] if number in self._waiting else None
         return about[0] if isinstance(about, tuple) else about
 
@@ -58,7 +59,7 @@ class Outbox:
         self._waiting.pop(number, None)
 
     def detach(self, link: Link) -> None:
-        """Send what follows elsewhere; what has not left yet is forgotten."""
+        """Send all further messages to another link, and drop those that have not been flushed."""
         self._link = link
         self._messages = []
 

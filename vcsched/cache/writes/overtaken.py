@@ -21,7 +21,7 @@ _KNOWN: Final = 10_000  # entries of each table; the oldest is dropped first
 
 
 class OvertakenJobs:
-    """The pauses of jobs, and for which jobs pods were evicted on each node."""
+    """Pauses the evictions for a job after a pod of another scheduler took the resources that were freed for it."""
 
     def __init__(self, cluster_state: ClusterState) -> None:
         self._cluster_state = cluster_state
@@ -37,7 +37,7 @@ class OvertakenJobs:
             del self._freed_for[next(iter(self._freed_for))]
 
     def arrived(self, task: Task, steady: float) -> None:
-        """Take in a pod that another scheduler has bound, and pause the jobs that it leaves too little on its node."""
+        """Note a pod that another scheduler has bound, and pause jobs whose nominated pods no longer fit there."""
         node = task.node
         if node is None or node.name not in self._freed_for:
             return

@@ -1,8 +1,8 @@
-"""Jobs of Volcano's controllers that are evicted whole: one pod leaves first, the others follow.
+"""Staggers the eviction of a whole vcjob: one pod is evicted first, and the others a little later.
 
-A policy may restart such a job when a pod of it has gone: the controller ends the others, deletes the PodGroup, and
-makes a new one after the last pod. If all go in one moment, the controller still sees the old PodGroup then and makes
-none: the job stays in Restarting for ever (spec 09 §3). So it is given time to see the first one go.
+A policy may restart a vcjob when one of its pods is gone: the controller ends the other pods, deletes the PodGroup, and
+creates a new one after the last pod. If all pods go at once, the controller still sees the old PodGroup and creates
+none, so the job stays in Restarting for ever (spec 09 §3). The delay lets the controller see the first pod go.
 """
 
 from collections.abc import Callable
@@ -21,14 +21,14 @@ HEAD_START_S = 2.0
 
 
 class Follower(NamedTuple):
-    """An eviction that waits until the first pod of its gang has a head start."""
+    """A delayed eviction, which is sent a little after that of the first pod of its gang."""
 
     at: float  # steady seconds when it is sent
     message: Evict
 
 
 class Partings:
-    """Evictions on their way to the outbox; `advance` sends those whose time has come."""
+    """Delays all but the first eviction of a vcjob that is evicted whole. `advance` sends those that are due."""
 
     def __init__(self, outbox: Outbox, cluster_state: ClusterState, steady: Callable[[], float]) -> None:
         self._outbox = outbox
@@ -45,7 +45,7 @@ class Partings:
             self._outbox.send(message)
 
     def advance(self) -> None:
-        """The session has ended, or time has passed."""
+        """Send the first eviction of each newly evicted vcjob, and the delayed evictions that are due."""
         if self._new:
             now = self._steady()
             for key, messages in self._new.items():
@@ -60,7 +60,7 @@ class Partings:
             self._follow()
 
     def finish(self) -> None:
-        """The scheduler ends: nobody is left who would send the rest later."""
+        """Send all delayed evictions now, because the scheduler is shutting down."""
         for follower in self._followers:
             self._outbox.send(follower.message)
         self._followers.clear()
@@ -80,6 +80,6 @@ class Partings:
 
 
 def _has_controller(job: Job) -> bool:
-    """Whether the job is a vcjob."""
+    """Return whether a job belongs to a vcjob."""
     owners = job.obj.metadata.owner_references if job.obj is not None else ()
     return any(owner.kind == "Job" and owner.api_version.startswith(VOLCANO_JOBS) for owner in owners)

@@ -17,8 +17,11 @@ TIMED_OUT: Final = "timed out waiting for the condition"
 
 
 class PreBindFailure(NamedTuple):
-    """Why a held bind is taken back. `subject` is what it waited for. With `is_of_node`, the same node would fail
-    again. With `is_stalled`, the job pauses while that function is true for the pod."""
+    """Why a held bind is cancelled.
+
+    `subject` is what it waited for. `is_of_node` says that the same node would fail again. If `is_stalled` is set, the
+    job pauses while that function returns True for the pod.
+    """
 
     subject: str
     error: str
@@ -28,8 +31,11 @@ class PreBindFailure(NamedTuple):
 
 @mypyc_attr(allow_interpreted_subclasses=True)
 class PreBindStep:
-    """One kind of such work. The binder holds the binds of a gang until every step is done for its minimum, and takes
-    them all back if one fails or times out. Steps come from `HeldResource.pre_bind_steps`, and run between sessions."""
+    """Work at the API server that must finish before a bind, such as provisioning volumes.
+
+    The binder holds the binds of a gang until every step is done for its minimum, and cancels them all if a step fails
+    or times out. Steps come from `HeldResource.pre_bind_steps`, and run between sessions.
+    """
 
     subject = ""
     """What the pods wait for, as a plural noun in messages."""

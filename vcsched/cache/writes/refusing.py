@@ -1,20 +1,20 @@
-"""Nodes to which the API server refuses binds: they are passed over for a while, and longer each time.
+"""Nodes to which the API server refuses binds. They are skipped for a while, and for longer each time.
 
-A policy may refuse some nodes. Nothing runs there, so they are empty and liked best, and without a memory every gang
-would lose pods to them. The cause may lie with a job as well, so a node is passed over by the jobs that were refused
-on it, and by all others only once it has refused two jobs without taking any.
+An admission policy may refuse binds to some nodes. These stay empty and so score best, and every gang would lose pods
+to them. The cause may also lie with a job, so a node is skipped by the jobs that were refused on it, and by all others
+only once it has refused two jobs without accepting any pod.
 """
 
 from dataclasses import dataclass, field
 
 from vcsched.model.waiting.pause import NO_PAUSE, BackOff, Pause
 
-FIRST_S, MOST_S = 10.0, 300.0  # longer than the pauses of a job, which would else come back to the same nodes
+FIRST_S, MOST_S = 10.0, 300.0  # longer than the pauses of a job, or it would return to the same nodes
 _NOT_THE_NODE = (404, 409, 429)  # the pod or node is gone, the pod is bound already, the server is busy
 
 
 def is_refusal(status: int) -> bool:
-    """Whether this HTTP status of a failed bind means that the same bind would be refused again."""
+    """Return whether this HTTP status of a failed bind means that a repeated bind would be refused too."""
     return 400 <= status < 500 and status not in _NOT_THE_NODE
 
 
@@ -31,7 +31,7 @@ class _Node:
 
 
 class RefusingNodes:
-    """Node name -> who was refused there. Empty while nothing is refused, and false then."""
+    """Tracks, by node name, the jobs whose binds were refused there. The object is falsy while there are none."""
 
     def __init__(self) -> None:
         self._nodes: dict[str, _Node] = {}
@@ -40,7 +40,7 @@ class RefusingNodes:
         return bool(self._nodes)
 
     def refused(self, node: str, job: str, now: float) -> None:
-        """A bind of a pod of this job to the node was refused."""
+        """Record that the bind of one of a job's pods to a node was refused."""
         entry = self._nodes.setdefault(node, _Node())
         entry.by_job[job] = _longer(entry.by_job.get(job, NO_PAUSE), now)
         entry.since_a_bind.add(job)
@@ -48,13 +48,16 @@ class RefusingNodes:
             entry.for_all = _longer(entry.for_all, now)
 
     def stalled(self, node: str, now: float) -> None:
-        """The node's kubelet admits no pods, so all jobs pass it over for a while."""
+        """Make all jobs skip a node for a while, because its kubelet admits no pods."""
         entry = self._nodes.setdefault(node, _Node())
         until = max(entry.for_all.until, now + FIRST_S)
         entry.for_all = Pause("its kubelet admits no pods", until, entry.for_all.times)
 
     def took(self, node: str, job: str) -> None:
-        """The node took a pod of this job."""
+        """Record a successful bind of a job's pod to a node.
+
+        This ends that job's pause and the node's general pause.
+        """
         entry = self._nodes.get(node)
         if entry is None:
             return
@@ -65,7 +68,7 @@ class RefusingNodes:
             del self._nodes[node]
 
     def passed_over(self, job: str, now: float) -> dict[str, float]:
-        """The nodes that this job does not try now, and until when."""
+        """Return the nodes that a job must skip now, each with the monotonic time until which it must."""
         found: dict[str, float] = {}
         for name, entry in list(self._nodes.items()):
             until = max(entry.for_all.until, entry.by_job.get(job, NO_PAUSE).until)

@@ -1,4 +1,4 @@
-"""Jobs whose volumes did not come in time. They pause, so that they do not hold nodes for one timeout after another.
+"""Pauses jobs whose volumes were not provisioned in time, so that they do not hold nodes again and again.
 
 Their claims keep the selected node, so the provisioner can still answer. The pause ends as soon as it has: the claims
 are bound or have lost that node. It also ends when the job gets other pods.
@@ -30,7 +30,7 @@ class _Stall:
 
 
 class StalledJobs:
-    """Sets `Job.pause` after a timeout, and resets it when there is a reason to try again."""
+    """Sets `Job.pause` when a job's volumes time out, and clears it when there is a reason to try again."""
 
     def __init__(self, cluster_state: ClusterState, accounting: Accounting) -> None:
         self._cluster_state = cluster_state

@@ -1,4 +1,4 @@
-"""The status writer: phases, conditions and marks become messages, only when they say something new.
+"""The status writer, which sends phases and conditions to the API server when they have changed.
 
 What was written is remembered until the API shows it, so a session with the same result writes nothing (spec 02 §16,
 docs/design.md#writes).
@@ -51,7 +51,7 @@ def joined(text: str, sentence: str) -> str:
 
 
 def _said_by(task: Task) -> WrittenCondition:
-    """What the pod's own condition says."""
+    """Return the condition PodScheduled=False and the nominated node as the pod object shows them."""
     status = task.pod.status
     condition = next((c for c in status.conditions if c.type == POD_SCHEDULED and c.status == "False"), None)
     if condition is None:
@@ -78,10 +78,12 @@ class StatusWriter:
         obstacle: str = "",
         event: str = "",
     ) -> bool:
-        """Write on the pod why it waits: condition PodScheduled=False and an event, if either is new.
+        """Write on a pod why it is pending, as the condition PodScheduled=False and an event. Return whether it was
+        new.
 
-        `text` is Volcano's, and our `sentence` follows it, in the event the longer `event`. They are written only with
-        a new reason or obstacle; without an obstacle, with a new message. An empty nominated node clears none.
+        The message is Volcano's `text` followed by our `sentence`; the event has the longer `event` instead, if given.
+        It is written only if the reason, `obstacle` or nominated node has changed or, without an `obstacle`, if the
+        message has. An empty `nominated` leaves an existing nomination in place.
         """
         said = task.marked or _said_by(task)
         stands = said.reason == reason and (not nominated or nominated == said.nominated)
@@ -123,7 +125,7 @@ class StatusWriter:
         )
 
     def clear_nomination(self, task: Task) -> None:
-        """Remove a nominated node that no longer takes the pod, so that other pods can use its room."""
+        """Clear a pod's nominated node, so that other pods can use the resources there."""
         if task.uid in self._clearing:
             return
         if (said := task.marked) is not None:
@@ -140,7 +142,7 @@ class StatusWriter:
 
     def _marked(self, task: Task, wrote: Wrote) -> None:
         if not wrote.ok and wrote.status != 404:
-            task.marked = None  # the next session says it again
+            task.marked = None  # the next session writes it again
             if task.job is not None and task.uid in self._cluster_state.tasks:
                 self._accounting.touch(task.job)
 
@@ -156,15 +158,18 @@ class StatusWriter:
             )
 
     def _charge_written(self, task: Task, wrote: Wrote) -> None:
-        """Let the pod's own condition count again, so that it is restored if a node agent replaces the whole status.
-        After a failure that may pass, the next session sends it again."""
+        """Handle the result of writing the condition that names a pod's queue.
+
+        The pod's own condition is compared again from now on, so that it is restored if a node agent replaces the whole
+        status. After a transient failure, the next session sends it again.
+        """
         if wrote.status not in (403, 404, 422):
             task.queue_sent = None
             if not wrote.ok and task.job is not None and self._cluster_state.tasks.get(task.uid) is task:
                 self._accounting.touch(task.job)
 
     def job_status(self, job: Job, status: scheduling.PodGroupStatus, said: tuple[PodGroupCondition, ...]) -> None:
-        """Write the whole status of a PodGroup; `said`: its conditions that are ours and not shown yet.
+        """Write the whole status of a PodGroup. `said` has those of our conditions that the object does not show yet.
 
         A newer status replaces one that has not been sent yet, so while binds are being sent each job has at most one
         status waiting.
@@ -172,7 +177,7 @@ class StatusWriter:
         assert job.obj is not None
         annotations = None
         hypernode = job.allocated_hypernode
-        said_before = job.status_write and hypernode  # the write on its way may say another one
+        said_before = job.status_write and hypernode  # the write in flight may name another HyperNode
         if said_before or hypernode != job.obj.metadata.annotations.get(JOB_ALLOCATED_HYPERNODE, ""):
             annotations = {JOB_ALLOCATED_HYPERNODE: hypernode}
         version = job.obj.metadata.resource_version
@@ -192,8 +197,11 @@ class StatusWriter:
         )
 
     def _job_written(self, about: tuple[Job, str], wrote: Wrote) -> None:
-        """The last status was written, or the write failed. Unless the API shows what was written, or has yet to show
-        it, the job is compared with its status once more."""
+        """Handle the result of a PodGroup status write.
+
+        The job's status is compared with the object again, unless the object shows what was written or the watch has
+        yet to deliver it.
+        """
         job, version = about
         if job.status_write != wrote.no:
             return
@@ -203,15 +211,18 @@ class StatusWriter:
             return
         is_shown = job.obj.status == sent and job.phase == job.obj.status.phase
         if not wrote.ok:
-            job.verdict = None  # said again when the job is looked at next
+            job.verdict = None  # it is written again when the job is next examined
         elif is_shown or (wrote.obj is None and job.obj.metadata.resource_version == version):
             return
         self._accounting.set_phase(job, job.obj.status.phase)
         self._accounting.touch(job)
 
     def group_condition(self, derived: Derived, condition: Condition) -> None:
-        """Write a condition on the PodGroups of Kubernetes that a job is derived from, where it is new. One that is
-        True is never replaced. Without a type it is the condition that says whether the group was scheduled."""
+        """Write a condition on the native Kubernetes PodGroups from which a job is derived, where it has changed.
+
+        A condition that is True is never replaced. An empty type stands for the condition that says whether the group
+        was scheduled.
+        """
         for group in derived.groups:
             meta = group.metadata
             new = condition if condition.type else replace(condition, type=scheduled_condition(group.api_version))
@@ -225,13 +236,13 @@ class StatusWriter:
                 )
 
     def _group_written(self, about: tuple[Derived, str, str], wrote: Wrote) -> None:
-        """After a failure that may pass, the condition is sent again when the job changes."""
+        """Handle the result of `group_condition`. After a transient failure, it is sent again when the job changes."""
         derived, uid, kind = about
         if not wrote.ok and wrote.status not in (403, 404):
             derived.sent.pop((uid, kind), None)
 
     def queue_status(self, queue: Queue, allocated: dict[str, str]) -> None:
-        """Write what a queue's jobs hold."""
+        """Write `status.allocated` of a Queue or NamespaceQueue."""
         queue.status_sent = allocated
         number = self._outbox.number(self._queue_written, (queue, queue.obj, allocated))
         namespace, _, name = queue.name.rpartition("/")
@@ -241,7 +252,7 @@ class StatusWriter:
             self._outbox.send(QueueStatus(no=number, name=name, allocated=allocated))
 
     def _queue_written(self, about: tuple[Queue, QueueObject, dict[str, str]], wrote: Wrote) -> None:
-        """The queue is compared once more if the write failed, or if somebody else has written since."""
+        """Handle the result of a queue status write. Compare the status again if it failed or was overwritten."""
         queue, before, allocated = about
         if queue.status_sent is allocated:
             queue.status_sent = None
@@ -252,7 +263,7 @@ class StatusWriter:
 
 
 def reference_of(job: Job) -> Reference:
-    """The PodGroup; a pod of the job, where the group is kept in the cache only."""
+    """Return the object that gets a job's events: its PodGroup or, if the API has none, its workload or a pod."""
     if job.derived is not None and job.derived.about is not None:
         return job.derived.about
     if (job.obj is None or job.derived is not None) and job.tasks:

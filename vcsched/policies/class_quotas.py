@@ -30,8 +30,10 @@ class _Charge(NamedTuple):
 
 
 class ClassQuotas(Policy):
-    """Lowers the priority of jobs that exceed a quota of their class. A job's charge is cached until the job changes,
-    or the spec of a quota that selects by class."""
+    """Lowers the priority of jobs that exceed a ResourceQuota of their priority class.
+
+    A job's charge is cached until the job changes, or until the spec of a quota with a class scope does.
+    """
 
     def __init__(self, cache: SchedulerCache) -> None:
         super().__init__(cache)
@@ -53,7 +55,7 @@ class ClassQuotas(Policy):
             self._read_quotas(namespace, without=name)
 
     def _read_quotas(self, namespace: str, without: str = "") -> None:
-        """Read the quotas of a namespace again, and have its jobs judged before the next session."""
+        """Read the quotas of a namespace again, and have its jobs checked against them before the next session."""
         quotas = self._cache.cluster_state.quotas.get(namespace, {})
         new = {name: quota for name, quota in quotas.items() if name != without and rules.selects_by_class(quota)}
         old = self._quotas.pop(namespace, {})

@@ -30,12 +30,14 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 Restrictions = dict[str, dict[str, frozenset[str]]]
-"""For each restricted queue, the lists that apply to it, by the name of the queue that has the list."""
+"""For each restricted queue, the `allowedNamespaces` lists that apply to it, by the name of the queue with the list."""
 
 
 class QueueAccess(Policy):
-    """Sets `Job.denial`, and the queue of a denied job. It caches restrictions and obstacles by queue until
-    `ClusterState.global_version` changes."""
+    """Enforces the `allowedNamespaces` of Queues: it sets `Job.denial`, and the queue that a denied job counts against.
+
+    Restrictions and obstacles are cached by queue until `ClusterState.global_version` changes.
+    """
 
     def __init__(self, cache: SchedulerCache) -> None:
         super().__init__(cache)
@@ -47,7 +49,10 @@ class QueueAccess(Policy):
 
     @override
     def configure(self, configuration: Configuration) -> None:
-        """Turn the lists on or off. Detached jobs are touched, so that new plugins learn of those that come back."""
+        """Turn `allowedNamespaces` on or off.
+
+        Detached jobs are marked as changed, so that new plugins see any that return.
+        """
         self._is_enforced, self._version = not configuration.compatibility.ignores_allowed_namespaces, -1
         state = self._cache.cluster_state
         for name in self._restrictions:
@@ -55,7 +60,7 @@ class QueueAccess(Policy):
 
     @override
     def begin_session(self) -> None:
-        """Judge the jobs that have changed, or all jobs if the queues have."""
+        """Check queue access for the changed jobs, or for all jobs if the queues' restrictions have changed."""
         state = self._cache.cluster_state
         jobs = state.touched if self._restrictions else {}
         if self._version != state.global_version:
@@ -72,7 +77,9 @@ class QueueAccess(Policy):
                 self._judge(job)
 
     def _accept_started(self) -> None:
-        """Record the queue of all started pods when the first list appears. Until then every queue was open to them."""
+        """Record the queue of all started pods when the first `allowedNamespaces` list appears, as all were allowed so
+        far.
+        """
         for job in self._cache.cluster_state.attached.values():
             if job.queue_name in self._queues:
                 with self._cache.cluster_state.object_faults.isolate(job):
@@ -110,7 +117,7 @@ class QueueAccess(Policy):
         self._record(started, queue, is_excluded=bool(exclusion))
 
     def _exclusion(self, queue: str, namespace: str) -> str:
-        """Return why the lists keep a namespace out of a queue, or ""."""
+        """Return why `allowedNamespaces` keeps a namespace out of a queue, or "" if it does not."""
         for name, allowed in self._restrictions.get(queue, {}).items():
             if namespace not in allowed:
                 return (
@@ -136,7 +143,8 @@ class QueueAccess(Policy):
     def _queue_of_denied(self, job: Job, recorded: set[str]) -> str:
         """Return the queue that the started pods of a denied job count against, or "" if there is none.
 
-        They stay in a queue that now excludes them only if all were there, so that no pod gets in by joining the job.
+        `recorded` has the queues that are recorded on those pods. They stay in a queue that now excludes them only if
+        all of them were in it, so that no pod gets into the queue by joining the job.
         """
         if not recorded:
             return ""
@@ -150,8 +158,11 @@ class QueueAccess(Policy):
         )
 
     def _record(self, started: list[Task], queue: str, *, is_excluded: bool) -> None:
-        """Record the queue on pods whose bind is confirmed. A pod that has ended keeps its condition, and gets one only
-        if the history would otherwise book it to a queue that excludes it."""
+        """Record on a job's started pods which queue they count against, in a condition once their bind is confirmed.
+
+        A pod that has ended keeps its condition, and gets one only if the history would otherwise attribute it to a
+        queue that excludes it.
+        """
         options = self._cache.options
         for task in started:
             task.queue_name, pod = queue, task.pod
@@ -177,8 +188,11 @@ def _obstacles(queues: Mapping[str, Queue], has_tree: bool) -> dict[str, str]:
 
 
 def _restrictions(queues: Mapping[str, Queue]) -> Restrictions:
-    """Collect the lists of each queue and of its ancestors. A list that is empty or has `*` restricts nothing. The
-    root's list is not inherited: it may have been written for NamespaceQueues, and would close the whole cluster."""
+    """Return the `allowedNamespaces` lists that apply to each queue: its own and those of its ancestors.
+
+    A list that is empty or has `*` restricts nothing. The root's list is not inherited: it may have been written for
+    NamespaceQueues, and would close the whole cluster.
+    """
     lists: dict[str, frozenset[str]] = {}
     for name, queue in queues.items():
         if is_restricted(queue.obj):

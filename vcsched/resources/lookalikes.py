@@ -7,7 +7,7 @@ _NUMBER = re.compile(r"\d+")
 
 
 def lookalikes(name: str, others: Iterable[str]) -> list[str]:
-    """Return those of the other names that differ from `name` only in its last number, sorted."""
+    """Return the names in `others` that differ from `name` only in its last number, sorted."""
     numbers = list(_NUMBER.finditer(name))
     if not numbers:
         return []

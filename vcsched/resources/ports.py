@@ -11,7 +11,10 @@ if TYPE_CHECKING:
 
 
 class HeldPorts(HeldResource):
-    """No amount stands for a port, so reservations have to ask the filters about pods that have one."""
+    """Host ports as a held resource.
+
+    Ports have no amount, so reservations must run the filters for pods that use one.
+    """
 
     name = "ports"
 

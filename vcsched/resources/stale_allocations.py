@@ -1,15 +1,18 @@
 """A time limit for what a pod leaves behind on its node: volumes that are still attached, and CPUs that are still
 reported as pinned.
 
-A preemptor waits for these leftovers, so that no further pod is evicted for them. A driver or agent that hangs must not
-keep it waiting for ever. Only nodes on which a pod has counted on leftovers are followed.
+A preemptor waits for these stale allocations, so that no further pod is evicted for them. A driver or agent that hangs
+must not keep it waiting for ever. Only nodes on which a pod has counted on their release are tracked.
 """
 
 from collections.abc import Callable, Collection, Hashable
 
 
 class StaleAllocations:
-    """Ages the leftovers of nodes. `find(node name)` returns those that a node has now."""
+    """Tracks how long a node has reported resources of pods that have left it, and when these become overdue.
+
+    The callback `find(node name)` returns the stale allocations that a node has now.
+    """
 
     def __init__(self, limit_s: float, find: Callable[[str], Collection[Hashable]]) -> None:
         self._limit_s = limit_s
@@ -18,16 +21,18 @@ class StaleAllocations:
         self._deadlines: dict[str, dict[Hashable, float]] = {}  # by node name and leftover, on the steady clock
 
     def follow(self, name: str) -> None:
-        """Start the time limits of a node's leftovers at the next call of `expire`."""
+        """Start tracking a node's stale allocations. Their time limits begin at the next call of `expire`."""
         self._deadlines.setdefault(name, {})
 
     def is_overdue(self, name: str, leftover: Hashable) -> bool:
-        """Return whether a leftover can no longer be counted on to go."""
+        """Return whether a stale allocation on a node has outlasted its time limit, and so is not expected to be
+        released.
+        """
         deadline = self._deadlines.get(name, {}).get(leftover)
         return deadline is not None and deadline <= self._now
 
     def expire(self, steady: float) -> list[str]:
-        """Advance the clock between sessions, and return the names of the nodes on which a leftover became overdue."""
+        """Advance the clock between sessions, and return the nodes on which an allocation became overdue."""
         before, self._now = self._now, steady
         expired = []
         for name, known in list(self._deadlines.items()):

@@ -84,8 +84,12 @@ def _stem(group: str) -> str:
 
 
 class Autoscaler(Policy):
-    """`scaling` has the columns of the resources that bought nodes offer, or that no node offers. The others are those
-    of fixed pools. `exhausted` are the columns of which a queue was refused nodes within its guarantee."""
+    """Tracks whether the cluster has a node autoscaler, which nodes it manages, and how it has answered.
+
+    `scaling` has the columns of the resources that can grow: those that autoscaled nodes offer, or that no node offers.
+    The others belong to fixed pools. `exhausted` has the columns of the resources for which a queue was refused nodes
+    within its guarantee.
+    """
 
     def __init__(self, cache: SchedulerCache) -> None:
         super().__init__(cache)
@@ -102,7 +106,7 @@ class Autoscaler(Policy):
         self.simulated: set[str] = set()  # the names of the nodes that a trial has bought
         self._stems: dict[str, str] = {}  # the names of node groups, by `_stem`
         self._is_seen: dict[str, bool] = {}  # by node group: whether a node has had its stem
-        self._is_blind = False  # it is unknown which nodes are bought, so all count
+        self._is_blind = False  # it is unknown which nodes are autoscaled, so all count as such
         self._unfinished: dict[str, Node] = {}  # those that are not ready, or may yet get GPUs
         self._ignored: tuple[int, list[int]] = (-1, [])  # the rows with ignored pods, at a number of changes
         self._bought: dict[str, Node] = {}
@@ -201,7 +205,7 @@ class Autoscaler(Policy):
             self._read_node(node)
 
     def _read_node(self, node: Node) -> None:
-        """Record whether a node is booting or leaving, and whether it was bought. Call it only while `is_on`."""
+        """Record whether a node is booting, marked for removal, or autoscaled. Call it only while `is_on`."""
         self._forget_node(node)
         if is_leaving(node):
             self.leaving[node.name] = node
@@ -211,7 +215,11 @@ class Autoscaler(Policy):
             self._unfinished[node.name] = node
 
     def _is_bought(self, node: Node) -> bool:
-        """The Cluster Autoscaler labels no nodes, but most clouds name them after their group."""
+        """Return whether the autoscaler manages a node.
+
+        The Cluster Autoscaler labels no nodes, so its nodes are recognised by name: most clouds name them after their
+        node group.
+        """
         if keys.KARPENTER_POOL in node.labels:
             return node.labels[keys.KARPENTER_POOL] in self.found.labels.get(keys.KARPENTER_POOL, ())
         stems = node.labels.get(_EKS_GROUP, ""), node.name.rpartition("-")[0], node.name[:-6]
@@ -259,18 +267,22 @@ class Autoscaler(Policy):
         return self._ignored[1]
 
     def may_remove(self, node: Node) -> bool:
-        """Return whether a node is not that of a fixed pool."""
+        """Return whether the autoscaler may remove a node, which is assumed unless the node is known to be in a fixed
+        pool.
+        """
         return node.name in self._bought or self._is_blind
 
     def adds_nodes_for(self, task: Task) -> bool:
-        """Return whether a pod's main resource, and one of its GPU types, is not that of a fixed pool."""
+        """Return whether the autoscaler can add nodes with a pod's main resource and a GPU type that it accepts."""
         if not self.scaling or self._cache.cluster_state.space.index[dearest_resource(task)] not in self.scaling:
             return False
         types = task.request.types
         return types is None or not types.scope or not self.scaling.isdisjoint(types.scope)
 
     def adds_nodes_for_job(self, job: Job) -> bool:
-        """Return the same for a job's dearest pods, or for its `minResources` while it has none."""
+        """Return whether the autoscaler can add nodes for a job's most expensive pods or, without pods, its
+        `minResources`.
+        """
         if job.scale_up is not None and job.scale_up.task is not None:
             return self.adds_nodes_for(job.scale_up.task)
         if job.pending:  # it has not been judged yet
@@ -279,11 +291,11 @@ class Autoscaler(Policy):
         return bool(names) and self._cache.cluster_state.space.index.get(names[0]) in self.scaling
 
     def may_buy_for(self, job: Job) -> bool:
-        """Return whether a job can count on new nodes: its resource scales, and no attempt of it has failed."""
+        """Return whether a job can count on new nodes: the autoscaler can add them, and no attempt has failed."""
         return self.is_on and not (job.scale_up is not None and job.scale_up.cause) and self.adds_nodes_for_job(job)
 
     def unbounded(self, total: FloatArray, but: Collection[int] = ()) -> FloatArray:
-        """Return amounts of the cluster, with infinity for the resources that scale."""
+        """Return `total` with infinity for the resources that the autoscaler can add, except the columns in `but`."""
         if self.scaling:
             total = total.copy()
             total[list(self.scaling.difference(but))] = inf

@@ -30,7 +30,7 @@ _NO_SIDECARS: Final = {"sidecar.istio.io/inject": "false", "linkerd.io/inject": 
 
 
 class NodeRequest(NamedTuple):
-    """A request pod with this `spec` stands for `task`."""
+    """One wanted request pod: its `spec`, and the `task` for which it asks the autoscaler for a node."""
 
     task: Task
     spec: dict[str, Any]
@@ -46,7 +46,10 @@ def _digest(value: object) -> str:
 
 
 class RequestPods:
-    """Makes the request pods in the API equal to the wanted ones. `failures` says why a job has not got its own."""
+    """Creates and deletes request pods, which ask the autoscaler for nodes on behalf of jobs.
+
+    `failures` says, by job, why its request pods could not be created.
+    """
 
     def __init__(self, cache: SchedulerCache) -> None:
         self._cache = cache
@@ -74,7 +77,7 @@ class RequestPods:
             self._wanted.pop((job, purpose), None)
 
     def of(self, job: Job) -> dict[tuple[str, str], Task]:
-        """Return what the request pods of a waiting job stand for, by their namespace and uid."""
+        """Return the tasks for which a pending job's request pods ask, by the namespace and uid of each request pod."""
         namespace, wanted = self._cache.options.own_pod.namespace, self._wanted.get((job, ""), {})
         return {(namespace, self._uids.get(name, name)): request.task for name, request in wanted.items()}
 
@@ -96,7 +99,10 @@ class RequestPods:
                 self._due = -inf
 
     def advance(self) -> None:
-        """Send what differs. Call it at the end of a session, when all jobs have said what they want."""
+        """Create the missing request pods and delete the unwanted ones.
+
+        Call it at the end of a session, after `want`.
+        """
         if self._due == inf or self._due > self._cache.steady():
             return
         self._due, granted = inf, self._granted()
@@ -111,7 +117,10 @@ class RequestPods:
                 self._send(name, self._manifest(name, job, request))
 
     def _granted(self) -> dict[str, tuple[Job, NodeRequest]]:
-        """Return the wanted pods up to the limit. A job gets all or none, and the queue with the fewest goes first."""
+        """Return the wanted request pods that fit the limit `MOST`, by name.
+
+        A job gets all of its pods or none, and the queue with the fewest goes first.
+        """
         asked: Counter[str] = Counter()
         turns: dict[tuple[Job, str], int] = {}
         for (job, purpose), requests in self._wanted.items():

@@ -13,9 +13,13 @@ if TYPE_CHECKING:
 
 
 class Origin:
-    """`owners` are a job's known workloads, nearest first. `uid` is that of the object which the user submitted, and so
-    outlasts the pods. `names` has kinds in lower case, with names. `after` is the annotation of the outermost object
-    that has it, so that a workload overrides its immutable template."""
+    """The objects from which a job originates, as far as dependencies need them.
+
+    `owners` has the job's known workloads, nearest first. `uid` is that of the object which the user submitted, and so
+    outlasts the pods. `names` has the (lower-case kind, name) pairs by which other jobs can refer to it. `after` is the
+    annotation `vcsched.io/after` of the outermost object that has one, so that a workload overrides its immutable
+    template.
+    """
 
     def __init__(self, cache: SchedulerCache, job: Job) -> None:
         self.tasks = [task for task in job.tasks.values() if not task.is_placeholder]

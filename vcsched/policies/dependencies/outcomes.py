@@ -1,7 +1,7 @@
-"""Finds the jobs of a name, and whether they have ended.
+"""Finds the jobs with a given name, and whether they have ended.
 
-A workload's own status decides, because its pods may fail or be evicted and then be replaced. Only PodGroups and plain
-pods are judged by the pods.
+A workload's own status decides, because its pods may fail or be evicted and then be replaced. Only for PodGroups and
+plain pods do the pods decide.
 """
 
 from typing import TYPE_CHECKING, Final
@@ -30,7 +30,10 @@ BY_PODS: Final = ("podgroup", "pod", "pods")
 
 
 class Outcomes:
-    """`names` has the kinds and names of the jobs in namespaces that use dependencies."""
+    """Finds the jobs that a dependency names, and whether they have ended.
+
+    `names` has the (kind, name) pairs of each job in the namespaces that use dependencies.
+    """
 
     def __init__(self, cache: SchedulerCache) -> None:
         self._cache = cache
@@ -75,11 +78,15 @@ class Outcomes:
         return False
 
     def assume_success(self, job: Job) -> None:
-        """Take a job's workload for completed. A simulation has no controller that would say so."""
+        """Treat a job's workload as completed. For simulations, which have no controller that would report it."""
         self._assumed.update([(job.namespace, name) for _, name in self.names.get(job, set())])
 
     def of(self, name: Name, *, with_parts: bool) -> dict[str, str]:
-        """Return the outcome by kind. A part has the name of its controller, as the submitter Job of a RayJob does."""
+        """Return the outcome of the workloads with this name, by kind.
+
+        `with_parts` includes workloads that have the same name as their controller, as the submitter Job of a RayJob
+        does.
+        """
         derived, found = self._cache.derived, dict[str, str]()
         for kind, job in self._jobs.get(name, {}):
             if kind == "podgroup" and job.obj is None:  # only its pods are there

@@ -1,7 +1,7 @@
-"""Keeps what is known of a job's dependencies over a restart, since these may be deleted as soon as they end.
+"""Stores which dependencies of a job are met, so that this survives a restart and the deletion of ended jobs.
 
-It is written where the scheduler may write anyway: in an annotation of the job's PodGroup, also a generated one that is
-set aside, which outlasts the pods. A job without any has it in a condition of some pods.
+It is written where the scheduler may write anyway: in an annotation of the job's PodGroup, which outlasts the pods. An
+unused generated PodGroup serves as well. A job without any PodGroup has it in a condition of some pods.
 """
 
 from typing import TYPE_CHECKING, Final
@@ -21,13 +21,16 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
     from vcsched.policies.dependencies.origins import Origin
 
-_PODS: Final = 3  # that get the condition
+_PODS: Final = 3  # how many pods get the condition
 _MOST: Final = 100_000  # the deletion of an owner that is not watched goes unnoticed
 
 
 class ProgressStore:
-    """Caches the progress by the `scoped_uid` of `Origin.uid`, and the last text sent by uid of its carrier, until
-    that is deleted."""
+    """Loads and saves which of a job's dependencies are met, in a PodGroup annotation or a pod condition.
+
+    The progress is cached by the `scoped_uid` of `Origin.uid`. The last text sent is cached by the uid of the object
+    that stores it, until that object is deleted.
+    """
 
     def __init__(self, cache: SchedulerCache) -> None:
         self._cache = cache
@@ -88,7 +91,7 @@ class ProgressStore:
         return [group for key in keys if (group := self._cache.derived.unused.get(key)) is not None]
 
     def _number(self, job: Job, uid: str, shown: str, text: str) -> int:
-        """Return the number for a write, or 0 if the object has the text or is about to."""
+        """Return a write number for storing `text` on an object; 0 if the text is there or was already sent."""
         if self._sent.get(uid, shown) == text:
             return 0
         self._sent[uid] = text

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 HANDOVER_S: Final = 60.0
 """The longest time between the end of a job and the creation of its replacement."""
 _MOST_PLACES: Final = 1_000
-_PODS: Final = 3  # that get the condition
+_PODS: Final = 3  # how many pods get the condition
 
 
 class _Place(NamedTuple):
@@ -36,8 +36,11 @@ class _Place(NamedTuple):
 
 
 class Replacements(Policy):
-    """Sets `Job.queued_since`. `unsettled` has the changed pods and PodGroups with the annotation, by uid. Places are
-    cached by the `scoped_uid` of their workload, and the oldest are dropped."""
+    """Lets a job that replaces a pending one inherit its position in the queue, by setting `Job.queued_since`.
+
+    `unsettled` has the changed pods and PodGroups with the annotation `vcsched.io/replaces`, by uid. The positions of
+    deleted jobs are kept by the `scoped_uid` of their workload, and the oldest are dropped.
+    """
 
     def __init__(self, cache: SchedulerCache) -> None:
         super().__init__(cache)
@@ -69,7 +72,11 @@ class Replacements(Policy):
 
     @override
     def begin_session(self) -> None:
-        """Grant the requests. One whose job is new stays, since the old job may still be there."""
+        """Give replacement jobs the queue positions of the jobs that they replace.
+
+        A request that cannot be granted is kept while its job is new, since the old job's deletion may not have arrived
+        yet.
+        """
         state, asking = self._cache.cluster_state, dict["Job", Pod | PodGroup]()
         for uid, obj in self.unsettled.items():
             task = state.tasks.get(uid)
@@ -103,7 +110,7 @@ class Replacements(Policy):
         return True
 
     def _take(self, job: Job, uid: str, replaced: str) -> float:
-        """Return since when the replaced job waited, or 0 if this one may not have its place."""
+        """Give `job` the replaced job's queue position, and return since when that waited; 0 if it is not allowed."""
         key = scoped_uid(job.namespace, replaced)
         place, space = self._places.get(key), self._cache.cluster_state.space
         if place is None or job.obj is None or place.name != called(job):

@@ -34,13 +34,16 @@ if TYPE_CHECKING:
 
 _FATES: Final = {FAILED: "has failed", CANCELLED: "was cancelled", DELETED: "was deleted before it was seen to succeed"}
 _MOST_DEPARTED: Final = 10_000
-_MOST_CYCLES: Final = 20  # that are named in one namespace
-_MOST_NAMED: Final = 6  # jobs of one cycle
+_MOST_CYCLES: Final = 20  # the most cycles that are reported in one namespace
+_MOST_NAMED: Final = 6  # the most jobs that are named for one cycle
 
 
 class Dependencies(Policy):
-    """Sets `Job.awaited` and `Job.released`. `waiting` has, for each namespace that uses the annotation, the jobs that
-    wait, with their unmet dependencies."""
+    """Keeps jobs out of their queues until the jobs in their annotation `vcsched.io/after` have ended.
+
+    It sets `Job.awaited` and `Job.released`. `waiting` has, for each namespace that uses the annotation, the waiting
+    jobs with their unmet dependencies.
+    """
 
     def __init__(self, cache: SchedulerCache) -> None:
         super().__init__(cache)
@@ -162,7 +165,7 @@ class Dependencies(Policy):
             self._trace_chains(self._untraced.pop())
 
     def _is_news(self, name: Name) -> bool:
-        """Return whether jobs wait for a name whose outcome has changed. Most events of its pods change none."""
+        """Return whether jobs wait for this name and its outcome has changed since the last call."""
         if name not in self._readers:
             return False
         before = self._read.get(name)
@@ -208,7 +211,7 @@ class Dependencies(Policy):
             self._hold(job, why)
 
     def _obstacle(self, job: Job, origin: Origin, wanted: Dependency, progress: Progress) -> Why | None:
-        """Return why a dependency is not met, or None, and note either in `progress`."""
+        """Return why a dependency is not met, or None if it is. Record in `progress` that it was seen or met."""
         found = self._outcomes_for(job, origin, wanted)
         if len(set(found.values())) > 1:
             return messages.AMBIGUOUS(
@@ -246,7 +249,10 @@ class Dependencies(Policy):
         return messages.BEHIND_SUSPENDED.format(job=wanted.target, cause=traced[1])
 
     def _is_leaving(self, name: Name, outcome: str) -> bool:
-        """Return whether a job that ended without success may yet be replaced, or its pods may be saving their work."""
+        """Return whether to keep waiting for a job that ended without success.
+
+        It may yet be replaced, or its terminating pods may be saving their work.
+        """
         if outcome == COMPLETED or not (outcome == DELETED or self.outcomes.is_terminating(name)):
             return False
         self._gone_at.setdefault(name, self._cache.steady() + (REPLACEMENT_S if outcome == DELETED else 0.0))
@@ -256,7 +262,7 @@ class Dependencies(Policy):
         return self._gone_at[name] <= self._cache.steady() and not self.outcomes.is_terminating(name)
 
     def _outcomes_for(self, job: Job, origin: Origin, wanted: Dependency) -> dict[str, str]:
-        """Return the outcomes of a dependency by kind. A job that was deleted before this one came does not count."""
+        """Return the outcomes of a dependency by kind. Jobs that were deleted before `job` was created do not count."""
         name = job.namespace, wanted.name
         found = self.outcomes.of(name, with_parts=bool(wanted.kind))
         if name in self._departed:
@@ -267,7 +273,10 @@ class Dependencies(Policy):
         return {kind: outcome for kind, outcome in found.items() if wanted.kind in ("", kind)}
 
     def _is_back(self, name: Name, kind: str, found: dict[str, str]) -> bool:
-        """Return whether a job that had ended and left exists again. A PodGroup outlasts its pods."""
+        """Return whether a job that had ended and was deleted exists again.
+
+        A PodGroup without live pods does not count.
+        """
         if kind in BY_PODS and found.get(kind) == GOES_ON:
             tasks = [task for job in self.outcomes.jobs(name, kind) for task in job.tasks.values()]
             return any(task.status not in TERMINATED for task in tasks)
@@ -311,7 +320,7 @@ class Dependencies(Policy):
                 del suspended[job]
 
     def _trace_chains(self, namespace: str) -> None:
-        """Name the nearest fault or suspension in the reason of each job that waits behind one."""
+        """Update the reason of each job that waits, directly or not, for a failing or suspended dependency."""
         faults = {job: _as_cause(job, why) for job, why in self._faults.get(namespace, {}).items()}
         changed: list[Job] = []
         for table, causes in [(self._behind, faults), (self._behind_suspended, self._suspended.get(namespace, {}))]:
@@ -323,7 +332,9 @@ class Dependencies(Policy):
                 self._judge(job, Origin(self._cache, job))
 
     def _trace(self, namespace: str, causes: dict[Job, str]) -> dict[Job, tuple[Dependency, str]]:
-        """Return the jobs that wait for those of `causes` over any steps, with the first step and the nearest cause."""
+        """Return the jobs that wait, directly or not, for a job in `causes`, each with its dependency and the nearest
+        cause.
+        """
         behind: dict[Job, tuple[Dependency, str]] = {}
         followed: set[tuple[str, str]] = set()  # many jobs can share a name, as the steps of a workflow do
         stuck = deque(causes.items())
@@ -340,8 +351,11 @@ class Dependencies(Policy):
         return behind
 
     def _find_cycles(self, namespace: str) -> dict[Job, Why]:
-        """Return the jobs that wait for themselves. In the graph a job leads to its dependencies, and each of those to
-        the jobs of its name, so that jobs which share a name do not multiply the edges."""
+        """Return the jobs of a namespace that are in a dependency cycle, each with its reason.
+
+        In the graph a job leads to its dependencies, and each dependency to the jobs of its name, so that jobs which
+        share a name do not multiply the edges.
+        """
         waiting = self.waiting[namespace]
         graph: dict[Job | Dependency, Sequence[Job | Dependency]] = dict(waiting.items())
         for each in dict.fromkeys([each for unmet in waiting.values() for each in unmet]):
@@ -361,7 +375,10 @@ class Dependencies(Policy):
         return found
 
     def _hold(self, job: Job, why: Why | None) -> None:
-        """Take a job out of its queue, or let it in. `QueueAccess` judges a denied one next."""
+        """Take a job out of its queue for the reason `why`, or let it in if that is None.
+
+        A job that was denied its queue is left to `QueueAccess`, which runs next.
+        """
         job.awaited = why
         if job.named_queue and not job.denial:
             self._cache.groups.place_in_queue(job, job.named_queue)
@@ -393,8 +410,11 @@ def _as_cause(job: Job, why: Why) -> str:
 
 
 def _summary(obstacles: list[Why], has_deadline: bool) -> Why:
-    """Return the first obstacle that will not pass by itself, or else one with the number of the others. A suspended
-    dependency is named first."""
+    """Return one reason for a job's unmet dependencies.
+
+    It is the first that will not resolve by itself, if any. Otherwise it names one dependency, a suspended one first,
+    and counts the others.
+    """
     for why in obstacles:
         if why.message is not messages.WAITS:
             return why

@@ -28,9 +28,12 @@ Owner = tuple[str, str]
 
 
 class NodeFailures:
-    """`failed` names the first `REPEATED` jobs whose pods have failed since one succeeded, and `unfit` counts the pods
-    that failed for lack of resources. The record ends at `expires`.
-    `barred` owners were rejected in two attempts, and spend no further retry on finding out whether the node works."""
+    """The recent pod failures on one node.
+
+    `failed` names the first `REPEATED` jobs whose pods have failed since a pod succeeded, and `unfit` counts the pods
+    that were rejected for lack of resources. The record ends at `expires`. `barred` has the owners whose pods were
+    rejected in two attempts, and which no longer use the node.
+    """
 
     def __init__(self) -> None:
         self.failed: set[str] = set()
@@ -41,7 +44,10 @@ class NodeFailures:
         self._first_rejected: dict[Owner, float] = {}  # unix times
 
     def rejected(self, task: Task, reason: str, now: float, steady: float) -> None:
-        """Count a rejection that points to the node. Those of one attempt count once."""
+        """Record that the kubelet rejected a pod for a fault of the node, and pause the node.
+
+        One attempt counts once.
+        """
         first = self._first_rejected.setdefault(_owner(task), now)
         if task.created > first or now - first >= _ATTEMPT_S:
             self.barred.add(_owner(task))
@@ -50,7 +56,10 @@ class NodeFailures:
 
 
 class PodFailures:
-    """`of_owner` has for each node the steady time until which the owner's pods avoid it."""
+    """Tracks recent pod failures by node (`of_node`) and by the pods' owner (`of_owner`).
+
+    `of_owner` has, for each node, the monotonic time until which the owner's pods avoid it.
+    """
 
     def __init__(self) -> None:
         self.of_node: dict[str, NodeFailures] = {}
@@ -92,7 +101,7 @@ class PodFailures:
         return frozenset(self.of_owner.get(_owner(task), ()) if self.of_owner else ())
 
     def barring(self, task: Task, avoided: frozenset[str]) -> frozenset[str]:
-        """Return those of a pod's avoided nodes that it is barred from."""
+        """Return the nodes among `avoided` that a pod must not use, because they rejected its owner's pods twice."""
         return frozenset([name for name in avoided if self._bars(name, _owner(task))])
 
     def _bars(self, name: str, owner: Owner) -> bool:
@@ -108,6 +117,9 @@ class PodFailures:
 
 
 def _owner(task: Task) -> Owner:
-    """Return what a pod and its retries share. It is a name, because a JobSet restarts with new Jobs."""
+    """Return a key that a pod shares with its retries.
+
+    It uses the owner's name, since a JobSet restarts with new Jobs.
+    """
     owners = task.pod.metadata.owner_references
     return task.namespace, owners[0].name if owners else task.job_key

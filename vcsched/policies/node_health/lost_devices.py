@@ -18,7 +18,7 @@ _NO_DEVICE = "kubernetes.io/"  # such as the oversubscribed CPUs of Volcano's ag
 
 
 def losses_of(state: ClusterState, node: Node) -> dict[str, list[Task]]:
-    """Return a sentence for each loss of a node, with the pods that it may concern."""
+    """Return a sentence for each device loss on a node, with the pods that it may affect."""
     found: dict[str, list[Task]] = {}
     with suppress(QuantityError):
         found = _of_plugins(state, node)
@@ -31,7 +31,10 @@ def losses_of(state: ClusterState, node: Node) -> dict[str, list[Task]]:
 
 
 def _of_plugins(state: ClusterState, node: Node) -> dict[str, list[Task]]:
-    """A kubelet leaves an unhealthy device in the capacity, and takes one that has vanished out of that too."""
+    """Return a sentence for each device plugin resource of which a node has lost devices, with the pods that use it.
+
+    A kubelet leaves an unhealthy device in `capacity`, but removes a vanished one, so usage is compared too.
+    """
     found, status, cells = {}, node.obj.status, state.nodes.cells
     for name, quantity in status.capacity.items():
         if "/" not in name or name.startswith(_NO_DEVICE) or name not in state.space.index:
@@ -51,7 +54,7 @@ def warning(loss: str, task: Task) -> str:
 
 
 def device_warnings(state: ClusterState, job: Job) -> list[str]:
-    """Return the first warnings about losses on a job's nodes."""
+    """Return the first few warnings about lost devices that a job's pods may be using."""
     found = []
     for node in {task.node: None for task in job.tasks.values() if task.node is not None}:
         for loss, tasks in losses_of(state, node).items():

@@ -12,8 +12,11 @@ if TYPE_CHECKING:
 
 
 def within_limit(faulty: list[Node], nodes: Collection[Node], percent: int) -> set[str]:
-    """Return the names of at most `percent` of all nodes, and of those with the same kinds of devices. Nodes that are
-    set aside already come first, and those that are out of service anyway are left out."""
+    """Return the names of the `faulty` nodes to exclude from scheduling.
+
+    They are at most `percent` of all nodes, and at most `percent` of the nodes with the same kinds of devices. Nodes
+    that are excluded already come first, and those that are out of service anyway are left out.
+    """
     faulty = [node for node in faulty if not outage_of(node)]
     if all(node.health.is_set_aside for node in faulty) and len(faulty) <= ceil(len(nodes) * percent / 100):
         return {node.name for node in faulty}

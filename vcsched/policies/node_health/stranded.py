@@ -33,18 +33,21 @@ if TYPE_CHECKING:
     from vcsched.model.waiting.notes import Why
 
 UNREACHABLE_S: Final = 60.0
-"""The least time for which a node is unreachable before its pods are force-deleted."""
+"""The minimum time for which a node must be unreachable before its pods are force-deleted."""
 KUEUE_OVERDUE_S: Final = 60.0
-"""How long after the end of its grace period Kueue force-deletes a pod with its annotation."""
+"""How long Kueue waits after a pod's grace period before it force-deletes a pod that has its opt-in annotation."""
 AGAIN_S: Final = 20.0
-"""The interval of further attempts, for a pod that was annotated since or whose deletion has failed."""
+"""How often the pods of a node that is down are checked again, for new annotations and failed deletions."""
 LARGE: Final = 0.3
-"""If this fraction of the nodes is down, and more than one, the fault is likely that of the network."""
+"""The fraction of nodes that, if down (and more than one), suggests a network fault and suspends force deletion."""
 
 
 @dataclass(slots=True)
 class _Outage:
-    """The outage of one node. `since` and `due`, when its pods are next checked, are on the steady clock."""
+    """The outage of one node.
+
+    `since` is when it was first seen, and `due` when its pods are next checked (monotonic).
+    """
 
     is_unreachable: bool
     began: float  # the transition time of the Ready condition, which identifies the outage
@@ -53,7 +56,7 @@ class _Outage:
 
 
 class StrandedPods(Policy):
-    """Follows the nodes whose condition Ready is not True."""
+    """Tracks the pods on nodes that are not ready, warns their jobs, and force-deletes the pods that allow it."""
 
     def __init__(self, cache: SchedulerCache) -> None:
         super().__init__(cache)
@@ -62,11 +65,11 @@ class StrandedPods(Policy):
         self.is_large_outage = False
 
     def jobs(self) -> list[Job]:
-        """Return the jobs that have stranded pods."""
+        """Return the jobs that have pods on nodes that are not ready."""
         return self._jobs_on(list(self._outages))
 
     def of(self, job: Job) -> list[Task]:
-        """Return the stranded pods of a job, terminating ones included."""
+        """Return a job's pods on nodes that are not ready, terminating ones included."""
         if not self._outages:
             return []
         return [task for task in job.tasks.values() if task.node in self._outages and task.pod.spec.node_name]
@@ -76,7 +79,7 @@ class StrandedPods(Policy):
         return [task for task in self.of(job) if task.status in EVICTABLE]
 
     def since(self, task: Task) -> float:
-        """Return the steady time since which a pod is stranded."""
+        """Return the monotonic time since which a pod's node has been seen as not ready."""
         assert task.node is not None
         return self._outages[task.node].since
 
@@ -90,7 +93,7 @@ class StrandedPods(Policy):
         return _tolerated_s(task, outage) if allows_it and self._could_be_deleted(task) else 0.0
 
     def due_times(self) -> list[float]:
-        """Return the steady times at which each node's pods are first looked at, and at which pods are deleted."""
+        """Return the monotonic times of the first check of each down node's pods, and of each force deletion."""
         times = [
             self._deletion_time(task, outage) for node, outage in self._outages.items() for task in self._pods_on(node)
         ]
@@ -195,7 +198,7 @@ class StrandedPods(Policy):
     # ------------------------------------------------------------------ force deletion
 
     def _deletion_time(self, task: Task, outage: _Outage) -> float:
-        """Return the steady time from which a pod is force-deleted if nothing changes; infinity if it is not."""
+        """Return the monotonic time at which a pod will be force-deleted if nothing changes; infinity for never."""
         if not self._could_be_deleted(task) or (has_opted_in := self._has_opted_in(task)) is False:
             return inf
         if has_opted_in:  # a kubelet that still reports gets its chance to end the pod
@@ -207,7 +210,10 @@ class StrandedPods(Policy):
         return max(outage.since + UNREACHABLE_S, self._cache.steady() + left_s if left_s > 0 else 0.0)
 
     def _could_be_deleted(self, task: Task) -> bool:
-        """Return whether an annotation could allow force deletion. A StatefulSet promises at most one pod of a name."""
+        """Return whether force deletion is possible for a pod at all, given an annotation that allows it.
+
+        It never is for daemon pods, or for those of a StatefulSet, which guarantees at most one pod of a name.
+        """
         is_stateful = any(owner.kind == "StatefulSet" for owner in task.pod.metadata.owner_references)
         return not (is_stateful or podflags.is_daemon(task.pod) or self._cache.options.force_delete == "never")
 

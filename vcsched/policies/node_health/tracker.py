@@ -26,8 +26,12 @@ _EXPIRY_S: Final = 60.0  # how often old failures are dropped
 
 
 class NodeHealth(Policy):
-    """`marked` has the nodes that are not `HEALTHY`, and `starts` the sorted starts of their maintenance. `next_change`
-    is the unix time at which a pod that was asked about since `refresh` no longer ends before one of these."""
+    """Tracks node faults and planned maintenance, and keeps `Node.health` up to date.
+
+    `marked` has the nodes that are not `HEALTHY`, and `starts` the sorted start times of their maintenance.
+    `next_change` is the unix time at which the result of `runs_into` changes for some pod that was checked since
+    `refresh`.
+    """
 
     def __init__(self, cache: SchedulerCache) -> None:
         super().__init__(cache)
@@ -59,7 +63,10 @@ class NodeHealth(Policy):
 
     @override
     def pod_ended(self, task: Task, pod: Pod) -> None:
-        """Count a pod's end, unless it was told to end. `task` still shows its previous version."""
+        """Record a pod's success or failure, unless it was deleted or disrupted.
+
+        `task` still shows its previous version.
+        """
         if pod.metadata.deletion_timestamp is not None or not (pod.spec.node_name and self.policy.counts_failed_pods):
             return
         if pod.status.phase == "Succeeded":
@@ -79,13 +86,15 @@ class NodeHealth(Policy):
         return Exposure(failed_on, self.failures.barring(task, failed_on), self.runs_into(task), may_outlast)
 
     def avoided_rows(self, exposure: Exposure) -> list[int]:
-        """Return the rows of the nodes that rank lower for such pods."""
+        """Return the rows of the nodes that a pod with this exposure should avoid: faulty ones, and where it failed."""
         nodes = self._state.nodes_by_name
         rows = [node.row for node in self.marked.values() if node.health.fault]
         return rows + [nodes[name].row for name in exposure.failed_on if name in nodes]
 
     def runs_into(self, task: Task) -> float:
-        """Return `Exposure.runs_into` of a pod that starts now."""
+        """Return the start time of the latest maintenance before which a pod could not finish if it started now, or
+        -inf.
+        """
         if not self.starts:
             return -inf
         needed_s = self.needed_s(task)
@@ -95,7 +104,7 @@ class NodeHealth(Policy):
         return self.starts[passed - 1] if passed else -inf
 
     def allowed_s(self, task: Task) -> float:
-        """Return the run time with which a pod would avoid the maintenance that it runs into; 0 if there is none."""
+        """Return the longest run time with which a pod would end before the maintenance that it runs into, or 0."""
         return max(0.0, self.runs_into(task) - self._now - MARGIN_S)
 
     def version(self) -> object:
@@ -104,8 +113,11 @@ class NodeHealth(Policy):
         return (tuple(self.starts), state.global_version, state.lengths.credit_changes) if self.starts else None
 
     def needed_s(self, task: Task) -> float:
-        """Return how long a pod's node must stay up: not at all for a service, and for the lead time if the pod's run
-        time is unknown. A nominated pod may spend the margin waiting for its victims."""
+        """Return how long a node must stay up for a pod to be placed there before a maintenance.
+
+        That is the pod's run time plus a margin, which a nominated pod may spend waiting for its victims. It is 0 for a
+        service, and the configured lead time if the run time is unknown.
+        """
         if (length_s := self.length_s(task)) is None:
             return 0.0 if task.work_kind == SERVICE else self.policy.maintenance_lead_s
         return length_s if task.nominated else length_s + MARGIN_S
@@ -143,7 +155,7 @@ class NodeHealth(Policy):
         return min([wait for wait in waits if wait > 0], default=inf)
 
     def fault_of(self, node: Node, steady: float) -> str:
-        """Return how a node with a fault is treated and why, or ""."""
+        """Return a text that says how a faulty node is treated and why; "" for a node without a fault."""
         health, record = node.health, self.failures.of_node.get(node.name)
         if not health.is_set_aside:
             return f"tried last: {health.fault}" if health.fault else ""
@@ -154,7 +166,7 @@ class NodeHealth(Policy):
         )
 
     def _read(self, name: str) -> None:
-        """Read the conditions and the maintenance of a node's object. An error in its bookkeeping is a condition."""
+        """Read a node's conditions and maintenance window. A scheduler error on the node counts as a bad condition."""
         node, bad = self._state.nodes_by_name.get(name), self.policy.conditions
         self._conditions.pop(name, None)
         self._windows.pop(name, None)

@@ -33,8 +33,11 @@ _OFF: Final = QueueTimes()
 
 
 class TimeLimits(Policy):
-    """`times` has the settings of the queues that have any, until `ClusterState.global_version` changes. Runs without
-    pods, as of a suspended job, are parked by their key, and the oldest are dropped."""
+    """Enforces the default and maximum run times of queues on their jobs.
+
+    `times` caches the settings of the queues that have any, until `ClusterState.global_version` changes. The clock of a
+    run without pods, as of a suspended job, is saved by the run's key; the oldest are dropped.
+    """
 
     def __init__(self, cache: SchedulerCache) -> None:
         super().__init__(cache)
@@ -64,7 +67,7 @@ class TimeLimits(Policy):
 
     @override
     def begin_session(self) -> None:
-        """Judge the jobs that have changed or are due, and those whose queue's settings have changed."""
+        """Apply time limits to the jobs that have changed or are due, or whose queue's settings have changed."""
         state = self._state
         jobs = self._read_queues() if self._version != state.global_version else {}
         if self.stops.pods:
@@ -128,7 +131,10 @@ class TimeLimits(Policy):
         self._show(job, limits)
 
     def _divide(self, job: Job) -> dict[str, list[Task]]:
-        """Return the pods of a job by the key of their run. Services, and pods that may be such, have none."""
+        """Group a job's pods into runs, which share one clock, by run key.
+
+        Pods that are or may be services are left out.
+        """
         owner = controller_ref(job.obj.metadata) if job.obj is not None else None
         uid = job.uid if owner is None else owner.uid  # a controller may make its PodGroup again
         whole = job.key if uid in job.key else f"{job.key} {uid}"  # a generated PodGroup may come after the binds
@@ -141,7 +147,7 @@ class TimeLimits(Policy):
         return found
 
     def _array_task(self, task: Task) -> str:
-        """Return what tells a pod's task from the others of its array; "" if it is in none."""
+        """Return a run key suffix that identifies a pod's index in its array job; "" if the pod is in no array."""
         if (index := task.pod.metadata.annotations.get(keys.COMPLETION_INDEX)) is not None:
             return f" {index}"
         summary = self._summary(task)
@@ -153,7 +159,11 @@ class TimeLimits(Policy):
         return None if owner is None else owner.summary
 
     def _limit_s(self, tasks: list[Task], times: QueueTimes) -> float:
-        """Return the maximum for a run that has a limit of its own, and else the default or a longer estimate."""
+        """Return the time limit for a run's pods.
+
+        It is the queue's maximum if the run has a deadline of its own. Otherwise it is the queue's default or, up to
+        the maximum, the run's estimate if that is longer.
+        """
         summary = self._summary(tasks[0])
         if (summary is not None and summary.limit_s) or any(task.pod.spec.active_deadline_seconds for task in tasks):
             return times.max_s
@@ -236,7 +246,7 @@ class TimeLimits(Policy):
 
 
 def _is_owned_by_group(task: Task) -> bool:
-    """Return whether a pod's controller is its PodGroup, which replaces no pod. Those of `replay` are such."""
+    """Return whether a pod's controller is a PodGroup, as in `replay`. Such a pod is not replaced when it ends."""
     return any(owner.controller and owner.kind == "PodGroup" for owner in task.pod.metadata.owner_references)
 
 

@@ -18,14 +18,14 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 NOTICE_S: Final = 3600.0
-"""The least time that a new or lowered limit leaves a run, and the most by which the warning precedes the end."""
+"""The minimum time that a run has left after a limit is added or lowered, and the maximum lead time of the warning."""
 _CLOCKS_DIFFER_S: Final = 10.0
 _MESSAGE: Final = re.compile(r"ran (\d{1,12}) of (\d{1,12}) seconds before this pod")
 _WARNED: Final = "Warned"
 
 
 class Record(NamedTuple):
-    """The state of a run, as of the start of the pod that carries it."""
+    """The state of a run that is stored in a pod condition. `before_s` is the run time before that pod started."""
 
     before_s: int
     allowed_s: int
@@ -42,7 +42,10 @@ class Record(NamedTuple):
 
 
 class Run:
-    """`allowed_s` is how long it may run in all, which can exceed a limit that was lowered while it ran."""
+    """The clock and time limit of one job, array task or notebook session.
+
+    `allowed_s` is how long it may run in all, which can exceed a limit that was lowered while it ran.
+    """
 
     def __init__(self) -> None:
         self.allowed_s = inf
@@ -64,7 +67,7 @@ class Run:
         return self._earlier_s + (0.0 if self._since is None else max(0.0, now - self._since))
 
     def recover(self, tasks: list[Task], now: float) -> None:
-        """Take what the pods of a run that was not followed say about it."""
+        """Restore the clock and limit of a run that was not tracked so far, from its pods and their conditions."""
         records = [(task, _record_on(task)) for task in tasks]
         for task, record in records:
             self._earlier_s = max(self._earlier_s, _age_s(task, now) + (0 if record is None else record.before_s))
@@ -74,15 +77,17 @@ class Run:
         self.is_stopped = any(stop_reason(task.pod) == REASON_TIME_LIMIT for task in tasks)
 
     def count(self, tasks: list[Task], now: float) -> None:
-        """Start or stop the clock, as the run's present pods require."""
+        """Start the clock if any of `tasks` is on a node, and stop it otherwise."""
         if not any(is_on_node(task) for task in tasks):
             self._earlier_s, self._since = self.used_s(now), None
         elif self._since is None:
             self._since = now
 
     def apply(self, limit_s: float, now: float) -> bool:
-        """Apply the present limit, and return whether that takes time from a run that has started. A new or lowered
-        limit counts from now."""
+        """Set the run's time limit, and return whether that shortens a run that has started.
+
+        A new or lowered limit counts from now.
+        """
         before_s = self.allowed_s
         most_s = self.used_s(now) + max(limit_s, NOTICE_S) if self.has_started else limit_s
         self.allowed_s = float(round(max(limit_s, min(before_s, most_s))))
@@ -93,22 +98,27 @@ class Run:
         return self.allowed_s - self.used_s(now)
 
     def warning_s(self) -> float:
-        """Return by how much the warning precedes the end."""
+        """Return how many seconds before the time limit the warning is sent."""
         return min(NOTICE_S, self.allowed_s / 10)
 
     def warn(self, now: float) -> None:
-        """Note the warning. A late one, as after an outage of the scheduler, still leaves half its time."""
+        """Record that the warning was sent.
+
+        If it is late, extend the limit to leave at least half the warning period.
+        """
         self.is_warned = True
         self.allowed_s = max(self.allowed_s, float(round(self.used_s(now) + self.warning_s() / 2)))
 
     def limit_of(self, task: Task, now: float) -> float:
-        """Return how long one of its pods may run from its start; 0 for a pod that may not start."""
+        """Return how many seconds a pod of this run may run from its own start; 0 if the pod may not start."""
         if self.is_stopped and not task.node_name:
             return 0.0
         return max(1.0, float(round(self.left_s(now) + _age_s(task, now))))
 
     def unwritten(self, tasks: list[Task], now: float) -> tuple[Task, Record] | None:
-        """Return a pod and the record for it, unless one of these pods has the run's state already."""
+        """Return a pod and the record of the run's state to write on it; None if one of `tasks` has it or none is
+        needed.
+        """
         carriers = [task for task in tasks if is_on_node(task) == self.is_running]
         found: tuple[Task, Record] | None = None
         for task in carriers if self.has_started and not self.is_stopped else []:

@@ -1,7 +1,7 @@
-"""Ends the pods that have the condition `STOPPED`, which `limits` writes, and the history for idle GPUs.
+"""Ends the pods that have the condition `STOPPED`. `limits` writes it for time limits, and the history for idle GPUs.
 
-The controller `stop` gives such a pod a deadline that has passed, so that its log stays. The scheduler has no right to
-do so, and deletes the pod if the controller does not act.
+The controller `stop` gives such a pod a deadline that has passed, so that its log stays. The scheduler has no
+permission to do that, and deletes the pod if the controller does not act.
 """
 
 import logging
@@ -19,26 +19,32 @@ if TYPE_CHECKING:
 log = logging.getLogger(__name__)
 
 AGAIN_S: Final = 60.0
-"""After this time, a write that has failed or that a pod does not show is repeated."""
+"""How long to wait before repeating a write that has failed, or that the pod does not show."""
 CONTROLLER_S: Final = 60.0
 """How long the controller `stop` may take to give a stopped pod its deadline. The pod is then deleted."""
 
 
 class Marking(NamedTuple):
-    """The first phase: the condition is sent, but the pod does not show it. `due` is a steady time."""
+    """The first phase of stopping a pod: the condition `STOPPED` is sent, but not yet visible.
+
+    It is resent at `due`.
+    """
 
     due: float
     message: str
 
 
 class Ending(NamedTuple):
-    """The second phase: the pod has the condition, and is deleted if it still runs at the steady time `due`."""
+    """The second phase of stopping a pod: it has the condition `STOPPED`, and is deleted if it still runs at `due`."""
 
     due: float
 
 
 class Stops:
-    """`pods` has the phases of those that are being ended, by uid."""
+    """Stops pods by setting the condition `STOPPED`, and deletes those that the controller does not end in time.
+
+    `pods` has the phase of each pod that is being stopped, by uid.
+    """
 
     def __init__(self, cache: SchedulerCache) -> None:
         self._cache = cache
@@ -50,7 +56,7 @@ class Stops:
             self._mark(task, message)
 
     def seen(self, task: Task) -> None:
-        """Go on with a pod if it has the condition."""
+        """Start the deletion deadline of a pod if it shows the condition `STOPPED`."""
         if stop_reason(task.pod) and not isinstance(self.pods.get(task.uid), Ending) and not _is_done(task):
             self.pods[task.uid] = Ending(self._cache.steady() + CONTROLLER_S)
 

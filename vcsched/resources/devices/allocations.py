@@ -33,11 +33,14 @@ if TYPE_CHECKING:
 CANNOT_ALLOCATE = "cannot allocate all claims"
 
 DEALLOCATION_S = 60.0
-"""For this long after its last pod is gone, a claim is expected to be deallocated by its controller."""
+"""How long after its last pod is gone a claim is still expected to be deallocated by its controller."""
 
 
 class Allocations:
-    """`jobs` counts, by job key, the pods that have claims chosen for them and are not bound yet."""
+    """Tracks which devices each ResourceClaim holds, and chooses devices for pods that are being placed.
+
+    `jobs` counts, by job key, the pods that have claims chosen for them and are not bound yet.
+    """
 
     def __init__(self, devices: Devices, is_tentative: Callable[[], bool], steady: Callable[[], float]) -> None:
         self._devices = devices
@@ -53,7 +56,7 @@ class Allocations:
     # ------------------------------------------------------------------ usage
 
     def sync(self, claim: ResourceClaim) -> None:
-        """Make the usage of pools agree with a claim."""
+        """Update the device usage of the pools to match the devices that a claim holds now."""
         held = claim.devices
         if held is not claim.charged_for:
             claim.charged_for = held
@@ -81,13 +84,13 @@ class Allocations:
                     last = pool
 
     def seat(self, own: PodClaims, seat: int) -> None:
-        """Record that a pod has entered or left a node, or the view of filters."""
+        """Record a pod's new `seat` in its claims: OFF (no node), VISIBLE, or HIDDEN from filters as a victim."""
         before, own.seat = own.seat, seat
         for claim in own.claims:
             self.count(claim, before, seat)
 
     def count(self, claim: ResourceClaim, before: int, seat: int) -> None:
-        """Move one user of a claim from one seat to another."""
+        """Update a claim's counts of visible and hidden pods when one pod goes from state `before` to `seat`."""
         claim.visible += (seat == VISIBLE) - (before == VISIBLE)
         claim.hidden += (seat == HIDDEN) - (before == HIDDEN)
         if claim.hidden or before == HIDDEN:
@@ -112,9 +115,9 @@ class Allocations:
                 del self._vacated[name]
 
     def hide_vacated(self, node: Node, hidden: bool) -> bool:
-        """Let filters see the devices that a node's former pods still hold as free, or no longer. Without this, a
-        preemptor would evict another pod between its victim's end and the deallocation. Returns whether
-        there are any."""
+        """Set whether filters treat as free the devices that a node's former pods still hold; return whether it has
+        any. Otherwise a preemptor would evict another pod between its victim's end and the deallocation.
+        """
         for claim in self._vacated.get(node.name, ()):
             claim.is_vacated = hidden
             self.sync(claim)
@@ -123,7 +126,7 @@ class Allocations:
     # ------------------------------------------------------------------ choosing
 
     def choose(self, task: Task, node: Node, *, to_bind: bool) -> None:
-        """Pick devices on a node for the open claims of a pod, and hold all its claims for it. Raises `Refused`."""
+        """Pick devices on a node for a pod's unallocated claims, and hold all its claims for it. Raises `Refused`."""
         own = task.devices
         assert own is not None
         claims = [claim for claim in own.claims if not claim.is_extended]
@@ -153,8 +156,11 @@ class Allocations:
             self._await_deallocation(task, node, {device.pool for devices in picks for _, device, _ in devices})
 
     def _await_deallocation(self, task: Task, node: Node, pools: set[Pool]) -> None:
-        """Close the leaving claims in the pools of a pipelined pod's devices to new pods, unless its own job uses them.
-        The pool decides and not the device, because devices of one pool may share counters."""
+        """Keep new pods from using the claims whose deallocation a pipelined pod waits for.
+
+        These are the claims of terminating pods in `pools`, unless the pod's own job uses them. The pool decides and
+        not the device, because devices of one pool may share counters.
+        """
         awaited = [
             claim
             for claim in self._leaving(node)
@@ -197,7 +203,7 @@ class Allocations:
         *,
         as_if_empty: bool = False,
     ) -> list[list[Pick]] | None:
-        """Run the allocator while these claims hold these devices."""
+        """Run the allocator on a node, assuming that each claim in `assumed` holds the devices given there."""
         inventory, before = self._inventory, [(claim, claim.held) for claim in assumed]
         for claim, held in assumed.items():
             self._hold(claim, held)
@@ -232,7 +238,7 @@ class Allocations:
             del self.jobs[job_key]
 
     def drop_unless_held(self, claim: ResourceClaim) -> None:
-        """Give up a claim's choice if no pod holds it and it is not being written."""
+        """Drop the devices chosen for a claim, unless a pod still holds the claim or it is being written."""
         if claim.choice is not None and not claim.holders and not claim.is_writing:
             claim.choice = None
             self.sync(claim)
@@ -248,7 +254,7 @@ class Allocations:
 
 
 def seat_of(task: Task) -> int:
-    """Return where a pod is now."""
+    """Return OFF if a task has no node, HIDDEN if it is hidden from filters as a victim, and otherwise VISIBLE."""
     return OFF if task.node is None else HIDDEN if task.hidden else VISIBLE
 
 
@@ -269,7 +275,7 @@ def extended_spec(served: tuple[Backed, ...]) -> Spec:
 
 
 def _extended_name(task: Task, served: tuple[Backed, ...]) -> str:
-    """Return a name that follows from the pod and the spec, so that another attempt finds the claim again."""
+    """Return the name of the claim for a pod's extended resources. It is deterministic, so a retry finds the claim."""
     suffix = hashlib.sha256(repr((task.uid, served)).encode()).hexdigest()[:8]
     return f"{task.name[:200].rstrip('.-')}-extended-resources-{suffix}"
 

@@ -1,7 +1,8 @@
-"""What pods take of devices, however they ask for them (spec 05 §10).
+"""Computes what pods are charged for DRA devices, whether they use claims or extended resources (spec 05 §10).
 
-An allocated claim takes the weights of its devices. An open one has bounds, which follow from all devices of its
-classes, whatever its selectors are. The pods that share a claim divide its charge, so that it counts once.
+An allocated claim is charged the weights of its devices. An unallocated one has a lower and an upper bound, which
+follow from all devices of its classes, whatever its selectors are. The pods that share a claim divide its charge, so
+that it counts once.
 """
 
 from collections import Counter
@@ -30,11 +31,14 @@ if TYPE_CHECKING:
     from vcsched.resources.devices.weights import Profile
 
 _MEBIBYTE = 1000.0 * 2**20
-"""Capacities are in thousandths, so sums of bytes stay exact only if shares are multiples of this."""
+"""One MiB in thousandths, the unit of capacities. Sums of bytes stay exact only if shares are multiples of it."""
 
 
 class Charges:
-    """The bounds of open claims are cached by spec until `Inventory.charges_version` changes."""
+    """Computes the resource amounts that pods are charged for their DRA devices.
+
+    The bounds of unallocated claims are cached by spec until `Inventory.charges_version` changes.
+    """
 
     def __init__(self, devices: Devices, cluster_state: ClusterState) -> None:
         self._devices, self._cluster_state = devices, cluster_state
@@ -43,7 +47,7 @@ class Charges:
         self._version = 0
 
     def outdate(self, claim: ResourceClaim) -> None:
-        """Have the pods of a claim charged again."""
+        """Mark the charges of all pods that use a claim for recomputation."""
         claim.payers = None
         self._cluster_state.held.divided.pop(claim, None)
         self._cluster_state.held.outdated.update(dict.fromkeys(claim.users.values()))
@@ -57,7 +61,7 @@ class Charges:
             self.outdate(claim)
 
     def of(self, task: Task) -> Charge:
-        """Return what a pod takes or would take, and record whether that depends on its devices."""
+        """Return a pod's charge for DRA devices, and record in `varies` whether it depends on which devices it gets."""
         own = task.devices
         assert own is not None
         own.varies = False
@@ -80,7 +84,9 @@ class Charges:
         return all_of([*parts, *[_as_requested(task, each) for each in own.backed if each not in served]]).most
 
     def for_extended(self, asked: Mapping[str, float]) -> Amounts:
-        """Return requests for extended resources under all names of their classes, unless device plugins serve some."""
+        """Return the charge for the DRA-backed extended resources in `asked`, under every resource name of their
+        classes. A resource that a device plugin serves on some node is left out.
+        """
         if self._inventory.counts_requests:
             return {}
         wanted = asked.keys() - {name for name, _ in self._offers.plugins}
@@ -90,7 +96,10 @@ class Charges:
     # ------------------------------------------------------------------ claims
 
     def _share_of(self, claim: ResourceClaim, task: Task) -> Charge:
-        """Return a pod's part of a claim. A pending pod may have to take it all, unless only its job holds it."""
+        """Return a pod's part of a claim's charge.
+
+        For a pending pod the upper bound is the whole charge, unless its own job already pays all of it.
+        """
         assert task.devices is not None
         if claim.spec is None:
             return NO_CHARGE
@@ -109,8 +118,10 @@ class Charges:
         return Charge(part, whole.most if task.status == PENDING and not is_paid else part)
 
     def _unpaid_by_queue(self, claim: ResourceClaim, task: Task, node: Node) -> Charge:
-        """Return the part of an allocated claim that a pending pod's queue is not charged for yet. Its limit must cover
-        all of that, because the pods of other queues may end first."""
+        """Return the part of an allocated claim's charge that a pending pod's queue does not pay yet.
+
+        The queue's limit must cover that whole part, because the pods of other queues may end first.
+        """
         whole, jobs = self._of_claim(claim, node.name), self._cluster_state.jobs
         if len(claim.users) == 1 or task.job is None:
             return whole
@@ -119,7 +130,10 @@ class Charges:
         return exactly({name: amount * (count - own) // count for name, amount in whole.most.items()}) if own else whole
 
     def _of_claim(self, claim: ResourceClaim, node_name: str) -> Charge:
-        """Return what a claim takes. One whose devices are not all published takes at least what it asks for."""
+        """Return a claim's charge.
+
+        If some of its devices are no longer published, it is at least what the claim requests.
+        """
         if claim.spec is None:
             return NO_CHARGE
         bounds = self._of_spec(claim.spec, is_allocated=not claim.is_open)
@@ -165,7 +179,10 @@ class Charges:
     # ------------------------------------------------------------------ bounds
 
     def _of_spec(self, spec: Spec, *, is_allocated: bool) -> Charge:
-        """Return the bounds of a claim. If its classes have no devices now, it counts only while it `is_allocated`."""
+        """Return the least and the most that a claim with this spec is charged.
+
+        If its classes have no devices now, it is charged only if `is_allocated`, for what the spec requests.
+        """
         if self._version != self._inventory.charges_version:
             self._version = self._inventory.charges_version
             self._bounds.clear()
@@ -184,7 +201,7 @@ class Charges:
         return one_of([charge for option in options if (charge := self._of_option(option)) is not None])
 
     def _of_option(self, option: Option) -> Charge | None:
-        """Return the bounds of one alternative, or None if its class has no device that could serve it."""
+        """Return the charge bounds of one alternative of a device request; None if no device can serve it."""
         if option.is_admin:
             return NO_CHARGE
         offers, possible = self._offers, []
@@ -204,7 +221,10 @@ class Charges:
 
 
 def _counted(profile: Profile, share: Share | None) -> list[tuple[tuple[str, str], int]]:
-    """Return what an allocation of such a device takes, by class and capacity. Without a share it takes all of it."""
+    """Return the amounts that one allocated device is charged, by (class, capacity).
+
+    No `share` means the whole device.
+    """
     counted = [((class_name, ""), count) for class_name, count in profile.counts.items()]
     capacity = profile.capacity if share is None else share
     return counted + [((class_name, dimension), size) for class_name in profile.classes for dimension, size in capacity]
@@ -227,8 +247,11 @@ def _numbered_payers(claim: ResourceClaim) -> dict[Task, int]:
 
 
 def _payers(users: Collection[Task]) -> list[Task]:
-    """Return the users of a claim that divide its charge: those that hold resources, or else those that are leaving
-    their nodes, or else those that wait."""
+    """Return the pods among which a shared claim's charge is divided.
+
+    They are the users that hold resources; failing that, those that are terminating on nodes; failing that, the pending
+    ones.
+    """
     return (
         [user for user in users if CHARGED[user.status]]
         or [user for user in users if user.node is not None]
@@ -237,7 +260,7 @@ def _payers(users: Collection[Task]) -> list[Task]:
 
 
 def _part(amount: float, number: int, count: int) -> float:
-    """Return one of `count` parts that add up to an amount exactly."""
+    """Return part `number` of an amount that is split into `count` nearly equal parts, which add up exactly."""
     grain = _MEBIBYTE if amount >= count * _MEBIBYTE and not amount % _MEBIBYTE else 1.0
     each, rest = divmod(amount // grain, count)
     return (each + (number < rest)) * grain

@@ -1,4 +1,4 @@
-"""Devices: all resource claims with the pods that use them, beside the inventory (spec 07 §12).
+"""All ResourceClaims with the pods that use them, and the inventory of devices (spec 07 §12).
 
 `handlers` passes it every object. In a cluster without DRA objects it is empty, and no task has `devices`.
 """
@@ -38,7 +38,7 @@ type Reference = tuple[str, str, Spec | None]
 
 
 class Devices:
-    """Claims and templates by "namespace/name".
+    """The DRA state of the cluster: the device inventory, and the claims and templates by "namespace/name".
 
     `outdated` has the pods whose request or claims may have changed, until the handlers read them again. `changed` has
     the claims that may have to be written or deallocated. With `is_simulated`, no controller creates or deallocates
@@ -62,26 +62,29 @@ class Devices:
         self.is_simulated = False
         self._is_deciding = False
         self.is_in_use = False  # some pod has had claims
-        self.classes_version = 0  # of the inventory, when the pods were last read
-        self.charges_version = 0  # the same, when they were last charged
+        self.classes_version = 0  # the inventory's version when the pods were last read
+        self.charges_version = 0  # the inventory's version when the pods were last charged
         self.reports: WeakKeyDictionary[Spec, tuple[int, str]] = WeakKeyDictionary()  # see `reporting`
         self._made_for: dict[str, list[ResourceClaim]] = {}  # claims for extended resources, by the pod's `scoped_uid`
         self._by_template: dict[str, dict[str, Task]] = {}
         self._fits: WeakKeyDictionary[DeviceNeed, Fits] = WeakKeyDictionary()
 
     def fits(self, need: DeviceNeed) -> Fits:
-        """Return the cached answers of the allocator for a need."""
+        """Return the cache of per-node allocator results for a `DeviceNeed`."""
         fits = self._fits.get(need)
         if fits is None:
             fits = self._fits[need] = Fits(self._cluster_state, self.inventory)
         return fits
 
     def defers(self, task: Task, need: DeviceNeed) -> bool:
-        """Return whether a pod waits for the next session, because its need is new and its namespace's turn is over."""
+        """Return whether a pod must wait for the next session to have its claims evaluated.
+
+        It must if no result is cached for its need, and its namespace has used up this session's search budget.
+        """
         return self.turns.is_over(task.namespace) and need not in self._fits and not self.is_simulated
 
     def availability(self, task: Task) -> str:
-        """Return for each open request of a pod how many devices match, and how many of them are free."""
+        """Return a text with the numbers of matching and of free devices for each unallocated request of a pod."""
         return free_devices(self, task)
 
     def expects_claims_of(self, task: Task) -> bool:
@@ -90,7 +93,10 @@ class Devices:
         return self.is_simulated or _is_placeholder(task.uid)
 
     def begin_session(self) -> None:
-        """Start to look after reserved claims with the first session. A standby must leave them to the leader."""
+        """Expire vacated claims and reset the namespaces' search budgets.
+
+        The first call also starts checking reserved claims for deallocation, which a standby must leave to the leader.
+        """
         self.allocations.expire()
         self._cluster_state.changes += self.turns.begin_session()  # deferred pods are retried on any change
         if not self._is_deciding:
@@ -223,7 +229,7 @@ class Devices:
             self.allocations.left(task, own)
 
     def _check_devices(self, task: Task) -> None:
-        """Have the offer of a pod's node recomputed if one of the pod's devices is not published."""
+        """Mark a pod's node for recomputing its device resources if one of the pod's devices is no longer published."""
         if task.node_name and task.devices is not None:
             held = [each for claim in task.devices.claims for each in claim.held]
             if any(name not in pool.by_name for pool, name, _ in held):
@@ -253,7 +259,7 @@ class Devices:
                 self._attach(claim, self.users[uid])
 
     def drop_if_unused(self, claim: ResourceClaim) -> None:
-        """Forget a claim that does not exist, has no choice, and is named by no pod."""
+        """Forget a claim if it does not exist in the API, has no devices chosen, and is named by no pod."""
         if claim.exists or claim.choice is not None or claim.is_writing:
             return
         if claim.is_extended:

@@ -25,10 +25,11 @@ TIMED_OUT = "timed out trying to allocate devices"
 
 
 class Fits:
-    """Cache of allocator results for one need.
+    """Cache of allocator results for one `DeviceNeed`, by node.
 
     Key: the node's row. Value: an index into `refusals`, 0 if the claims fit, and the score of the alternatives that
-    were chosen. A row is invalidated by `Inventory.versions`, and for a wide need all rows by `wide_version`.
+    were chosen. A row is invalidated by `Inventory.versions`. If the need can use pools that span several nodes, all
+    rows are invalidated by `Inventory.wide_version`.
     """
 
     def __init__(self, cluster_state: ClusterState, inventory: Inventory) -> None:
@@ -58,7 +59,7 @@ class Fits:
         version = self._versions(need).item(row)
         if self._seen.item(row) != version:
             self._seen[row] = version
-            self.outcomes[row], self.scores[row] = self._judge(need, node)
+            self.outcomes[row], self.scores[row] = self._evaluate(need, node)
         return self.refusals[self.outcomes.item(row)]
 
     def picks(self, need: DeviceNeed, node: Node) -> list[list[Pick]] | None:
@@ -72,7 +73,10 @@ class Fits:
         return self._picks[node.row][1]
 
     def refresh(self, need: DeviceNeed, rows: IntArray) -> None:
-        """Bring these rows up to date. Nodes that reach the same devices of a wide need share one search."""
+        """Recompute the outdated results among `rows`.
+
+        Nodes that reach the same multi-node devices share one search.
+        """
         inventory, versions = self._inventory, self._versions(need)
         stale = rows[self._seen[rows] != versions[rows]]
         self._seen[stale] = versions[stale]
@@ -87,10 +91,10 @@ class Fits:
             if pools is not None:
                 key = tuple([id(devices) for pool, devices in inventory.site(node.name) if pool.flaw or pool in pools])
             if key not in known:
-                known[key] = self._judge(need, node)
+                known[key] = self._evaluate(need, node)
             self.outcomes[row], self.scores[row] = known[key]
 
-    def _judge(self, need: DeviceNeed, node: Node) -> tuple[int, float]:
+    def _evaluate(self, need: DeviceNeed, node: Node) -> tuple[int, float]:
         site = self._inventory.site(node.name)
         search = partial(allocate, _specs_on(need, node), site, self._inventory.classes, allowance=self._allowance)
         code, reason = UNRESOLVABLE, CANNOT_ALLOCATE

@@ -58,7 +58,7 @@ def delete_template(cache: SchedulerCache, key: str, uid: str) -> None:
 
 
 def settle(cache: SchedulerCache) -> None:
-    """Write what nodes offer to the node table, and read the pods again whose devices count differently now."""
+    """Apply the recorded DRA changes: update the nodes' device resources, and reread or recharge the affected pods."""
     state = cache.cluster_state
     devices, inventory = state.part(Devices), state.part(Devices).inventory
     changed = inventory.settle()

@@ -67,7 +67,10 @@ class HeldDevices(HeldResource):
 
     @override
     def for_lost_pods(self, like: Task, pods: list[Pod]) -> list[Pod]:
-        """Replace each claim that the survivor names by an unused one with a similar name, shared by as many pods."""
+        """Return the placeholder `pods`, with each claim of the surviving pod `like` replaced by an unused one.
+
+        The new claim has a similar name, and is shared by as many pods as the original.
+        """
         assert like.devices is not None
         prefix, claims = f"{like.namespace}/", self._devices.claims
         for claim in like.devices.claims:
@@ -154,7 +157,7 @@ class HeldDevices(HeldResource):
 
 
 def _with_claim(pod: Pod, old: str, new: str) -> Pod:
-    """Return a pod that names another claim."""
+    """Return a copy of a pod that names the ResourceClaim `new` in place of `old`."""
     entries = pod.spec.resource_claims
     named = [replace(each, resource_claim_name=new) if each.resource_claim_name == old else each for each in entries]
     return replace(pod, spec=replace(pod.spec, resource_claims=tuple(named)))

@@ -30,8 +30,11 @@ log = logging.getLogger(__name__)
 
 
 class _Members:
-    """The devices of one class, by pool. `wide` are the pools of several nodes, and `failing` those for which a
-    selector of the class gives an error."""
+    """The devices of one class, by pool.
+
+    `wide` has the pools that span several nodes, and `failing` the pools for which a selector of the class gives an
+    error.
+    """
 
     def __init__(self) -> None:
         self.devices: dict[Pool, list[Device]] = {}
@@ -53,13 +56,15 @@ class _Members:
 
 
 class Inventory:
-    """Classes and taint rules by name, and pools by driver and name.
+    """The DRA devices of the cluster: device classes and taint rules by name, and pools by driver and name.
 
-    `backing` maps extended resources to their classes. `offered` has what each node offers beyond its allocatable
-    resources. `version` counts changes of slices, classes and nodes, `classes_version` those of what a class means
-    for pods, `wide_version` those of the usage of pools that several nodes share, and `freed` those of all these that
-    may let a waiting pod start. `charges_version` counts the changes of what pending pods can take. With
-    `counts_requests`, pods are charged for what their claims name, as in Volcano.
+    `backing` maps extended resources to their device classes. `offered` has what each node offers beyond its
+    allocatable resources. If `counts_requests` is set, pods are charged for what their claims name, as in Volcano.
+
+    Five counters invalidate caches. `version` grows when slices, classes or nodes change. `classes_version` grows when
+    a class changes in a way that affects pods. `wide_version` grows when the usage of a pool that several nodes share
+    changes. `freed` grows with every change that may let a pending pod start. `charges_version` grows when the possible
+    charges of pending pods change.
     """
 
     def __init__(self, cluster_state: ClusterState) -> None:
@@ -173,11 +178,11 @@ class Inventory:
 
     @property
     def any_version(self) -> int:
-        """A number that grows with every change of devices or their usage."""
+        """A counter that grows with every change of devices or their usage."""
         return self.version + self.wide_version + self._clock
 
     def versions(self) -> IntArray:
-        """Return a number for each row that changes with the node's devices and the usage of its own pools."""
+        """Return a version for each node row. It changes with the node's devices and the usage of its local pools."""
         state = self._cluster_state
         if len(self._versions) < state.nodes.n or self._epoch != state.epoch:
             self._clock, self._epoch = self._clock + 1, state.epoch
@@ -223,8 +228,11 @@ class Inventory:
         return nodes
 
     def _failed(self, pool: Pool, error: BaseException) -> None:
-        """Allocate nothing from a pool that could not be read. That of a node stops the node, and stays outdated so
-        that it is read again. Any other is read at its next change."""
+        """Mark a pool whose processing raised an error, so that nothing is allocated from it.
+
+        If the pool belongs to a node, that node is taken out of scheduling and the pool is retried. Any other pool is
+        read again at its next change.
+        """
         pool.flaw = f"could not be read ({type(error).__name__})"
         state = self._cluster_state
         nodes = [node for spec in pool.slices.values() if (node := state.nodes_by_name.get(spec.node_name or ""))]

@@ -21,7 +21,7 @@ _rule = lru_cache(maxsize=1024)(required_rule)
 
 
 class Needs:
-    """Interns needs for as long as a shape has them."""
+    """Computes what a pod's ResourceClaims require of a node, as a `DeviceNeed`. Equal needs share one instance."""
 
     def __init__(self, devices: Devices) -> None:
         self._devices = devices
@@ -29,7 +29,10 @@ class Needs:
         self._needs: WeakValueDictionary[Hashable, DeviceNeed] = WeakValueDictionary()
 
     def of(self, task: Task) -> DeviceNeed:
-        """Return the need of a pod now. A claim that only this pod uses counts as open until it is written."""
+        """Return what a pod's claims require of a node now.
+
+        A claim that only this pod uses counts as unallocated until its allocation is written.
+        """
         own = task.devices
         assert own is not None
         problem = ""

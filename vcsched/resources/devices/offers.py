@@ -1,4 +1,4 @@
-"""Offers: the resources under which nodes offer their devices, and the amounts.
+"""Turns the DRA devices of nodes into resource names and amounts.
 
 The devices of a class are the resource `deviceclass/<class>`, and also every extended resource that the class backs.
 A capacity is the resource `<capacity>.deviceclass/<class>` if devices are shared by it, or a queue names it. Amounts
@@ -21,12 +21,19 @@ if TYPE_CHECKING:
     from vcsched.model.rules.devices.pools import Device, Pool
 
 type Parts = dict[int, tuple[Counter[tuple[str, str]], Counter[str]]]
-"""The offer and the members of lists of devices, by id of the list. The nodes of a wide pool share one list."""
+"""Cache of the offered amounts and the device count per class of a list of devices, by the list's `id`.
+
+The nodes of a pool that spans several nodes share one list.
+"""
 
 
 class _NodeFacts(NamedTuple):
-    """`plugins` has the extended resources that a device plugin serves on a node, each with whether the node also has
-    devices of its class. `sizes` has its number of devices by class, and `wide` its offer from wide pools."""
+    """What was read of one node's devices.
+
+    `plugins` has the extended resources that a device plugin serves on the node, each with whether the node also has
+    DRA devices of that class. `sizes` has its number of devices by class. `wide` is what it offers from pools that span
+    several nodes.
+    """
 
     plugins: tuple[tuple[str, bool], ...]
     sizes: tuple[tuple[str, int], ...]
@@ -34,8 +41,11 @@ class _NodeFacts(NamedTuple):
 
 
 class Offers:
-    """`names` has the resources of each class and capacity; of a count, the class's own name comes first. `plugins` and
-    `sizes` count the nodes that have each entry of `_NodeFacts`."""
+    """Computes the resource amounts that nodes offer for their DRA devices.
+
+    `names` maps (class, capacity) to resource names. The capacity "" is the device count, and its first name is the
+    class's own. `plugins` and `sizes` count the nodes that have each entry of `_NodeFacts`.
+    """
 
     def __init__(self) -> None:
         self.weights = Weights()
@@ -46,7 +56,10 @@ class Offers:
         self._wide: dict[str, float] = {}  # the sum of `wide` over all nodes
 
     def name_resources(self, backing: Mapping[str, str], known: Collection[str]) -> bool:
-        """Find `names`, and return whether they have changed. `known` are the resources that have a column."""
+        """Recompute the resource names in `names`, and return whether they changed.
+
+        `known` has the resources with a column.
+        """
         names: dict[tuple[str, str], list[str]] = {}
         for profile in self.weights.profiles:
             for class_name in profile.classes:
@@ -65,12 +78,12 @@ class Offers:
         return [name for names in self.names.values() for name in names]
 
     def signature(self) -> Hashable:
-        """Return a value that changes with everything that bounds what a pending pod can take."""
+        """Return a value that changes whenever the bounds on a pending pod's device charge may change."""
         names = tuple(self.resources())
         return names, frozenset(self.weights.profiles), frozenset(self.plugins), frozenset(self.sizes)
 
     def amounts(self, counted: Iterable[tuple[tuple[str, str], int]], without: Collection[str] = ()) -> Amounts:
-        """Return amounts that are given by class and capacity under all their resources but those `without`."""
+        """Convert amounts by (class, capacity) into amounts by resource name, except the resources in `without`."""
         found: Amounts = {}
         for key, count in counted:
             for name in self.names.get(key, ()):
@@ -107,7 +120,7 @@ class Offers:
         return amounts
 
     def forget(self, node_name: str) -> None:
-        """Take back what was read of a node."""
+        """Undo `read_node` for a node."""
         if (facts := self._facts.pop(node_name, None)) is not None:
             self._count(facts, -1)
 
@@ -130,8 +143,11 @@ def has_plugin(node: Node, resource: str) -> bool:
 
 
 def _lost_devices(node: Node) -> Amounts:
-    """Sum up what the pods of a node take of devices that are no longer published. The node goes on offering these,
-    because otherwise each would keep a working device from being used."""
+    """Return what a node's pods are charged for devices that are no longer published.
+
+    The node goes on offering these amounts, because otherwise each lost device would keep a working one from being
+    used.
+    """
     lost: Amounts = {}
     for task in node.tasks.values():
         if task.devices is not None:

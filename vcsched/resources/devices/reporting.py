@@ -22,7 +22,10 @@ SHOWN = 200
 
 
 def about_devices(devices: Devices, task: Task) -> str:
-    """Return which request of a pod's claims no device could serve, or where an allocated claim ties it; else ""."""
+    """Return a text about why a pod's claims fit no node, or "".
+
+    It names a request that no device can serve, or the node to which an allocated claim ties the pod.
+    """
     for claim in task.devices.claims if task.devices is not None else ():
         if claim.spec is None or claim.is_extended:
             continue
@@ -43,7 +46,7 @@ def about_devices(devices: Devices, task: Task) -> str:
 
 
 def free_devices(devices: Devices, task: Task) -> str:
-    """Return for each open request of a pod how many devices match and how many of them are free."""
+    """Return a text that says, for each unallocated request of a pod, how many devices match and how many are free."""
     inventory, sentences = devices.inventory, []
     for claim in task.devices.claims if task.devices is not None else ():
         for option in claim.spec.options if claim.spec is not None and claim.is_open else ():
@@ -79,7 +82,7 @@ def _about_spec(inventory: Inventory, spec: Spec) -> str:
 
 
 def _matching(inventory: Inventory, option: Option) -> tuple[list[Device], str]:
-    """Return the devices that could serve a request, and what rules out the last ones if they are too few."""
+    """Return the devices that could serve a request, and a text that explains why they are too few, or ""."""
     of = inventory.classes[option.class_name]
     left = [device for pool in inventory.pools.values() for device in pool.devices]
     if not left:

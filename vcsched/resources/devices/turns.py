@@ -4,11 +4,11 @@ from collections import Counter
 from typing import Final
 
 MOST: Final = 25_000_000
-"""After so many units of `effort`, a namespace's further claims wait for the next session."""
+"""The device search effort that one namespace may spend in a session. Its further claims wait for the next one."""
 
 
 class NamespaceTurns:
-    """The effort of this session by namespace."""
+    """Counts the effort that each namespace's device searches have taken in this session."""
 
     def __init__(self) -> None:
         self._spent: Counter[str] = Counter()

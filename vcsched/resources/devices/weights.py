@@ -29,8 +29,11 @@ _encode = msgspec.json.Encoder().encode
 
 
 class Profile:
-    """Devices that count alike, of which `device` is one. `classes` are those that select them, and `counts` has their
-    weight in thousandths by class. It is interned."""
+    """A group of devices that are charged alike, with `device` as an example.
+
+    `classes` has the device classes that select them, and `counts` their weight in each class, in thousandths. Equal
+    profiles share one instance.
+    """
 
     __slots__ = ("__weakref__", "capacity", "classes", "counts", "device")
 
@@ -42,13 +45,16 @@ class Profile:
 
     @property
     def is_shared(self) -> bool:
-        """Whether such a device allows several allocations."""
+        """Whether the devices of this profile allow several allocations each."""
         return bool(self.device.obj.allow_multiple_allocations)
 
 
 class _Partitions:
-    """The counter sets of one pool. `used` has the part of each set that a device consumes, as the mean over the set's
-    counters: the largest part would let the partitions of one set add up to more than 1."""
+    """The shared counter sets of one pool's partitionable devices.
+
+    `used` has the fraction of each set that a device consumes, as the mean over the set's counters. With the maximum
+    instead, the partitions of one set could add up to more than 1.
+    """
 
     def __init__(self, pool: Pool, members: Mapping[str, Sequence[Device]]) -> None:
         counters = Counter([counter_set for (counter_set, _), total in pool.counters.items() if total > 0])
@@ -74,13 +80,16 @@ class _Partitions:
         return counts
 
     def most(self, class_name: str, devices: Sequence[Device]) -> int:
-        """Return the largest weight that those of the devices which consume counters can have together."""
+        """Return the largest total weight in a class that the partitions among `devices` can have allocated at once."""
         reached = {counter_set for device in devices for counter_set in self.used.get(device.name, ())}
         return math.ceil(ONE * len(reached & self.sets[class_name]) / self.unit[class_name] - _ROUNDING)
 
 
 class Weights:
-    """The profile of every device that counts in some class. `profiles` counts the pools that have each."""
+    """Stores a `Profile`, which has the device's weight in each class, for every device that counts in some class.
+
+    `profiles` counts the pools that have each profile.
+    """
 
     def __init__(self) -> None:
         self.profiles: Counter[Profile] = Counter()

@@ -1,8 +1,9 @@
-"""`ClusterState.gpu_types`: adds the types to what nodes offer and to what pods request.
+"""`ClusterState.gpu_types`: adds amounts per GPU type to what nodes offer and to what pods request.
 
-A placed pod pays for the type that it has. A pending one requests the columns that contain its whole scope, and is
-demand in every column that it could use. This is no kind of held resource, because no filter needs it: forms keep their
-plain requests, so the node search costs the same as without types.
+A placed pod is charged for the type that it has. A pending pod has a scope, the set of types that it can use. It
+requests the columns that contain its whole scope, and counts as demand in every column that it could use. Types are no
+`HeldResource`, because no filter needs them: forms keep their plain requests, so the node search costs the same as
+without types.
 """
 
 from typing import TYPE_CHECKING, Final, NamedTuple
@@ -29,11 +30,11 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 MOST_SETS: Final = 16
-"""The limit on columns for sets of several types. Beyond it, a pod is judged in a larger set."""
+"""The maximum number of columns for sets of several GPU types. Beyond it, a pod counts in a larger set."""
 
 
 class _GpuNode(NamedTuple):
-    """All that scopes and charges read of a node with GPUs. `types` are the keys of `offer`."""
+    """What GPU type accounting reads of a node with GPUs. `offer` has its GPUs by type, and `types` those keys."""
 
     types: tuple[str, ...]
     offer: dict[str, float]
@@ -43,8 +44,11 @@ class _GpuNode(NamedTuple):
 
 
 class GpuTypes:
-    """Events only record what has changed. `settle` adds columns and charges pods again before a session. Requests are
-    interned until the columns change."""
+    """Keeps a resource column for each GPU type, and adds amounts in these columns to nodes and pod requests.
+
+    Events only record what has changed; `settle` adds columns and recharges pods before a session. Requests are
+    interned until the columns change.
+    """
 
     def __init__(self, cache: SchedulerCache) -> None:
         self._cache, self._state, self._space = cache, cache.cluster_state, cache.cluster_state.space
@@ -95,14 +99,14 @@ class GpuTypes:
     # ------------------------------------------------------------------ pods
 
     def request_of(self, task: Task, plain: Request, node: Node | None) -> Request:
-        """Return a pod's request with types, on a node or without one."""
+        """Return the request `plain` with amounts per GPU type added, for a task on `node` or without a node."""
         bases = self.columns.of_base
         if not bases or not any(amount > 0 and column in bases for column, amount in (plain.most or plain).items):
             return plain
         return self.on_node(task, self._pending(plain, self._scopes.of(task, plain)), node)
 
     def on_node(self, task: Task, request: Request, node: Node | None) -> Request:
-        """Return what becomes of a request with types when its pod moves."""
+        """Return a task's request with the GPU types of `node`, or with its pending types if `node` is None."""
         pending, known = request.as_pending(), None if node is None else self._nodes.get(node)
         if known is None:
             return pending
@@ -115,8 +119,10 @@ class GpuTypes:
         return self.on_node(task, task.request, self._state.nodes_by_name.get(task.node_name))
 
     def _placed(self, pending: Request, offered: tuple[str, ...], devices: tuple[str, ...] = ()) -> Request:
-        """Return a request on a node that offers these types. If it has several of one resource, the types of the pod's
-        `devices` divide the amount."""
+        """Return the request that a pending pod has once it is on a node with the `offered` GPU types.
+
+        If the node has several types of one resource, the amount is divided by the types of the pod's `devices`.
+        """
         assert pending.types is not None
         key = pending.types.plain, pending.types.scope, offered, devices
         found = self._requests.get(key)
@@ -144,7 +150,7 @@ class GpuTypes:
         return found
 
     def _confined(self, asked: Amounts, scope: frozenset[int]) -> Amounts:
-        """Return the GPUs among some amounts under the name of each column that contains their whole scope."""
+        """Return the GPUs in `asked`, by the name of each type column that contains all the types in `scope`."""
         self._note_sets(scope)
         names, found = self._space.names, {}
         for column, (base, members) in self.columns.typed.items():
@@ -153,7 +159,7 @@ class GpuTypes:
         return found
 
     def _note_sets(self, scope: frozenset[int]) -> None:
-        """Ask for a column for a scope of several types, unless these are all that the cluster has."""
+        """Request a column for the set of GPU types that a pod can use, if that has several types but not all."""
         names = self._space.names
         for base, members in self.columns.of_base.items():
             usable = scope & members
@@ -208,7 +214,7 @@ class GpuTypes:
         return self._space.version, len(self._sets), self._state.global_version if self.columns.typed else 0
 
     def _minimum(self, job: Job) -> Amounts | None:
-        """Return the types of a job's `minResources` before admission, from its pods or its annotation."""
+        """Return a job's `minResources` by GPU type, from its pods or its annotation; None if admitted or unknown."""
         if not job.pending_phase or not job.min_resources or job.obj is None:
             return None
         if job.pending:
@@ -221,7 +227,10 @@ class GpuTypes:
         return self._confined(job.min_resources, scope)
 
     def _column_names(self) -> list[str]:
-        """Return the types of the resources that have had several, or of which a queue names one. Adds the columns."""
+        """Add the missing GPU type columns, and return the names of all.
+
+        A resource gets such columns once it has had several types, or a queue names one of its types.
+        """
         if not self._rules.is_on:
             return []
         offered = sorted({name for types in {each.types for each in self._nodes.values()} for name in types})

@@ -1,4 +1,4 @@
-"""The types of a node's GPUs. Its label says it, or else its DRA devices, which may be of several types."""
+"""Finds the types of a node's GPUs, from its label or else from its DRA devices, which may be of several types."""
 
 from typing import TYPE_CHECKING
 
@@ -33,8 +33,7 @@ def type_of_node(inventory: Inventory, node: Node) -> str:
 
 
 def offer_by_type(inventory: Inventory, node: Node, amounts: Amounts) -> Amounts:
-    """Return the GPUs among a node's amounts under the names of their types. Devices that several nodes share have
-    none."""
+    """Return the GPUs in a node's `amounts` by typed resource name. Devices that several nodes share get no type."""
     gpus = {name: amount for name, amount in amounts.items() if amount > 0 and is_gpu(name) and not is_typed(name)}
     if not gpus:
         return gpus

@@ -1,8 +1,8 @@
-"""The scope of a pod: the GPU types that it can use, as columns.
+"""Computes the scope of a pod: the GPU types that it can use, as resource columns.
 
-Node selectors and affinity on any label decide that, and taints, the size of the nodes, the selectors of claims and a
-capability of 0. A cordon or an outage does not, so a scope changes rarely. With an autoscaler, it also has the known
-types that no node has at present.
+The scope depends on node selectors and affinity for any label, on taints, the size of the nodes, the selectors of
+claims, and queue capabilities of 0. It does not depend on cordons or outages, so it rarely changes. With an autoscaler,
+it also includes the known types that no node has at present.
 """
 
 from typing import TYPE_CHECKING, Final, NamedTuple
@@ -33,7 +33,7 @@ _CACHED: Final = 1_000  # selections; with more, the next change of a node drops
 
 
 class TypeRules(NamedTuple):
-    """Whether types count at all, and which rules the configuration enforces."""
+    """Whether GPU types are enabled, and which of the rules that narrow a pod's types the configuration enforces."""
 
     is_on: bool = True
     taints: bool = True
@@ -44,7 +44,10 @@ class TypeRules(NamedTuple):
 
 
 class Scopes:
-    """Caches the types by node rule and tolerations, and by device selectors. `follow` updates both."""
+    """Computes which GPU types a pod can use (its scope).
+
+    Results are cached by node rule and tolerations, and by device selectors. `follow` updates both caches.
+    """
 
     def __init__(self, state: ClusterState, columns: TypeColumns, rules: TypeRules) -> None:
         self._state, self._columns, self._rules = state, columns, rules
@@ -52,10 +55,10 @@ class Scopes:
         self._by_rule: dict[tuple[NodeRule, tuple[Toleration, ...]], list[int]] = {}
         self._by_selectors: dict[tuple[Selector, ...], set[str]] = {}
         self.largest = self._largest()
-        """For each type that some node has: the most that one of its nodes has of each resource."""
+        """For each GPU type that some node has, the largest amount of each resource on any node of that type."""
 
     def follow(self, changed: Collection[Node]) -> bool:
-        """Take in that nodes have changed or gone. Returns whether the scope of some pod may differ now."""
+        """Update the cached scopes for changed or deleted nodes. Return whether any pod's GPU types may differ now."""
         before = self.largest, self._by_rule, self._by_selectors
         if len(self._by_rule) + len(self._by_selectors) > _CACHED:
             self._by_rule, self._by_selectors = {}, {}
@@ -83,7 +86,7 @@ class Scopes:
         return scope if barred is None else scope - barred or scope
 
     def of(self, task: Task, request: Request) -> frozenset[int]:
-        """Return the scope of a pod with a request that has no types."""
+        """Return the columns of the GPU types that a pod can use, given its request without types."""
         selected = self.selected(rule_of(task.form), task.form.spec.tolerations)
         asked = [column for column, amount in (request.most or request).items if amount > 0]
         found = frozenset([c for c in selected if self._columns.base_of(c) in asked and self._fits(request, c)])
@@ -125,7 +128,10 @@ class Scopes:
         return found
 
     def _claims_allow(self, task: Task, column: int) -> bool:
-        """Return whether some request of a pod's claims accepts a type, or none asks for its resource."""
+        """Return whether a pod's claims accept the GPU type in `column`.
+
+        They do if none of them requests that resource.
+        """
         assert task.devices is not None
         resource, types = split_name(self._state.space.names[column])
         classes = {
@@ -143,7 +149,7 @@ class Scopes:
         return any(types[0] in self._by_selectors[selectors] for selectors in asked)
 
     def _matched(self, selectors: tuple[Selector, ...], nodes: Iterable[Node]) -> set[str]:
-        """Return the types of which the selectors do not refuse every device."""
+        """Return the GPU types of which the selectors may match at least one device on `nodes`."""
         found: set[str] = set()
         budget = Budget()
         for node in nodes:
@@ -154,7 +160,10 @@ class Scopes:
 
 
 def _would_accept(rule: NodeRule, name: str) -> bool:
-    """Return whether a rule names a type, or leaves it open. Any label but the zone may stand for another type."""
+    """Return whether a node rule would accept a new node of the GPU type `name`.
+
+    The rule must name the type or restrict only the zone, since any other label may stand for another type.
+    """
     gpu_type = split_name(name)[1][0]
     for parts in rule.alternatives:
         of_type = [part for part in parts if part.key == GPU_PRODUCT]

@@ -16,21 +16,24 @@ if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
 
 
-class Senseless(Exception):
-    """What a report says cannot be; the text names the field and the value."""
+class InvalidReport(Exception):
+    """Raised for an invalid or contradictory Numatopology. The message names the field and the value."""
 
 
 def upsert(cache: SchedulerCache, obj: Numatopology) -> str:
-    """The agent of a node has reported. A report that cannot be read is left out: the one before it stays in force. A
-    CPU that should be in two hands is not free."""
+    """Apply a node's Numatopology report, and return why it is invalid, or "".
+
+    If the report is unreadable, the previous one stays in force. A CPU that is listed both as free and as a pod's is
+    treated as not free.
+    """
     numa, spec = cache.part(NumaNodes), obj.spec
     try:
         layout = numa.layout(_places(spec))
         free = _free(spec, layout.every)
         held, given, twice = _given(spec)
         reserved = _reserved(spec)
-    except Senseless as flaw:
-        return f"{flaw}; the report is left out"
+    except InvalidReport as error:
+        return f"{error}; the report is left out"
     if free is not None:
         twice |= free & given
         free &= ~given
@@ -49,7 +52,7 @@ def delete(cache: SchedulerCache, key: str, uid: str) -> None:
 
 
 def as_objects(numa: NumaNodes) -> Iterator[Numatopology]:
-    """Yield objects from which `upsert` reads the reports that are in force."""
+    """Yield a Numatopology for each report in force, so that a recording can restore the reports."""
     for name, report, pods in numa.reports():
         spec = NumatopologySpec(
             policies=NumaPolicies(cpu_manager=report.cpu_manager, topology_manager=report.policy),
@@ -74,9 +77,9 @@ def _places(spec: NumatopologySpec) -> dict[int, Place]:
     places: dict[int, Place] = {}
     for name, found in spec.cpu_detail.items():
         if not name.isdecimal() or int(name) >= MOST_CPUS:
-            raise Senseless(f"spec.cpuDetail: {name!r} is no number of a CPU")
+            raise InvalidReport(f"spec.cpuDetail: {name!r} is no number of a CPU")
         if int(name) in places:
-            raise Senseless(f"spec.cpuDetail: CPU {int(name)} is in two places")
+            raise InvalidReport(f"spec.cpuDetail: CPU {int(name)} is in two places")
         places[int(name)] = Place(found.numa, found.socket, found.core)
     return places
 
@@ -87,23 +90,25 @@ def _free(spec: NumatopologySpec, every: int) -> int | None:
     try:
         free = read_set(spec.numares[CPU].allocatable)
     except ValueError as error:
-        raise Senseless(f"spec.numares.cpu.allocatable: {error}") from None
+        raise InvalidReport(f"spec.numares.cpu.allocatable: {error}") from None
     if free & ~every:
-        raise Senseless(f"spec.numares.cpu.allocatable: cpuDetail does not say where CPU {write_set(free & ~every)} is")
+        raise InvalidReport(
+            f"spec.numares.cpu.allocatable: cpuDetail does not say where CPU {write_set(free & ~every)} is"
+        )
     return free
 
 
 def _given(spec: NumatopologySpec) -> tuple[list[int], int, int]:
-    """The CPUs of each pod, those of all pods, and those that several have."""
+    """Return CPU masks: one for each pod, their union, and the CPUs that are listed for more than one pod."""
     held = []
     given = twice = 0
     for pod in spec.pod_allocations:
-        own = 0  # containers of a pod may have the same one after the other
+        own = 0  # a pod's containers may use the same CPU one after another
         for container in pod.container_allocations:
             try:
                 own |= read_set(container.allocations.get(CPU, ""))
             except ValueError as error:
-                raise Senseless(f"spec.podAllocations: pod {pod.namespace}/{pod.name}: {error}") from None
+                raise InvalidReport(f"spec.podAllocations: pod {pod.namespace}/{pod.name}: {error}") from None
         twice |= given & own
         given |= own
         held.append(own)
@@ -111,11 +116,11 @@ def _given(spec: NumatopologySpec) -> tuple[list[int], int, int]:
 
 
 def _reserved(spec: NumatopologySpec) -> int:
-    """How many CPUs the kubelet keeps for itself, whole ones."""
+    """Return the number of CPUs that the kubelet reserves, rounded up to whole CPUs."""
     try:
         reserved = milli(spec.res_reserved.get(CPU, 0))
     except QuantityError as error:
-        raise Senseless(f"spec.resReserved.cpu: {error}") from None
+        raise InvalidReport(f"spec.resReserved.cpu: {error}") from None
     if reserved < 0:
-        raise Senseless(f"spec.resReserved.cpu is {spec.res_reserved[CPU]}; it must be 0 or more")
+        raise InvalidReport(f"spec.resReserved.cpu is {spec.res_reserved[CPU]}; it must be 0 or more")
     return math.ceil(reserved / 1000)

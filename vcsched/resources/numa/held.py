@@ -115,5 +115,5 @@ class HeldCpus(HeldResource):
 
     @override
     def for_recording(self, obj: Object) -> Object | None:
-        """Only a node's first report is recorded. Later ones follow from placements."""
+        """Return a node's first report, and None for later ones, which only result from placements."""
         return None if self._numa.has_report(obj.metadata.name) else obj

@@ -33,8 +33,11 @@ MAX_CACHED = 10_000
 
 
 class NumaNodes:
-    """The CPU states of all nodes. The object is falsy until an agent has reported; from then on the cache must call
-    `follow` for changed pods and `on_node_added` for new nodes."""
+    """Tracks the pinned and free CPUs of all nodes.
+
+    Each distinct CPU state has an id, called its number. The object is falsy until an agent has reported. From then on
+    the cache must call `follow` for changed pods and `on_node_added` for new nodes.
+    """
 
     def __init__(self, cluster_state: ClusterState) -> None:
         self._cluster_state = cluster_state
@@ -47,7 +50,9 @@ class NumaNodes:
         self._last_number = 0
         self._given: dict[tuple[float, Wanted], Given] = {}
         self._steps: defaultdict[Wanted, dict[float, tuple[Chosen | None, int]]] = defaultdict(dict)
-        """By what a pod wants and a node's number: the CPUs that the pod gets, and the node's next number."""
+        """Cache of (the CPUs that a pod gets, the node's next state id), by the pod's CPU needs and the node's state
+        id.
+        """
         self._chosen: dict[tuple[Layout, int], Chosen] = {}
         self._layouts: WeakValueDictionary[frozenset[tuple[int, Place]], Layout] = WeakValueDictionary()
         self.is_loose = False
@@ -137,9 +142,11 @@ class NumaNodes:
         self._update_number(node)
 
     def _guess_reported_pods(self, node: Node, counted: Mapping[str, int]) -> None:
-        """Guess which pods a report without pod names includes. Take the first set that was given no more CPUs than the
-        report has in use: the bound pods and those `counted` for an earlier report, the bound pods alone, or the pods
-        that are in both sets."""
+        """Guess which pods a node's report accounts for, if the report names none.
+
+        Three sets are tried in turn: the bound pods plus those `counted` for an earlier report, the bound pods alone,
+        and the pods that are in both. The first whose CPUs do not outnumber the report's used CPUs is taken.
+        """
         report = self._reports.get(node.name)
         if node.name not in self._nameless or report is None or report.free is None:
             return
@@ -157,7 +164,7 @@ class NumaNodes:
     # ------------------------------------------------------------------ choosing CPUs
 
     def given(self, number: float, wanted: Wanted) -> Given:
-        """Return the CPUs that a pod would get on nodes with this number."""
+        """Return the CPUs that a pod would get on a node whose CPU state has the id `number`."""
         key = (number, wanted)
         found = self._given.get(key)
         if found is None:
@@ -175,7 +182,9 @@ class NumaNodes:
         return give(cpus.layout, free, cpus.policy, (*wanted.inits, *wanted.containers), ending=wanted.ending)
 
     def given_within(self, number: float, wanted: Wanted, within: int) -> int:
-        """Return the CPUs of the mask `within` that a pod would get on nodes with this number; 0 if too few."""
+        """Return the CPUs that a pod would get from the mask `within`, in the CPU state `number`; 0 if there are too
+        few.
+        """
         cpus = self.known(number)
         return 0 if cpus is None else self._give(cpus.without(~within), wanted).cpus
 
@@ -185,7 +194,7 @@ class NumaNodes:
         self._update_number(node)
 
     def could_give(self, number: float, wanted: Wanted) -> bool:
-        """Return whether evictions could free CPUs for a pod on nodes with this number."""
+        """Return whether evictions could free enough CPUs for a pod on a node whose CPU state has the id `number`."""
         cpus = self.known(number)
         if cpus is None or self.is_loose:
             return False
@@ -248,7 +257,7 @@ class NumaNodes:
     # ------------------------------------------------------------------ evictions
 
     def visibility_changed(self, node: Node) -> None:
-        """Update a node's number after a session has hidden one of its pods from the filters, or shown it again."""
+        """Update a node's CPU state after a session has hidden one of its pods from the filters, or shown it again."""
         if node.name in self._reports and not self.is_loose:
             self._update_number(node)
 
@@ -325,7 +334,7 @@ class NumaNodes:
             self._cluster_state.room_log.rows.append(node.row)
 
     def number_of(self, node: Node) -> int:
-        """Return the number of a node's current CPU state; 0 if the node has no report."""
+        """Return the id of a node's current CPU state; 0 if the node has no report."""
         report = self._reports.get(node.name)
         return self._number(self._visible_state(report, node)) if report is not None else 0
 

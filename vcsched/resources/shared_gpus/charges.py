@@ -29,21 +29,21 @@ def amounts_of(kind: Kind, grants: Iterable[Grant]) -> Amounts:
 
 
 def taken(task: Task, grants: Iterable[tuple[Pool, list[Grant]]]) -> Amounts:
-    """Return what a pod takes with these grants of a node's pools."""
+    """Return the card memory and cores that a pod is charged for these grants, which are listed by the node's pools."""
     charges = [exactly(amounts_of(pool.board.kind, each)) for pool, each in grants if pool.is_counted and each]
     return at_least_asked(task, all_of(charges).most)
 
 
 def at_least_asked(task: Task, amounts: Amounts) -> Amounts:
-    """Return amounts that are raised to a pod's requests, which the kubelet counts whatever the pod is granted."""
+    """Return `amounts`, each raised to the pod's request, since the kubelet counts that whatever the pod is granted."""
     asked = task.form.as_asked().request
     return {name: max(amount, asked.get(name)) for name, amount in amounts.items()}
 
 
 class CardSizes:
-    """The distinct cards of the cluster, and what a pending pod could take on them.
+    """Tracks the distinct card models of the cluster, to bound what a pending pod could be charged on them.
 
-    Bounds are cached by need until a sort of card appears or disappears, which also sets `has_changed`.
+    Bounds are cached by need until a card model appears or disappears, which also sets `has_changed`.
     """
 
     def __init__(self) -> None:
@@ -71,7 +71,7 @@ class CardSizes:
         return found
 
     def least_memory(self, asked: Mapping[str, float]) -> Amounts:
-        """Return the memory that requests for amounts, percentages or whole cards take on the smallest card."""
+        """Return the least card memory that the requests in `asked` take, counting percentages on the smallest card."""
         least: Amounts = {}
         for kind, card, is_counted in self._cards:
             if kind.memory and (cards := asked.get(kind.resources[0])):

@@ -26,8 +26,11 @@ _NONE: frozenset[int] = frozenset()
 
 
 class Need:
-    """What a pod requests of all kinds; equal ones are interned. With a `problem`, no node can serve it; if it
-    has `requests` too, a pod that is bound nevertheless holds its cards."""
+    """What a pod requests of all kinds of shared devices.
+
+    Equal needs share one instance. If `problem` is set, no node can serve the pod. `requests` may then still be set, so
+    that a pod which is bound anyway holds its cards.
+    """
 
     __slots__ = ("names_ids", "problem", "requests")
 
@@ -49,8 +52,11 @@ class Need:
 
 
 class CardChoice(NamedTuple):
-    """The picks of a pod with the places of their pools in the node's state, or why it gets none. `cpus` are the CPUs
-    beside these cards, if the pod's CPUs are pinned and the node says where its cards are."""
+    """The cards that a pod would get on a node, or the `refusal` that says why it gets none.
+
+    `picks` pairs the index of each pool in the node's state with the cards chosen from it. `cpus` has the CPUs close to
+    these cards, if the pod's CPUs are pinned and the node reports the NUMA nodes of its cards.
+    """
 
     refusal: Fit | None
     picks: tuple[tuple[int, Picks], ...] = ()
@@ -66,11 +72,11 @@ class CardChoice(NamedTuple):
 
 
 class Chooser:
-    """Chooses cards under one configuration.
+    """Chooses the shared cards that a pod gets on a node, under one device configuration.
 
-    Outcomes are cached by need, state number and barred cards. The key has all inputs but the card costs, so entries
-    are dropped only when those change or there are too many. With `ignores_plugins`, pods get cards also if the device
-    plugin cannot serve them.
+    Results are cached by need, state id and excluded cards. The key has all inputs but the card costs, so entries are
+    dropped only when the costs change or there are too many. If `ignores_plugins` is set, pods get cards even if the
+    device plugin cannot serve them.
     """
 
     def __init__(
@@ -117,7 +123,7 @@ class Chooser:
         return self._interned.setdefault(requests, Need(requests, "")) if requests else None
 
     def outcome(self, need: Need, number: float, barred: Barred = ()) -> CardChoice:
-        """Return what a pod would get on nodes with this state number."""
+        """Return the cards that a pod would get on a node whose card state has the id `number`, or why it gets none."""
         key = need, number, barred
         found = self._outcomes.get(key)
         if found is None:
@@ -147,7 +153,7 @@ class Chooser:
         return CardChoice(None, tuple(chosen), score)
 
     def _refusal(self, request: Request, board: Board, barred: frozenset[int]) -> CardChoice:
-        """Return why a board does not serve a request. Evictions can help only if its empty cards would."""
+        """Return why a node's cards cannot serve a request. Evictions can help only if the cards could when empty."""
         key = request, board, barred
         if key not in self._refusals:
             kind, empty = board.kind, (UNUSED,) * len(board.cards)
@@ -161,8 +167,10 @@ class Chooser:
         return self._refusals[key]
 
     def beside_cpus(self, need: Need, number: float, barred: Barred, wanted: Wanted, numa_number: float) -> CardChoice:
-        """Return the outcome for a pod with pinned CPUs: cards and CPUs of one NUMA node, or else of one socket. If
-        neither has both, only the policy single-numa-node refuses the pod."""
+        """Return the cards and CPUs for a pod with pinned CPUs, both from one NUMA node, or else from one socket.
+
+        If neither is possible, the policy single-numa-node refuses the pod, and other policies take any cards.
+        """
         anywhere, state = self.outcome(need, number, barred), self._states[number]
         cpus = self._numa.known(numa_number)
         if cpus is None or all(state[place].board.cards[0].numa == UNKNOWN for place, _ in anywhere.picks):

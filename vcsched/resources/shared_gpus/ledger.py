@@ -38,11 +38,13 @@ if TYPE_CHECKING:
 
 
 class SharedDevices:
-    """Without `settings` the ledger is empty. `chooser` is replaced whenever the kinds of devices change, and
-    `changed` collects the names of the nodes whose metrics are out of date. With `counts_requests`, pods are charged
-    only for what they request, as in Volcano. `ignores_plugins` is the switch `ignoresDevicePlugins`.
+    """The ledger of shared GPUs and NPUs: the cards of each node, and what each pod holds of them.
 
-    `read_again` has a node taken in again, and `judge` reports what is wrong with the device configuration.
+    It is empty without `settings`. `chooser` is replaced whenever the kinds of devices change, and `changed` collects
+    the names of the nodes whose metrics are out of date. If `counts_requests` is set, pods are charged only for what
+    they request, as in Volcano. `ignores_plugins` is the switch `ignoresDevicePlugins`.
+
+    The callback `read_again` rereads a node, and `record_flaw` reports why the device configuration is invalid.
     """
 
     def __init__(
@@ -50,13 +52,13 @@ class SharedDevices:
         cluster_state: ClusterState,
         sources: Sources,
         read_again: Callable[[Node], None],
-        judge: Callable[[str, str, str], object],
+        record_flaw: Callable[[str, str, str], object],
     ) -> None:
         self._cluster_state = cluster_state
         self._table = cluster_state.nodes
         self._sources = sources
         self._read_again = read_again
-        self._judge = judge
+        self._record_flaw = record_flaw
         self.settings: Settings | None = None
         self._config = DEFAULT_CONFIG
         self.states = States()
@@ -83,7 +85,7 @@ class SharedDevices:
         key = self._config_key
         if before is not None and before.config_map != key:
             self._sources.drop([before.config_map])
-            self._judge("ConfigMap", "/".join(before.config_map), "")
+            self._record_flaw("ConfigMap", "/".join(before.config_map), "")
             self._config = DEFAULT_CONFIG
         if key is not None:
             self._sources.follow(key, self._config_changed)
@@ -107,7 +109,7 @@ class SharedDevices:
             self._config = DEFAULT_CONFIG if text is None else parse_config(text)
         except SharingError as error:
             flaw = f"{CONFIG_KEY}: {error}; the previous device configuration stays in force"
-        self._judge("ConfigMap", "/".join(key), flaw)
+        self._record_flaw("ConfigMap", "/".join(key), flaw)
         self._rebuild()
 
     def _rebuild(self) -> None:
@@ -129,14 +131,14 @@ class SharedDevices:
         self._follow_sizes()
 
     def _follow_sizes(self) -> None:
-        """Have all pods with cards charged again if the cluster has other sorts of cards."""
+        """Mark the charges of all pods with cards as outdated, if the card models in the cluster have changed."""
         if self._sizes.has_changed:
             self._sizes.has_changed = False
             state = self._cluster_state
             state.held.outdated.update({task: None for task in state.tasks.values() if task.form.limits is not None})
 
     def advance(self, *, is_live: bool) -> None:
-        """Between sessions: poll the ConfigMaps, and drop unused state numbers."""
+        """Poll the ConfigMaps and drop unused card states. Call it between sessions."""
         if is_live:
             self._sources.poll()
         self._follow_sizes()
@@ -228,7 +230,11 @@ class SharedDevices:
         return found
 
     def state_of(self, node: Node, *, with_hidden: bool = False, with_leaving: bool = True) -> State:
-        """Sum up the use of a node's cards from the pods on it. Leaving pods are terminating, and not overdue."""
+        """Return the usage of a node's cards, summed over its pods.
+
+        `with_hidden` includes the victims that are hidden from filters. `with_leaving` includes terminating pods;
+        overdue ones always count.
+        """
         state = []
         tasks = [
             task
@@ -253,7 +259,7 @@ class SharedDevices:
     # ------------------------------------------------------------------ pods
 
     def moved(self, task: Task, old: Node | None) -> None:
-        """Follow a pod that has come to a node or left it, or that has been hidden or shown there."""
+        """Update the card usage after a pod came to a node or left it, or was hidden from filters or shown again."""
         node, had_cards = task.node, task.cards is not None
         if had_cards and node is None and not task.node_name:
             task.cards = None
@@ -277,7 +283,7 @@ class SharedDevices:
                 self._cluster_state.freed_log.rows.append(node.row)
 
     def _read(self, task: Task) -> None:
-        """Set what a bound pod holds from its annotations. If it has none, what was chosen on this node stays."""
+        """Set a bound pod's cards from its annotations. Without annotations, it keeps the cards chosen on this node."""
         node, holding = task.node, task.cards
         if node is None or (holding is None and not task.pod.spec.node_name):
             return
@@ -294,7 +300,7 @@ class SharedDevices:
         self._hold(task, holding)
 
     def _hold(self, task: Task, holding: CardAssignment | None, *, may_differ: bool = True) -> None:
-        """Set a pod's cards. Unless they `may_differ` from what it is charged for, its request stays."""
+        """Set a pod's cards, and mark its charge as outdated if that `may_differ` now."""
         task.cards = holding
         if not self.counts_requests:
             if may_differ:
@@ -331,8 +337,10 @@ class SharedDevices:
         return {} if self.counts_requests else self._sizes.least_memory(asked)
 
     def beyond_requests(self) -> dict[Queue, dict[str, int]]:
-        """Return by queue how much more its pods were granted than they are charged for, which is nothing without
-        `counts_requests`. The sums are cached until the cluster state changes."""
+        """Return, by queue and resource, how much more its pods were granted than they are charged for.
+
+        The result is empty unless `counts_requests` is set. The sums are cached until the cluster state changes.
+        """
         if self._beyond[0] != self._cluster_state.changes:
             self._beyond = self._cluster_state.changes, {}
             for task in self._granted_to:
@@ -414,7 +422,9 @@ class SharedDevices:
         return not self._may_lock or "" in self._lock_of_each_kind(task)
 
     def _lock_of_each_kind(self, task: Task) -> list[str]:
-        """Return a node annotation, or "", for each kind of which a pod has cards."""
+        """Return the key of the node lock annotation for each kind of card that a pod holds; "" for a kind without a
+        lock.
+        """
         holding, need, settings = task.cards, self.need(task.form), self.settings
         if holding is None or need is None or settings is None:
             return []
@@ -426,5 +436,5 @@ class SharedDevices:
 
 
 def _unserved(form: Form, served: Container[str] = ()) -> str:
-    """Return the argument that pods of a form need for a part of a card that is not `served`, or ""."""
+    """Return which plugin argument must be enabled for the card resources of a form that are not `served`, or ""."""
     return not_enabled([name for name, amount in form.request.by_name.items() if amount and name not in served])

@@ -19,7 +19,7 @@ class CardUse(NamedTuple):
 
 
 def cards_of(shared: SharedDevices, node: Node) -> list[CardUse]:
-    """Return the cards of a node; between sessions."""
+    """Return the cards of a node with their usage. Call it only between sessions."""
     return [
         CardUse(board.kind.name, *each)
         for pool, (board, uses) in zip(shared.pools.get(node.name, ()), shared.state_of(node), strict=True)
@@ -28,7 +28,7 @@ def cards_of(shared: SharedDevices, node: Node) -> list[CardUse]:
 
 
 def about_cards(shared: SharedDevices, task: Task, nodes: list[Node]) -> str:
-    """Return for each request of a pod how many cards match it, and the most that is free on one of them."""
+    """Return a text that says, for each card request of a pod, how many cards match and the most free memory on one."""
     need = shared.need(task.form)
     if need is None or not need.requests:
         return ""

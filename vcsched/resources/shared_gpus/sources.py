@@ -16,8 +16,11 @@ POLL_S = 60.0
 
 
 class Sources:
-    """`data` has the last content of each ConfigMap that has been asked for once; one that does not exist, or has
-    never been readable, is empty. `changed` is called between sessions."""
+    """Polls the ConfigMaps that describe shared devices, and calls back between sessions when one changes.
+
+    `data` has the last content of each ConfigMap whose first read has ended. It is empty for one that does not exist or
+    has never been readable.
+    """
 
     def __init__(self, config_maps: ConfigMaps, steady: Callable[[], float]) -> None:
         self._config_maps = config_maps

@@ -11,12 +11,15 @@ if TYPE_CHECKING:
     from vcsched.model.rules.sharing.kind import Kind
 
 SPARE = 2_000
-"""Unused numbers are dropped when there are this many more than four for each node with cards."""
+"""Unused card states are dropped once there are more states than this, plus four for each node with cards."""
 
 
 class Board:
-    """The cards of one kind on a node, without their ids. It is interned, so identity is equality. With a `flaw`, the
-    node's registration cannot be read, and there are no cards."""
+    """The cards of one kind on a node, without their ids.
+
+    Equal boards share one instance. If `flaw` is set, it says why the node's registration cannot be read, and there are
+    no cards.
+    """
 
     __slots__ = ("__weakref__", "cards", "flaw", "kind")
 
@@ -27,8 +30,11 @@ class Board:
 
 
 class Pool:
-    """A board with the ids that its cards have on one node. It `is_counted` unless the kubelet advertises less memory
-    or cores than the cards have; pods there are charged only for their requests."""
+    """The cards of one kind on one node: a `Board` plus the cards' ids.
+
+    `is_counted` is false if the kubelet advertises less memory or cores than the cards have; pods there are charged
+    only for their requests.
+    """
 
     __slots__ = ("board", "ids", "is_counted", "positions")
 
@@ -50,11 +56,11 @@ class BoardUse(NamedTuple):
 
 
 State = tuple[BoardUse, ...]
-"""One entry for each pool of a node, in the same order."""
+"""The usage of all cards of a node, with one entry for each of its pools, in the order of the pools."""
 
 
 class States:
-    """Interns states. A number never gets a second meaning, because answers are cached by it; 0 is for no cards."""
+    """Gives each distinct card state an id; 0 means no cards. Ids are never reused, since caches are keyed by them."""
 
     def __init__(self) -> None:
         self._numbers: dict[State, int] = {}
@@ -73,7 +79,10 @@ class States:
         return number
 
     def are_many(self, nodes: int) -> bool:
-        """Return whether it is time for `keep`, in a cluster where so many nodes have cards."""
+        """Return whether there are so many states that `keep` should drop the unused ones.
+
+        `nodes` counts nodes with cards.
+        """
         return len(self._states) > SPARE + 4 * nodes
 
     def keep(self, numbers: Iterable[float]) -> None:

@@ -1,8 +1,8 @@
-"""Attachments: how many volumes of each driver are on a node, and how many may be (spec 06 §2.13).
+"""Counts the volumes of each driver on each node, against the node's attachment limits (spec 06 §2.13).
 
-What counts are distinct volumes: those of pods on the node, which follow every placement, and those that are attached
-still though no pod there has them. A claim without a volume counts as one of its own. Limit and number are kept in the
-Kubernetes view of the node table, as a resource for each driver that has a limit somewhere: a filter reads two cells.
+Distinct volumes count: those of the pods on the node, updated with every placement, and those that are still attached
+although no pod there uses them. An unbound claim counts as one volume. Limit and count are kept in the Kubernetes view
+of the node table, as a resource for each driver that has a limit on some node, so a filter reads two cells.
 """
 
 from collections import Counter
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 Handle = tuple[str, str]
-"""The resource that counts the volumes of a driver, and the name of a volume (or of a claim that has none)."""
+"""Identifies a volume on a node: the resource that counts its driver's volumes, and its name (or its claim's)."""
 
 
 Volumes = dict[str, dict[Handle, int]]
@@ -29,33 +29,36 @@ Volumes = dict[str, dict[Handle, int]]
 _PREFIX = "volumes of "
 
 DETACH_S = 420.0
-"""How long a volume without a pod is expected to be detached. Kubernetes forces a detach after six minutes."""
+"""How long to expect that a volume without a pod will be detached. Kubernetes forces a detach after six minutes."""
 
 
 @lru_cache(maxsize=1_000)
 def resource_of(driver: str) -> str:
-    """The resource that counts the volumes of a driver. No pod can ask for one of this name."""
+    """Return the name of the resource that counts a driver's volumes. No pod can request a resource of this name."""
     return _PREFIX + driver
 
 
 class Attachments:
-    """Nodes are known by name, since what is attached to them may be heard of first."""
+    """Counts the attached volumes of each node by driver, and keeps the nodes' attachment limits.
+
+    Nodes are keyed by name, because a VolumeAttachment may arrive before its Node.
+    """
 
     def __init__(self, cluster_state: ClusterState) -> None:
         self._cluster_state = cluster_state
         self._limits: dict[str, dict[str, int]] = {}  # node -> resource -> how many
         self._used: Volumes = {}  # node -> volume -> pods there that have it
-        self._attached: Volumes = {}  # the same by VolumeAttachments
+        self._attached: Volumes = {}  # node -> volume -> number of VolumeAttachments
         self._hidden: Volumes = {}  # taken out of `_attached` during a dry run
         self.leftovers = StaleAllocations(DETACH_S, self._unused)
         self.limited = 0  # how many drivers have a limit somewhere
         self._by_name: dict[str, tuple[str, Handle]] = {}  # attachment -> node, volume
-        self._without_volume: dict[str, dict[str, VolumeAttachment]] = {}  # volume that has not come -> attachments
+        self._without_volume: dict[str, dict[str, VolumeAttachment]] = {}  # by the name of an unseen volume
 
     # ------------------------------------------------------------------ volumes on nodes
 
     def placed(self, task: Task, node: Node) -> None:
-        """A pod with volumes entered the view of a node."""
+        """Count the volumes of a pod that has become visible to filters on a node."""
         for claim in task.volume_claims:
             claim.placed += 1
             if claim.handle is not None:
@@ -64,7 +67,7 @@ class Attachments:
             self._add(self._used, self._attached, node.name, disk)
 
     def removed(self, task: Task, node: Node) -> None:
-        """It left."""
+        """Stop counting the volumes of a pod that is no longer visible to filters on a node."""
         for claim in task.volume_claims:
             claim.placed -= 1
             if claim.handle is not None:
@@ -73,11 +76,14 @@ class Attachments:
             self._take(self._used, self._attached, node.name, disk)
 
     def is_used(self, node: Node, handle: Handle) -> bool:
-        """Whether a pod on the node has this volume."""
+        """Return whether a pod on a node uses this volume."""
         return handle in self._used.get(node.name, ())
 
     def _add(self, here: Volumes, there: Volumes, name: str, handle: Handle) -> None:
-        """One more pod or attachment has a volume on a node; `there` is where the volume counts already, perhaps."""
+        """Count one more use of a volume on a node in the table `here`.
+
+        The node's count grows only if the volume is new to both `here` and the other table, `there`.
+        """
         counts = here.get(name)
         if counts is None:
             counts = here[name] = {}
@@ -103,7 +109,10 @@ class Attachments:
             self._cluster_state.nodes.cells.view_used[column][node.row] += sign
 
     def identify(self, claim: Claim, driver: str, volume: str) -> None:
-        """Which volume of which driver a claim has; without a driver it does not count."""
+        """Set the driver and volume under which a claim counts against node limits.
+
+        With an empty driver it does not count.
+        """
         handle = (resource_of(driver), volume or claim.key) if driver else None
         if handle == claim.handle:
             return
@@ -119,7 +128,10 @@ class Attachments:
     # ------------------------------------------------------------------ what CSINodes and VolumeAttachments say
 
     def limits_came(self, obj: CSINode) -> bool:
-        """The limits of a node. True if some driver had none anywhere before."""
+        """Store the attachment limits of a CSINode.
+
+        Return whether it is the first node with a limit for some driver.
+        """
         limits = {
             resource_of(driver.name): driver.allocatable.count
             for driver in obj.spec.drivers
@@ -152,8 +164,10 @@ class Attachments:
         return node.name in self._attached and node.name in self._limits
 
     def hide(self, node: Node) -> None:
-        """Count only the volumes of a node's pods until `unhide`. The others are detached once their pods are gone,
-        unless that is overdue."""
+        """Stop counting a node's attached volumes that none of its pods uses, until `unhide`.
+
+        They are expected to be detached soon. A volume whose detach is overdue still counts.
+        """
         attached = self._hidden[node.name] = self._attached[node.name]
         self.leftovers.follow(node.name)
         self._attached[node.name] = {each: 1 for each in attached if self.leftovers.is_overdue(node.name, each)}
@@ -179,11 +193,14 @@ class Attachments:
         return [handle for handle in self._attached.get(name, ()) if handle not in used]
 
     def has_limit(self, resource: str) -> bool:
-        """Whether some node has one."""
+        """Return whether any node has had an attachment limit for this driver resource."""
         return resource in self._cluster_state.space.index
 
     def attachment_came(self, obj: VolumeAttachment, volume: Volume | None) -> None:
-        """A volume is attached to a node, or is being attached. It counts by what its driver calls it."""
+        """Count a VolumeAttachment on its node, under the volume's handle.
+
+        If `volume` is None, wait for it to arrive.
+        """
         name, attached = obj.metadata.name, obj.spec.source.persistent_volume_name
         self.attachment_gone(name)
         if volume is None and attached:
@@ -194,7 +211,7 @@ class Attachments:
             self._log(place[0])
 
     def volume_came(self, volume: Volume) -> None:
-        """Attachments may have been heard of before their volume."""
+        """Count the VolumeAttachments that arrived before this volume did."""
         for obj in self._without_volume.pop(volume.name, {}).values():
             self.attachment_came(obj, volume)
 
@@ -215,8 +232,10 @@ class Attachments:
     # ------------------------------------------------------------------ the node table
 
     def show(self, node: Node) -> None:
-        """Write limits and numbers of a node whose row was filled again. A limit is shown as one more than it is: 0
-        says that there is none."""
+        """Write a node's attachment limits and volume counts into its row of the node table.
+
+        Each limit is stored plus one, so that 0 means no limit.
+        """
         cells, index, limits = (
             self._cluster_state.nodes.cells,
             self._cluster_state.space.index,
@@ -229,16 +248,16 @@ class Attachments:
                 cells.view_used[column][node.row] = there[resource]
 
     def is_beyond(self, node: Node, resource: str, count: int) -> bool:
-        """Whether so many more volumes of a driver are too many for a node."""
+        """Return whether `count` more volumes of a driver would exceed a node's attachment limit."""
         limit = self._limits.get(node.name, {}).get(resource)
         if limit is None:
             return False
         return sum(handle[0] == resource for handle in self.volumes_on(node.name)) + count > limit
 
     def limits_of(self, name: str) -> Mapping[str, int]:
-        """How many volumes a node takes, by resource."""
+        """Return a node's attachment limits, by the resource name of each driver."""
         return self._limits.get(name, {})
 
     def volumes_on(self, name: str) -> set[Handle]:
-        """Distinct volumes that count on a node."""
+        """Return the distinct volumes that count against a node's attachment limits."""
         return {*self._used.get(name, ()), *self._attached.get(name, ())}

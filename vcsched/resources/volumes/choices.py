@@ -1,7 +1,7 @@
-"""Choices: the volumes that pods get, from when they are given a node until their claims are bound.
+"""The volumes chosen for unbound claims, from the placement of a pod until its claims are bound.
 
-A free volume that was chosen is free for nobody else, and a claim that several pods share is decided once, for all of
-them. Taking a choice back is the exact inverse, in whatever order (docs/design.md#undo-journal).
+A chosen volume is not available to other claims. For a claim that several pods share, one choice is made for all of
+them. Undoing a choice is its exact inverse, in any order (docs/design.md#undo-journal).
 """
 
 from collections import Counter
@@ -20,16 +20,19 @@ if TYPE_CHECKING:
 
 
 class Choices:
-    """`jobs` counts, by key, the pods for whom something was chosen and has not come true."""
+    """Chooses volumes for the unbound claims of placed pods, and reserves them until the claims are bound.
+
+    `jobs` counts, by job key, the pods that hold such choices.
+    """
 
     def __init__(self, pools: Mapping[str, Pool], kept: Mapping[str, Volume]) -> None:
         self._pools = pools
-        self._kept = kept  # by claim: volumes that are free for it alone
+        self._kept = kept  # by claim: the free volume that is pre-bound to it
         self.jobs: Counter[str] = Counter()
         self._held: dict[str, list[Claim]] = {}  # by uid of the pod
 
     def choose(self, task: Task, node: Node) -> bool:
-        """Decide for the claims of a pod that have no volume; False if there are none. Raises `Refused`."""
+        """Choose volumes on a node for a pod's unbound claims; return False if it has none. Raises `Refused`."""
         waiting = [claim for claim in task.volume_claims if claim.wish is not None]
         if not waiting:
             return False
@@ -41,7 +44,7 @@ class Choices:
             claim.choice = Choice(node.name, volume)
             if volume is not None:
                 self._take(volume)
-            _tell(claim)
+            _invalidate_shapes(claim)
         for claim in waiting:
             assert claim.choice is not None
             claim.choice.holders.add(task.uid)
@@ -50,7 +53,10 @@ class Choices:
         return True
 
     def plan(self, task: Task, node: Node) -> list[tuple[Claim, Volume | None]]:
-        """What each claim that is open would get on a node, smallest first; None: a new volume."""
+        """Return the volume that each undecided claim of a pod would get on a node, smallest claim first.
+
+        None means that a new volume would be provisioned.
+        """
         taken: list[Volume] = []
         found: list[tuple[Claim, Volume | None]] = []
         for claim in sorted([c for c in task.volume_claims if c.wish is not None and c.choice is None], key=_size):
@@ -61,7 +67,7 @@ class Choices:
         return found
 
     def release(self, task: Task) -> None:
-        """The pod does not get its node, or has what it needs: what is held for it alone is open again."""
+        """Release a pod's volume choices, because it is bound or lost its node. Choices that other pods share stay."""
         held = self._held.pop(task.uid, None)
         if held is None:
             return
@@ -75,13 +81,13 @@ class Choices:
             del self.jobs[task.job_key]
 
     def drop(self, claim: Claim) -> None:
-        """A choice came true, or is given up."""
+        """Drop the volume choice of a claim, because the claim is now bound or the choice was given up."""
         choice, claim.choice = claim.choice, None
         if choice is not None and choice.volume is not None:
             choice.volume.is_chosen = False
             if choice.volume.is_free and not choice.volume.claim:
                 self._pools[choice.volume.traits.class_name].put(choice.volume)
-        _tell(claim)
+        _invalidate_shapes(claim)
 
     def _match(self, claim: Claim, node: Node, taken: list[Volume]) -> Volume | None:
         assert claim.wish is not None
@@ -93,7 +99,7 @@ class Choices:
 
     def _take(self, volume: Volume) -> None:
         volume.is_chosen = True
-        if not volume.claim:  # one that is kept for the claim lies in no pool
+        if not volume.claim:  # a pre-bound volume is in no pool
             self._pools[volume.traits.class_name].take(volume)
 
 
@@ -101,8 +107,8 @@ def _size(claim: Claim) -> int:
     return claim.wish.size if claim.wish is not None else 0
 
 
-def _tell(claim: Claim) -> None:
-    """Pods that share the claim need something else now."""
+def _invalidate_shapes(claim: Claim) -> None:
+    """Invalidate the shapes of the pods that share a claim, after the choice for it has changed."""
     if len(claim.users) > 1:
         for user in claim.users:
             user.match_version = -1

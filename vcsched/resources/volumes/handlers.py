@@ -1,5 +1,4 @@
-"""Claims, volumes and what is known of storage. A change is news for the pods whose claims it is about, and for no
-others."""
+"""Event handlers for PVCs, PVs and other storage objects. A change invalidates only the pods that it affects."""
 
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
@@ -23,41 +22,41 @@ if TYPE_CHECKING:
 
 def upsert_claim(cache: SchedulerCache, obj: PersistentVolumeClaim) -> str:
     flaw, users = cache.part(Storage).claim_came(obj)
-    _tell(cache, users)
+    _retry(cache, users)
     return f"{flaw}; its pods wait until it changes" if flaw else ""
 
 
 def delete_claim(cache: SchedulerCache, key: str, uid: str) -> None:
-    _tell(cache, cache.part(Storage).claim_gone(key, uid))
+    _retry(cache, cache.part(Storage).claim_gone(key, uid))
 
 
 def upsert_volume(cache: SchedulerCache, obj: PersistentVolume) -> str:
     flaw, users = cache.part(Storage).volume_came(obj)
-    _tell(cache, users)
+    _retry(cache, users)
     return f"{flaw}; pods that have the volume wait until it changes" if flaw else ""
 
 
 def delete_volume(cache: SchedulerCache, key: str, uid: str) -> None:
-    _tell(cache, cache.part(Storage).volume_gone(key, uid))
+    _retry(cache, cache.part(Storage).volume_gone(key, uid))
 
 
 def upsert_class(cache: SchedulerCache, obj: StorageClass) -> None:
     storage = cache.part(Storage)
     storage.offers.class_came(obj)
-    _tell(cache, storage.users_of_class(obj.metadata.name))
+    _retry(cache, storage.users_of_class(obj.metadata.name))
 
 
 def delete_class(cache: SchedulerCache, key: str, uid: str) -> None:
     storage = cache.part(Storage)
     if storage.offers.class_gone(key):
-        _tell(cache, storage.users_of_class(key))
+        _retry(cache, storage.users_of_class(key))
 
 
 def upsert_driver(cache: SchedulerCache, obj: CSIDriver) -> None:
     storage = cache.part(Storage)
     storage.offers.driver_came(obj)
     if storage.topologies.declared(obj.metadata.name):
-        _tell(cache, [user for claim in storage.claims.values() for user in claim.users])
+        _retry(cache, [user for claim in storage.claims.values() for user in claim.users])
     _require_driver(cache, obj.metadata.name, is_required=obj.spec.prevent_pod_scheduling_if_missing)
 
 
@@ -70,7 +69,7 @@ def _require_driver(cache: SchedulerCache, name: str, *, is_required: bool) -> N
     state = cache.cluster_state
     if state.part(Storage).topologies.require(name, is_required=is_required):
         cache.accounting.touch_nodes([node.row for node in state.nodes_by_name.values()])
-        _tell(cache, [user for claim in state.part(Storage).claims.values() for user in claim.users])
+        _retry(cache, [user for claim in state.part(Storage).claims.values() for user in claim.users])
 
 
 def upsert_capacity(cache: SchedulerCache, obj: CSIStorageCapacity) -> str:
@@ -86,7 +85,7 @@ def upsert_csi_node(cache: SchedulerCache, obj: CSINode) -> None:
     is_partial = storage.topologies.came(obj)
     _drivers_changed(cache, obj.metadata.name)
     if storage.attachments.limits_came(obj) or is_partial:
-        _tell(cache, [user for claim in storage.claims.values() for user in claim.users])
+        _retry(cache, [user for claim in storage.claims.values() for user in claim.users])
 
 
 def delete_csi_node(cache: SchedulerCache, key: str, uid: str) -> None:
@@ -110,8 +109,8 @@ def delete_attachment(cache: SchedulerCache, key: str, uid: str) -> None:
     cache.part(Storage).attachments.attachment_gone(key)
 
 
-def _tell(cache: SchedulerCache, users: Iterable[Task]) -> None:
-    """What these pods need may be different: ask for it again, and try those that wait."""
+def _retry(cache: SchedulerCache, users: Iterable[Task]) -> None:
+    """Invalidate the shapes of pods whose volume needs may have changed, and retry the pending or binding ones."""
     for task in users:
         with cache.cluster_state.object_faults.isolate_pod(task):
             task.match_version = -1

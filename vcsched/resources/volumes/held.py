@@ -72,7 +72,10 @@ class HeldVolumes(HeldResource):
 
     @override
     def for_lost_pods(self, like: Task, pods: list[Pod]) -> list[Pod]:
-        """Replace each claim that only the survivor uses by an unused one with a similar name, or leave it out."""
+        """Return the placeholder `pods`, with each claim of the surviving pod `like` replaced by an unused one.
+
+        The new claim has a similar name. If there is none, a claim that only the survivor uses is left out.
+        """
         prefix, claims = f"{like.namespace}/", self._storage.claims
         for claim in like.volume_claims:
             unused = lookalikes(claim.key, (key for key, other in claims.items() if not other.users))
@@ -83,7 +86,7 @@ class HeldVolumes(HeldResource):
 
     @override
     def for_later_pod(self, pod: Pod) -> Pod:
-        """Keep only the volumes whose claims exist."""
+        """Return a placeholder pod with only those volumes whose PersistentVolumeClaims exist."""
         existing = [
             volume
             for volume in pod.spec.volumes
@@ -143,7 +146,7 @@ class HeldVolumes(HeldResource):
 
 
 def _with_claim(pod: Pod, old: str, new: str) -> Pod:
-    """Return a pod that names another claim, or none if `new` is empty."""
+    """Return a copy of a pod that mounts the claim `new` in place of `old`. An empty `new` removes the volume."""
     volumes = []
     for volume in pod.spec.volumes:
         source = volume.persistent_volume_claim

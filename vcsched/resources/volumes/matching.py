@@ -1,7 +1,7 @@
-"""Matching: on which rows the wishes of one pod find free volumes, each its own (spec 06 §2.15, "Static match").
+"""Finds the nodes on which each unbound claim of a pod has a free volume of its own (spec 06 §2.15, "Static match").
 
-For most rows the numbers of volumes decide. Only where the wishes of a pod could take volumes from each other are these
-dealt out one by one, smallest wish first.
+For most nodes, counting the suitable volumes is enough. Only where a pod's claims could compete for the same volumes
+are these assigned one by one, smallest claim first.
 """
 
 from collections.abc import Mapping, Sequence
@@ -18,35 +18,37 @@ if TYPE_CHECKING:
 
 
 class Matching:
-    """Answers for all rows at once."""
+    """Matches a pod's unbound claims with free PersistentVolumes, on all nodes at once."""
 
     def __init__(self, pools: Mapping[str, Pool], reaching: Reaching) -> None:
         self._pools = pools
         self._reaching = reaching
 
-    def of(self, wishes: Sequence[VolumeRequirement]) -> list[BoolArray]:
-        """For each wish: bool by row, whether a volume is left for it there."""
+    def of(self, requirements: Sequence[VolumeRequirement]) -> list[BoolArray]:
+        """Return a mask of node rows for each requirement: True where a free volume is left for it."""
         found: list[BoolArray] = []
         unsure = np.zeros(self._reaching.size, dtype=np.bool_)
-        for wish in wishes:
-            if wish.kept is not None:
+        for requirement in requirements:
+            if requirement.kept is not None:
                 matched = np.zeros(self._reaching.size, dtype=np.bool_)
-                matched[self._reaching.rows(wish.kept)] = True
-            elif (pool := self._pools.get(wish.class_name)) is None:
+                matched[self._reaching.rows(requirement.kept)] = True
+            elif (pool := self._pools.get(requirement.class_name)) is None:
                 matched = np.zeros(self._reaching.size, dtype=np.bool_)
             else:
-                counts = pool.counts(wish)
+                counts = pool.counts(requirement)
                 matched = counts > 0
-                rivals = sum(other.kept is None and other.class_name == wish.class_name for other in wishes)
+                rivals = sum(
+                    other.kept is None and other.class_name == requirement.class_name for other in requirements
+                )
                 if rivals > 1:
                     unsure |= matched & (counts < rivals)
             found.append(matched)
         for row in np.flatnonzero(unsure).tolist():
             taken: list[Volume] = []
-            for wish, matched in zip(wishes, found, strict=True):
-                pool = self._pools.get(wish.class_name)
-                if wish.kept is None and pool is not None:
-                    volume = pool.smallest(wish, row, taken)
+            for requirement, matched in zip(requirements, found, strict=True):
+                pool = self._pools.get(requirement.class_name)
+                if requirement.kept is None and pool is not None:
+                    volume = pool.smallest(requirement, row, taken)
                     matched[row] = volume is not None
                     if volume is not None:
                         taken.append(volume)

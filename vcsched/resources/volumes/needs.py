@@ -1,4 +1,6 @@
-"""Needs: what the claims of a pod come to, and what keeps it from every node (spec 06 §2.15, first table)."""
+"""Computes what a pod's PersistentVolumeClaims require of a node, or why they rule out all (spec 06 §2.15, first
+table).
+"""
 
 from collections.abc import Hashable
 from typing import TYPE_CHECKING
@@ -17,27 +19,37 @@ if TYPE_CHECKING:
 
 
 class Needs:
-    """Interned as long as some pod has them."""
+    """Computes what a pod's volumes require of a node, as a `Need`. Equal needs share one instance while in use."""
 
     def __init__(self, storage: Storage) -> None:
         self._storage = storage
         self._needs: WeakValueDictionary[Hashable, Need] = WeakValueDictionary()
 
     def of(self, task: Task) -> Need:
-        """The need of a pod now."""
+        """Return what a pod's volumes require of a node now."""
         claims = task.volume_claims
         if len(claims) == 1 and len(claims[0].users) == 1 and claims[0].choice is None and not task.disks:
             return self._of_one(task, claims[0])
         return self._of_many(task)
 
     def _of_one(self, task: Task, claim: Claim) -> Need:
-        """Most pods have one claim of their own: what it is like decides, and finding that need again is cheap."""
+        """Return the need of a pod with a single unshared claim. This common case has a cheaper cache key."""
         problem = self._problem(task, claim)
         volume = self._storage.volumes.get(claim.volume_name) if claim.is_bound else None
-        wish = claim.wish
-        may_match = wish is not None and (wish.kept is not None or wish.class_name in self._storage.pools)
+        requirement = claim.wish
+        may_match = requirement is not None and (
+            requirement.kept is not None or requirement.class_name in self._storage.pools
+        )
         resource = claim.handle[0] if claim.handle is not None else ""
-        key = (problem, volume and volume.reach, wish, claim.selected_node, may_match, resource, self._storage.limited)
+        key = (
+            problem,
+            volume and volume.reach,
+            requirement,
+            claim.selected_node,
+            may_match,
+            resource,
+            self._storage.limited,
+        )
         need = self._needs.get(key)
         if need is None:
             need = self._needs[key] = self._of_many(task)
@@ -47,14 +59,14 @@ class Needs:
         storage, problem = self._storage, ""
         reaches: dict[Reach, None] = {}
         nodes: set[str] = set()
-        wishes: list[VolumeRequirement] = []
+        requirements: list[VolumeRequirement] = []
         made: list[VolumeRequirement] = []
         volumes: dict[str, int] = {}
         shared = list(task.disks)
         exclusive = tuple([claim for claim in task.volume_claims if claim.is_exclusive and len(claim.users) > 1])
         for claim in task.volume_claims:
             problem = problem or self._problem(task, claim)
-            choice, wish, handle = claim.choice, claim.wish, claim.handle
+            choice, requirement, handle = claim.choice, claim.wish, claim.handle
             if handle is not None and storage.attachments.has_limit(handle[0]):
                 if len(claim.users) > 1:
                     shared.append(handle)
@@ -72,13 +84,15 @@ class Needs:
                     reaches[reach] = None
                 else:
                     nodes.add(claim.selected_node if choice is None else choice.node)
-                if wish is not None:
-                    made.append(wish)
-            elif wish is not None:
-                wishes.append(wish)
-        wishes.sort(key=_size)
-        may_match = any(wish.kept is not None or wish.class_name in storage.pools for wish in wishes)
-        everything = (*wishes, *made)
+                if requirement is not None:
+                    made.append(requirement)
+            elif requirement is not None:
+                requirements.append(requirement)
+        requirements.sort(key=_size)
+        may_match = any(
+            requirement.kept is not None or requirement.class_name in storage.pools for requirement in requirements
+        )
+        everything = (*requirements, *made)
         handles = {claim.handle[0] for claim in task.volume_claims if claim.handle is not None}
         drivers = tuple(sorted(driver for driver in storage.topologies.partial if resource_of(driver) in handles))
         counted = (tuple(sorted(volumes.items())), tuple(shared), exclusive, drivers)
@@ -90,7 +104,7 @@ class Needs:
         return need
 
     def _problem(self, task: Task, claim: Claim) -> str:
-        """Why a claim keeps its pod from every node, or ""."""
+        """Return why a claim keeps its pod from every node, or ""."""
         is_own = claim.made_for == task.uid
         if claim.exists and not claim.is_lost and not claim.is_leaving and (not is_own or claim.owner == task.uid):
             return self._of_volume(claim) if claim.is_bound else self._without_volume(claim)
@@ -124,5 +138,5 @@ class Needs:
         return ""
 
 
-def _size(wish: VolumeRequirement) -> int:
-    return wish.size
+def _size(requirement: VolumeRequirement) -> int:
+    return requirement.size

@@ -1,7 +1,8 @@
-"""Offers: where new volumes of a class can be made, by its topologies and by the storage that its driver reports.
+"""Where new volumes of a StorageClass can be provisioned, by its allowed topologies and its driver's reported capacity.
 
-A driver reports what is left in each part of the cluster, again after every volume. Wishes are told only when another
-node may do than before, so such a report wakes nobody in vain (spec 06 §2.15, "Provisioning").
+A driver reports the capacity left in each part of the cluster, again after every new volume. A `VolumeRequirement` is
+updated only if its set of possible nodes changes, so most reports cause no pod to be retried (spec 06 §2.15,
+"Provisioning").
 """
 
 from typing import TYPE_CHECKING, NamedTuple
@@ -27,7 +28,7 @@ _Index = dict[_Label, list[str]]
 
 
 class Left(NamedTuple):
-    """How large a volume can still be made for the nodes that `rule` means, and how much storage there is."""
+    """One CSIStorageCapacity: the largest volume (`most`) and total `capacity` for the nodes that `rule` selects."""
 
     class_name: str
     rule: LabelRule
@@ -36,7 +37,7 @@ class Left(NamedTuple):
 
 
 class Offers:
-    """Storage classes by name, drivers that count storage, and what they report."""
+    """Tracks StorageClasses and CSIStorageCapacities, to say where a new volume can be provisioned."""
 
     def __init__(self, clock: Clock) -> None:
         self.classes: dict[str, StorageClass] = {}
@@ -67,7 +68,7 @@ class Offers:
             self._stale.update(name for name, each in self.classes.items() if each.provisioner == driver)
 
     def capacity_came(self, obj: CSIStorageCapacity) -> str:
-        """Gives what is wrong with it, or ""."""
+        """Store a new or changed CSIStorageCapacity, and return why it is invalid, or ""."""
         key = f"{obj.metadata.namespace}/{obj.metadata.name}"
         self.capacity_gone(key)
         limit = obj.capacity if obj.maximum_volume_size is None else obj.maximum_volume_size
@@ -94,31 +95,31 @@ class Offers:
                 self._stale.add(name)
                 return
 
-    # ------------------------------------------------------------------ for wishes
+    # ------------------------------------------------------------------ for requirements
 
-    def settle(self, wishes: Iterable[VolumeRequirement]) -> None:
-        """Tell wishes of what came since."""
+    def settle(self, requirements: Iterable[VolumeRequirement]) -> None:
+        """Update the `offer` of each requirement whose StorageClass, driver or reported capacity has changed."""
         if self._stale:
-            for wish in wishes:
-                if wish.class_name in self._stale and (offer := self.offer(wish)) != wish.offer:
-                    wish.offer, wish.offered = offer, self._clock.tick()
+            for wanted in requirements:
+                if wanted.class_name in self._stale and (offer := self.offer(wanted)) != wanted.offer:
+                    wanted.offer, wanted.offered = offer, self._clock.tick()
             self._stale.clear()
 
-    def offer(self, wish: VolumeRequirement) -> Offer:
-        """Where a volume can be made for it now."""
-        made_by = self.classes.get(wish.class_name)
+    def offer(self, wanted: VolumeRequirement) -> Offer:
+        """Return where a volume can be provisioned for a requirement now."""
+        made_by = self.classes.get(wanted.class_name)
         if made_by is None or made_by.provisioner in _MAKES_NONE:
             return NOTHING
-        counted = wish.size > 0 and made_by.provisioner in self._counting
-        return Offer(True, _topology(made_by), self._places(wish) if counted else None)
+        counted = wanted.size > 0 and made_by.provisioner in self._counting
+        return Offer(True, _topology(made_by), self._places(wanted) if counted else None)
 
-    def capacity(self, wish: VolumeRequirement, labels: Labels) -> int | None:
-        """The storage from which a node would get the volume; None where none is counted."""
-        if not self.counts(wish.class_name):
+    def capacity(self, wanted: VolumeRequirement, labels: Labels) -> int | None:
+        """Return the reported capacity in bytes from which a node with these labels would get the volume, or None."""
+        if not self.counts(wanted.class_name):
             return None
-        known, index = self._left.get(wish.class_name, {}), self._index(wish.class_name)
+        known, index = self._left.get(wanted.class_name, {}), self._index(wanted.class_name)
         for key in sorted([key for label in [None, *labels.items()] for key in index.get(label, ())]):
-            if known[key].most >= wish.size and known[key].rule.matches(labels):
+            if known[key].most >= wanted.size and known[key].rule.matches(labels):
                 return known[key].capacity
         return None
 
@@ -128,8 +129,10 @@ class Offers:
         return made_by is not None and made_by.provisioner in self._counting
 
     def _index(self, class_name: str) -> _Index:
-        """Return the keys of a class's reports by a label that their nodes must have, or by None. Cached by class
-        until a report comes or goes."""
+        """Return an index of a class's CSIStorageCapacity keys, by a label that their nodes must have (None if none).
+
+        It is cached by class until a report is added or deleted.
+        """
         if class_name not in self._indexes:
             index = self._indexes[class_name] = {}
             for key, left in self._left.get(class_name, {}).items():
@@ -139,12 +142,12 @@ class Offers:
                     index.setdefault(label, []).append(key)
         return self._indexes[class_name]
 
-    def _places(self, wish: VolumeRequirement) -> Places:
+    def _places(self, wanted: VolumeRequirement) -> Places:
         values: dict[str, set[str]] = {}
         rules: set[LabelRule] = set()
-        for left in self._left.get(wish.class_name, {}).values():
+        for left in self._left.get(wanted.class_name, {}).values():
             parts = left.rule.requirements
-            if left.most < wish.size or parts is None:
+            if left.most < wanted.size or parts is None:
                 continue
             if len(parts) == 1 and parts[0].operator == IN:
                 values.setdefault(parts[0].key, set()).update(parts[0].values)
@@ -154,7 +157,10 @@ class Offers:
 
 
 def _topology(made_by: StorageClass) -> NodeRule | None:
-    """The allowed topologies as a rule; a term without expressions allows nothing."""
+    """Return a StorageClass's `allowedTopologies` as a node rule, or None.
+
+    A term without expressions allows nothing.
+    """
     if not made_by.allowed_topologies:
         return None
     terms = [

@@ -1,7 +1,7 @@
-"""Pools: the free volumes of each class, and how many of them suit a wish on each node.
+"""The free PersistentVolumes of each StorageClass, and how many of them suit a `VolumeRequirement` on each node.
 
-Volumes that are reached from the same nodes and have the same traits lie on one shelf: which of them is taken makes no
-difference. Taking one and putting it back are exact inverses (spec 06 §2.15, "Static match").
+Volumes with the same node affinity and the same traits are interchangeable, and form one `Shelf`. Taking a volume and
+putting it back are exact inverses (spec 06 §2.15, "Static match").
 """
 
 from bisect import insort
@@ -25,7 +25,7 @@ _by_name = attrgetter("name")
 
 
 class Shelf:
-    """Volumes as good as each other, by name."""
+    """Interchangeable free volumes, sorted by name: they are reachable from the same nodes and have the same traits."""
 
     __slots__ = ("reach", "traits", "volumes")
 
@@ -48,21 +48,21 @@ class Pool:
         self._seen = -1
 
     def free(self) -> set[str]:
-        """The names of its volumes."""
+        """Return the names of the pool's free volumes."""
         return {volume.name for shelf in self._shelves.values() for volume in shelf.volumes}
 
     @property
     def shelves(self) -> list[Shelf]:
-        """Where its volumes lie."""
+        """The pool's groups of interchangeable volumes."""
         return list(self._shelves.values())
 
     @property
     def asked(self) -> list[VolumeRequirement]:
-        """The wishes for which volumes are counted."""
+        """The volume requirements for which per-node counts are cached."""
         return list(self._counts)
 
     def put(self, volume: Volume) -> None:
-        """A volume is free, or free again."""
+        """Add a volume that has become free to the pool."""
         key = (volume.reach, volume.traits)
         shelf = self._shelves.get(key)
         if shelf is None:
@@ -72,43 +72,46 @@ class Pool:
         self._count(shelf, 1)
 
     def take(self, volume: Volume) -> None:
-        """A volume is free no longer."""
+        """Remove a volume that is no longer free from the pool."""
         shelf = self._shelves[volume.reach, volume.traits]
         shelf.volumes.remove(volume)
         self._count(shelf, -1)
 
     def _count(self, shelf: Shelf, sign: int) -> None:
-        for wish in self._asked:
-            if suits(wish, shelf.traits):
-                wish.matched = self._clock.tick()
-                if self._seen == self._reaching.version and (counts := self._counts.get(wish)) is not None:
+        for requirement in self._asked:
+            if suits(requirement, shelf.traits):
+                requirement.matched = self._clock.tick()
+                if self._seen == self._reaching.version and (counts := self._counts.get(requirement)) is not None:
                     counts[self._reaching.rows(shelf.reach)] += sign
 
     # ------------------------------------------------------------------ asked
 
-    def counts(self, wish: VolumeRequirement) -> Numbers:
-        """How many volumes suit the wish, by row; goes on changing, so read it at once."""
+    def counts(self, requirement: VolumeRequirement) -> Numbers:
+        """Return how many free volumes suit a requirement, by node row.
+
+        The array is updated in place, so read it at once.
+        """
         self._refresh()
-        counts = self._counts.get(wish)
+        counts = self._counts.get(requirement)
         if counts is None:
-            self._asked.add(wish)
-            counts = self._counts[wish] = np.zeros(self._reaching.size, dtype=np.intp)
+            self._asked.add(requirement)
+            counts = self._counts[requirement] = np.zeros(self._reaching.size, dtype=np.intp)
             for shelf in self._shelves.values():
-                if shelf.volumes and suits(wish, shelf.traits):
+                if shelf.volumes and suits(requirement, shelf.traits):
                     counts[self._reaching.rows(shelf.reach)] += len(shelf.volumes)
         return counts
 
-    def smallest(self, wish: VolumeRequirement, row: int, without: list[Volume]) -> Volume | None:
-        """The smallest volume for the wish that a row reaches and that is not among some others."""
+    def smallest(self, requirement: VolumeRequirement, row: int, without: list[Volume]) -> Volume | None:
+        """Return the smallest free volume that suits a requirement on the node in `row`, except those in `without`."""
         self._refresh()
         best: Volume | None = None
         for shelf in self._at.get(row, ()):
-            if (best is None or shelf.traits.size < best.traits.size) and suits(wish, shelf.traits):
+            if (best is None or shelf.traits.size < best.traits.size) and suits(requirement, shelf.traits):
                 best = next((volume for volume in shelf.volumes if volume not in without), best)
         return best
 
     def _refresh(self) -> None:
-        """Nodes have other labels, or there is a new shelf."""
+        """Rebuild the index of volumes by node, if node labels have changed or a new group of volumes was added."""
         if self._seen == self._reaching.version:
             return
         self._seen = self._reaching.version

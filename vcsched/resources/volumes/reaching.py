@@ -1,4 +1,4 @@
-"""Which rows reach a volume: worked out once for all volumes of one reach, until labels of nodes change."""
+"""Finds the nodes that can reach a volume. Results are cached by `Reach` until node labels change."""
 
 from typing import TYPE_CHECKING
 from weakref import WeakKeyDictionary
@@ -18,7 +18,10 @@ if TYPE_CHECKING:
 
 
 class Reaching:
-    """Rows by reach. Most volumes are reached from one node or one zone: these are looked up, not searched."""
+    """Finds the node rows that match a volume's node affinity.
+
+    Affinity to one node or zone is looked up in an index.
+    """
 
     def __init__(self, cluster: Cluster, topology: Topology) -> None:
         self._cluster = cluster
@@ -29,7 +32,7 @@ class Reaching:
 
     @property
     def version(self) -> int:
-        """Another number when rows may reach other volumes."""
+        """A number that changes whenever nodes, their labels or their taints change."""
         return self._topology.changed
 
     @property
@@ -38,7 +41,7 @@ class Reaching:
         return self._cluster.nodes.n
 
     def rows(self, reach: Reach) -> Numbers:
-        """The rows that reach such a volume by its node affinity, ascending."""
+        """Return the rows of the nodes that match the node affinity in `reach`, in ascending order."""
         if self._seen != self.version:
             self._seen = self.version
             self._rows.clear()

@@ -1,4 +1,4 @@
-"""Reading: what is kept of the objects of claims and volumes. What many have alike is interned."""
+"""Converts PersistentVolumeClaim and PersistentVolume objects to `Claim` and `Volume`. Shared values are interned."""
 
 from collections.abc import Hashable, Iterable
 from sys import intern
@@ -20,27 +20,30 @@ if TYPE_CHECKING:
 
 
 class Reading:
-    """Fills `Claim` and `Volume`; `wishes` are those of all claims without a volume."""
+    """Fills `Claim` and `Volume` from their API objects. `requirements` has those of all unbound claims."""
 
     def __init__(self, offers: Offers) -> None:
         self._offers = offers
-        self._wishes: WeakValueDictionary[Hashable, VolumeRequirement] = WeakValueDictionary()
+        self._requirements: WeakValueDictionary[Hashable, VolumeRequirement] = WeakValueDictionary()
         self._reaches: WeakValueDictionary[Hashable, Reach] = WeakValueDictionary()
         self._traits: WeakValueDictionary[Hashable, Traits] = WeakValueDictionary()
 
     @property
-    def wishes(self) -> Iterable[VolumeRequirement]:
-        return list(self._wishes.values())
+    def requirements(self) -> Iterable[VolumeRequirement]:
+        return list(self._requirements.values())
 
     @property
-    def has_wishes(self) -> bool:
-        """Whether there is any."""
-        return bool(self._wishes)
+    def has_requirements(self) -> bool:
+        """Whether any unbound claim has a volume requirement."""
+        return bool(self._requirements)
 
     # ------------------------------------------------------------------ claims
 
     def claim(self, claim: Claim, obj: PersistentVolumeClaim, kept: Volume | None) -> None:
-        """Take over what an object says."""
+        """Copy a PersistentVolumeClaim's fields into `claim`.
+
+        `kept` is the free volume that is pre-bound to it, if any.
+        """
         meta, spec, said = obj.metadata, obj.spec, obj.metadata.annotations
         claim.exists, claim.uid, claim.flaw = True, meta.uid, ""
         claim.volume_name = spec.volume_name
@@ -62,7 +65,7 @@ class Reading:
             claim.flaw = f"spec.resources.requests.storage: {error}"
             return
         class_name = (said.old_class if said is not None else None) or spec.storage_class_name or ""
-        claim.wish = self._wish(
+        claim.wish = self._intern_requirement(
             VolumeRequirement(
                 class_name,
                 size,
@@ -75,44 +78,53 @@ class Reading:
         self.keep(claim, kept)
 
     def keep(self, claim: Claim, volume: Volume | None) -> None:
-        """A volume is kept for a claim, or none: `volume` names the claim, and may yet be of the wrong kind."""
-        wish = claim.wish
-        if wish is None:
+        """Restrict a claim's requirement to the `volume` that is pre-bound to it.
+
+        If that is None or does not suit the claim, remove the restriction.
+        """
+        requirement = claim.wish
+        if requirement is None:
             return
         fits = (
             volume is not None
             and volume.claim_uid in ("", claim.uid)
-            and volume.traits.class_name == wish.class_name
-            and may_hold(wish, volume.traits)
+            and volume.traits.class_name == requirement.class_name
+            and may_hold(requirement, volume.traits)
         )
         reach = volume.reach if volume is not None and fits else None
-        if reach is not wish.kept:
-            claim.wish = self._wish(
+        if reach is not requirement.kept:
+            claim.wish = self._intern_requirement(
                 VolumeRequirement(
-                    wish.class_name, wish.size, wish.modes, wish.mode, wish.attributes, wish.selector, reach
+                    requirement.class_name,
+                    requirement.size,
+                    requirement.modes,
+                    requirement.mode,
+                    requirement.attributes,
+                    requirement.selector,
+                    reach,
                 )
             )
 
-    def _wish(self, made: VolumeRequirement) -> VolumeRequirement:
+    def _intern_requirement(self, made: VolumeRequirement) -> VolumeRequirement:
         key = (made.class_name, made.size, made.modes, made.mode, made.attributes, made.selector, made.kept)
-        wish = self._wishes.get(key)
-        if wish is None:
-            wish = self._wishes[key] = made
-            wish.offer = self._offers.offer(wish)
-        return wish
+        requirement = self._requirements.get(key)
+        if requirement is None:
+            requirement = self._requirements[key] = made
+            requirement.offer = self._offers.offer(requirement)
+        return requirement
 
     # ------------------------------------------------------------------ volumes
 
     def new_volume(self, obj: PersistentVolume) -> Volume:
-        """A volume of which only the name is known."""
+        """Return a `Volume` with only the name and uid of a PersistentVolume. The method `volume` fills in the rest."""
         return Volume(obj.metadata.name, obj.metadata.uid, _NOWHERE, _NOTHING)
 
     def reach(self, rule: NodeRule | None, zones: Zones) -> Reach:
-        """The one reach that says this."""
+        """Return the interned `Reach` for a node affinity rule and zone labels."""
         return self._reaches.setdefault((rule, zones), Reach(rule, zones))
 
     def volume(self, volume: Volume, obj: PersistentVolume) -> None:
-        """Take over what an object says."""
+        """Copy a PersistentVolume's fields into `volume`."""
         meta, spec = obj.metadata, obj.spec
         required = spec.node_affinity.required if spec.node_affinity is not None else None
         volume.flaw = affinity_flaw(required)
@@ -134,8 +146,8 @@ class Reading:
         volume.traits = self._traits.setdefault(key, traits)
         csi = spec.csi
         volume.driver, volume.handle = (intern(csi.driver), csi.volume_handle) if csi is not None else attached_as(spec)
-        if volume.handle == volume.name:  # with many drivers
-            volume.handle = volume.name  # one text for both
+        if volume.handle == volume.name:  # true for many drivers
+            volume.handle = volume.name  # share one string, to save memory
         reference = spec.claim_ref
         volume.claim = f"{reference.namespace}/{reference.name}" if reference is not None else ""
         volume.claim_uid = reference.uid if reference is not None else ""
@@ -149,5 +161,5 @@ _NOTHING = Traits("", 0, frozenset(), "", "", ())
 
 
 def _size(amount: Amount | None) -> int:
-    """Bytes; 0 where nothing is said. Raises `QuantityError`."""
+    """Return the `storage` quantity in bytes, or 0 if it is not set. Raises `QuantityError`."""
     return whole(amount.storage) if amount is not None and amount.storage is not None else 0

@@ -1,4 +1,4 @@
-"""What is told of the claims of a pod that waits: where their volumes are, what they lack, and what would help."""
+"""Texts about the PersistentVolumeClaims of a pending pod: where their volumes are, what they lack, and what helps."""
 
 from typing import TYPE_CHECKING
 
@@ -21,7 +21,7 @@ EPSILON = 0.1
 
 
 def about_claims(cluster_state: ClusterState, task: Task) -> str:
-    """Return a text such as `claim data-0 is bound in zone a`; "" if claims are not the matter."""
+    """Return a text about a pod's claims, such as `claim data-0 is bound in zone a`; "" if they do not restrict it."""
     return "; ".join([text for claim in task.volume_claims if (text := _about(cluster_state, claim))][:SHOWN])
 
 
@@ -41,10 +41,10 @@ def _about(cluster_state: ClusterState, claim: Claim) -> str:
 
 
 def _lacks(cluster_state: ClusterState, claim: Claim) -> str:
-    """What a claim without a volume waits for."""
-    wish = claim.wish
-    assert wish is not None
-    name = wish.class_name
+    """Return a phrase that says what an unbound claim waits for."""
+    requirement = claim.wish
+    assert requirement is not None
+    name = requirement.class_name
     made_by = cluster_state.part(Storage).offers.classes.get(name)
     if claim.volume_name:
         return f"waits for volume {claim.volume_name}"
@@ -52,7 +52,7 @@ def _lacks(cluster_state: ClusterState, claim: Claim) -> str:
         return "names no storage class, so only a volume without one will do"
     if made_by is None:
         return f"wants storage class {name}, which does not exist; create it"
-    size = quantity_text.human(wish.size, quantity_text.Unit.BYTES)
+    size = quantity_text.human(requirement.size, quantity_text.Unit.BYTES)
     if made_by.provisioner == NO_PROVISIONER:
         return f"wants a free volume of class {name} with {size} or more; create one"
     if made_by.volume_binding_mode != WAITS:
@@ -61,7 +61,7 @@ def _lacks(cluster_state: ClusterState, claim: Claim) -> str:
 
 
 def _place(reach: Reach) -> str:
-    """`in zone a`, `on node n`; "" where the volume can be reached from everywhere."""
+    """Return where a volume is, such as `in zone a` or `on node n`; "" if every node can reach it."""
     said = list(reach.zones)
     if reach.rule is not None and reach.rule.terms is not None:
         if len(reach.rule.terms) != 1:
@@ -74,7 +74,7 @@ def _place(reach: Reach) -> str:
 
 
 def about_their_nodes(cluster_state: ClusterState, task: Task) -> str:
-    """Return a clause that follows `about_claims`: what the nodes lack that reach all volumes of the pod."""
+    """Return a clause to append to `about_claims`, on what the nodes that reach all of a pod's volumes lack."""
     storage, nodes = cluster_state.part(Storage), cluster_state.nodes
     reached = nodes.alive[: nodes.n].copy()
     bound = [storage.volumes.get(claim.volume_name) for claim in task.volume_claims if claim.is_bound]

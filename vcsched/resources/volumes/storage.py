@@ -1,7 +1,7 @@
-"""Storage: all claims and volumes, by name.
+"""All PersistentVolumeClaims and PersistentVolumes, as a part of the cluster state.
 
-It belongs to the cluster state. `resources.volumes.handlers` tells it of every object, and is given the pods about whom
-something changed. A cluster without claims has nothing here, and no pod asks (spec 06 §2.14-2.15).
+`resources.volumes.handlers` passes in every object, and gets back the pods that the change affects. In a cluster
+without claims it is empty, and is never consulted (spec 06 §2.14-2.15).
 """
 
 from collections.abc import Iterable, Sequence
@@ -36,7 +36,7 @@ PATIENCE_S = 600.0
 
 
 class Storage:
-    """Claims by "namespace/name", volumes by name, free ones also by class in `pools`."""
+    """The cluster's storage: claims by "namespace/name", volumes by name, and free volumes by class in `pools`."""
 
     def __init__(self, cluster_state: ClusterState, ignored_provisioners: Iterable[str] = ()) -> None:
         self.claims: dict[str, Claim] = {}
@@ -49,24 +49,24 @@ class Storage:
         reaching = self.reaching = Reaching(cluster_state, cluster_state.counters.topology)
         self.attachments = Attachments(cluster_state)
         self._uncounted = frozenset(map(driver_of, ignored_provisioners))
-        self._kept: dict[str, Volume] = {}  # by claim: volumes that are free for it alone
+        self._kept: dict[str, Volume] = {}  # by claim: the free volume that is pre-bound to it
         self._reading = Reading(self.offers)
         self.topologies = Topologies(cluster_state.nodes_by_name, self._reading)
         self.choices = Choices(self.pools, self._kept)
         self._needs = Needs(self)
         self._matching = Matching(self.pools, reaching)
-        self._without_volume: dict[str, set[str]] = {}  # volume that has not come -> claims that have it
+        self._without_volume: dict[str, set[str]] = {}  # unseen volume -> the claims that are bound to it
 
     # ------------------------------------------------------------------ pods
 
     def join(self, task: Task) -> None:
-        """A pod with volumes came."""
+        """Link a new pod with its claims and inline disks."""
         names = claims_of(task.pod)
         if names:
             task.volume_claims = tuple([self._claim(f"{task.namespace}/{name}") for name in names])
             own = own_claims_of(task.pod)
             for claim in task.volume_claims:
-                _forget_needs(claim)
+                _invalidate_shapes(claim)
                 claim.users = (*claim.users, task)
                 if claim.name in own:
                     claim.made_for = task.uid
@@ -75,10 +75,10 @@ class Storage:
             task.disks = tuple(counted)
 
     def leave(self, task: Task) -> None:
-        """A pod with volumes is gone."""
+        """Unlink a removed pod from its claims and inline disks."""
         for claim in task.volume_claims:
             claim.users = tuple([user for user in claim.users if user is not task])
-            _forget_needs(claim)
+            _invalidate_shapes(claim)
             self._drop_if_unused(claim)
         task.volume_claims = task.disks = ()
 
@@ -94,30 +94,30 @@ class Storage:
 
     @property
     def limited(self) -> int:
-        """Grows when a driver gets its first limit, or is first seen to be missing on a node."""
+        """A counter that grows when a driver gets its first attachment limit, or is first missing on a node."""
         return self.attachments.limited + len(self.topologies.partial)
 
     def need(self, task: Task) -> Need:
-        """What the claims of a pod require."""
+        """Return what a pod's volumes require of a node now."""
         return self._needs.of(task)
 
     def wait_at_most(self, patience_s: float) -> None:
-        """How long a pod that was given a node waits for its volumes."""
+        """Set how long a placed pod waits for its volumes before its bind is cancelled."""
         self.patience_s = patience_s
 
     @property
     def has_open_claims(self) -> bool:
         """Whether some claim has no volume yet."""
-        return self._reading.has_wishes
+        return self._reading.has_requirements
 
     def settle(self) -> None:
-        """Before a session: where volumes can be made, by what came since the last one."""
-        self.offers.settle(self._reading.wishes)
+        """Update where volumes can be provisioned for unbound claims. Call it before a session."""
+        self.offers.settle(self._reading.requirements)
 
     # ------------------------------------------------------------------ claims
 
     def claim_came(self, obj: PersistentVolumeClaim) -> tuple[str, Users]:
-        """A claim was added or changed. Gives what is wrong with it, and the pods that have it."""
+        """Apply an added or changed claim. Return why it is invalid (or ""), and the pods that use it."""
         claim = self._claim(f"{obj.metadata.namespace}/{obj.metadata.name}")
         self._reading.claim(claim, obj, self._kept.get(claim.key))
         if (bound := self.volumes.get(claim.volume_name)) is not None:
@@ -128,7 +128,7 @@ class Storage:
         return claim.flaw, claim.users
 
     def claim_gone(self, key: str, uid: str) -> Users:
-        """A claim was deleted."""
+        """Apply the deletion of a claim, and return the pods that use it."""
         claim = self.claims.get(key)
         if claim is None or (uid and claim.uid != uid):
             return ()
@@ -140,7 +140,7 @@ class Storage:
     # ------------------------------------------------------------------ volumes
 
     def volume_came(self, obj: PersistentVolume) -> tuple[str, Users]:
-        """A volume was added or changed. Gives what is wrong with it, and the pods for which that is news."""
+        """Apply an added or changed volume. Return why it is invalid (or ""), and the pods that the change affects."""
         name = obj.metadata.name
         volume = self.volumes.get(name)
         before = ""
@@ -157,7 +157,7 @@ class Storage:
         return volume.flaw, (*self._offer(volume), *self._users_of(volume, before))
 
     def volume_gone(self, name: str, uid: str) -> Users:
-        """A volume was deleted."""
+        """Apply the deletion of a volume, and return the pods that it affects."""
         volume = self.volumes.get(name)
         if volume is None or (uid and volume.uid != uid):
             return ()
@@ -167,8 +167,10 @@ class Storage:
         return self._users_of(volume, "")
 
     def _offer(self, volume: Volume) -> Users:
-        """A volume that is free comes into its pool, or is kept for its claim. The first of its class is news for all
-        who wait for one."""
+        """Add a free volume to its pool, or reserve it for the claim to which it is pre-bound.
+
+        If it is the first volume of its class, return the pods with unbound claims of that class.
+        """
         if not volume.is_free:
             return ()
         if volume.claim:
@@ -184,14 +186,14 @@ class Storage:
         return self.users_of_class(name) if is_first else ()
 
     def _put_away(self, volume: Volume) -> None:
-        """Its object says something else, or is gone."""
+        """Undo `_offer` for a volume that has changed or was deleted."""
         if volume.is_free and not volume.claim and not volume.is_chosen:
             self.pools[volume.traits.class_name].take(volume)
         elif volume.claim and self._kept.get(volume.claim) is volume:
             del self._kept[volume.claim]
 
     def _users_of(self, volume: Volume, before: str) -> Users:
-        """The pods of the claims that the volume belongs to, or belonged to before."""
+        """Update the claims that a volume belongs to, or belonged to `before`, and return their pods."""
         users: list[Task] = []
         for key in {volume.claim, before, *self._without_volume.pop(volume.name, ())}:
             claim = self.claims.get(key)
@@ -202,12 +204,12 @@ class Storage:
         return tuple(users)
 
     def reach_to_be(self, claim: Claim, node: str) -> Reach | None:
-        """From where the volume will be reached that is made for a claim and a node, as far as anybody knows."""
+        """Return which nodes will reach the volume that is provisioned for a claim on `node`; None if unknown."""
         made_by = self.offers.classes.get(claim.wish.class_name) if claim.wish is not None else None
         return self.topologies.around(node, driver_of(made_by.provisioner)) if made_by is not None else None
 
     def _identify(self, claim: Claim) -> None:
-        """Find out what the volume of a claim counts as on a node."""
+        """Set the driver and volume handle under which a claim counts against the attachment limits of nodes."""
         volume = self.volumes.get(claim.volume_name) if claim.volume_name else None
         made_by = self.offers.classes.get(claim.wish.class_name) if claim.wish is not None else None
         driver = driver_of(made_by.provisioner) if made_by is not None else ""
@@ -218,32 +220,37 @@ class Storage:
         self.attachments.identify(claim, driver if is_counted else "", name)
 
     def lacks_volume(self, claim: Claim) -> None:
-        """A claim has a volume that has not come."""
+        """Record that a claim is bound to a volume that has not been seen yet."""
         self._without_volume.setdefault(claim.volume_name, set()).add(claim.key)
 
-    def matches(self, wishes: Sequence[VolumeRequirement]) -> list[BoolArray]:
-        """For each of the wishes of a pod, smallest first: bool by row, whether a free volume is left for it there."""
-        return self._matching.of(wishes)
+    def matches(self, requirements: Sequence[VolumeRequirement]) -> list[BoolArray]:
+        """Return a mask of node rows for each of a pod's requirements: True where a free volume is left for it.
+
+        The requirements must be sorted by size, smallest first.
+        """
+        return self._matching.of(requirements)
 
     def usage(self, task: Task, node: Node) -> list[tuple[int, int]]:
-        """For each class of which a pod would get volumes on a node: bytes asked for, and bytes that there are. Free
-        volumes alone count where it would get any."""
+        """Return (requested bytes, available bytes) for each StorageClass of which a pod would get volumes on a node.
+
+        If the pod would get any existing volume, only existing volumes count, and not the capacity for provisioning.
+        """
         plan = [(claim.wish, volume) for claim, volume in self.choices.plan(task, node) if claim.wish is not None]
         found: dict[str, tuple[int, int]] = {}
-        for wish, volume in plan:
-            asked, there = found.get(wish.class_name, (0, 0))
+        for requirement, volume in plan:
+            asked, there = found.get(requirement.class_name, (0, 0))
             if volume is not None:
-                found[wish.class_name] = (asked + wish.size, there + volume.traits.size)
+                found[requirement.class_name] = (asked + requirement.size, there + volume.traits.size)
             elif not any(taken for _, taken in plan):
-                capacity = self.offers.capacity(wish, node.labels)
+                capacity = self.offers.capacity(requirement, node.labels)
                 if capacity is not None:
-                    found[wish.class_name] = (asked + wish.size, capacity)
+                    found[requirement.class_name] = (asked + requirement.size, capacity)
         return list(found.values())
 
     # ------------------------------------------------------------------ classes
 
     def users_of_class(self, name: str) -> Users:
-        """The pods with claims for volumes of a class, while these have none."""
+        """Return the pods that have an unbound claim of a StorageClass, and update the driver of those claims."""
         waiting = [c for c in self.claims.values() if c.wish is not None and c.wish.class_name == name]
         for claim in waiting:
             self._identify(claim)
@@ -251,7 +258,7 @@ class Storage:
 
 
 def _share_texts(claim: Claim, volume: Volume) -> None:
-    """What both say of each other is kept once."""
+    """Make a claim and its volume share the string objects of their equal names and uids, to save memory."""
     if claim.volume_name == volume.name:
         claim.volume_name = volume.name
     if volume.claim == claim.key:
@@ -260,7 +267,7 @@ def _share_texts(claim: Claim, volume: Volume) -> None:
         volume.claim_uid = claim.uid
 
 
-def _forget_needs(claim: Claim) -> None:
-    """Its pods may share it with others now, or no longer."""
+def _invalidate_shapes(claim: Claim) -> None:
+    """Invalidate the shapes of a claim's pods, because the set of pods that share the claim has changed."""
     for user in claim.users:
         user.match_version = -1

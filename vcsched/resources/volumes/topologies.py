@@ -1,8 +1,8 @@
-"""Topologies: from where a volume will be reached that is still to be made.
+"""Predicts which nodes will reach a volume that has yet to be provisioned.
 
-Its driver says on each CSINode by which labels it goes. The volume is made for one node, and all with the same values
-of these labels will reach it. So the pods of a gang that share a claim without a volume need not fit on one node. A
-driver that does otherwise is found out before the bind.
+A driver lists its topology keys in each CSINode. A volume is provisioned for one node, and all nodes with the same
+values of these labels will reach it. So the pods of a gang that share an unbound claim need not fit on one node. If a
+driver behaves otherwise, that is detected before the bind.
 """
 
 from collections import Counter
@@ -21,9 +21,12 @@ if TYPE_CHECKING:
 
 
 class Topologies:
-    """By node and driver. `partial` has the drivers that some CSINode has lacked, although another one lists
-    them or they have a CSIDriver, and those that have ever been `required`, which means that their CSIDriver has
-    `preventPodSchedulingIfMissing`."""
+    """Tracks which CSI drivers each node has, with their topology keys.
+
+    `required` has the drivers whose CSIDriver sets `preventPodSchedulingIfMissing`. `partial` has the drivers that may
+    be missing on some node: those that were ever required, and those that some CSINode has lacked although another
+    lists them or they have a CSIDriver.
+    """
 
     def __init__(self, nodes: Mapping[str, Node], reading: Reading) -> None:
         self._nodes = nodes
@@ -36,19 +39,19 @@ class Topologies:
         self.is_simulated = False  # invented nodes have no CSINode, and would get their drivers
 
     def came(self, obj: CSINode) -> bool:
-        """Take in what the drivers of a node say. Returns whether a driver has become `partial`."""
+        """Store the drivers of a CSINode. Return whether a driver is newly found to be missing on some node."""
         self.gone(obj.metadata.name)
         self._keys[obj.metadata.name] = {driver.name: driver.topology_keys for driver in obj.spec.drivers}
         self._listed.update(self._keys[obj.metadata.name].keys())
         return self._find_partial()
 
     def declared(self, driver: str) -> bool:
-        """Take in the name of a CSIDriver. Returns whether it has become `partial`."""
+        """Note that a CSIDriver exists. Return whether a driver is newly found to be missing on some node."""
         self._declared.add(driver)
         return self._find_partial()
 
     def require(self, driver: str, *, is_required: bool) -> bool:
-        """Set whether a node without a CSINode lacks a driver. Returns whether that has changed."""
+        """Set whether a driver counts as missing on nodes without a CSINode. Return whether that setting changed."""
         if is_required == (driver in self.required):
             return False
         self.required ^= {driver}
@@ -71,7 +74,7 @@ class Topologies:
         return driver in self.required and not self.is_simulated
 
     def around(self, name: str, driver: str) -> Reach | None:
-        """The reach of a volume that is made for a node; None if no other node is known to be in it."""
+        """Return which nodes will reach a volume that a driver provisions for the node `name`; None if unknown."""
         node, keys = self._nodes.get(name), self._keys.get(name, {}).get(driver)
         if node is None or keys is None or any(key not in node.labels for key in keys):
             return None

@@ -76,8 +76,9 @@ class Arrivals:
                 self._before.pop(job, None)
 
     def _take(self, job: Job, state: ScaleUp, free: FloatArray) -> int:
-        """Hold slots for a gang's needed pods, from the last (usually newest) node backwards, and subtract the slots
-        from `free`. Return how many of its dearest pods got a slot."""
+        """Hold slots for a gang's needed pods, from the last (usually newest) node backwards, and subtract them from
+        `free`. Return how many of the pods with the gang's most expensive request got a slot.
+        """
         ssn, fitting, main = self._ssn, 0, None if state.task is None else state.task.request
         held: dict[int, FloatArray] = {}
         values = ssn.cluster_state.label(state.label).select(slice(ssn.node_table.n))
@@ -113,7 +114,7 @@ class Arrivals:
         return fitting
 
     def _respected(self, ask: Ask) -> int:
-        """Return n such that the first n holds apply to a pod; 0 for a nominated pod or a partially bound gang."""
+        """Return how many of the first holds a pod must respect; 0 if it is nominated or its gang partially bound."""
         if ask.job is not None and (ask.job.partially_bound or nominated_node_name(ask.task)):
             return 0
         return self._before.get(ask.job, len(self._holds))

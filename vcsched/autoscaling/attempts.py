@@ -1,7 +1,7 @@
-"""Leads an attempt to get nodes through its phases, and through the pause after it.
+"""Moves a job's attempt to get nodes from an autoscaler through its phases, and through the pause after a failure.
 
-A job asks, and a gang holds its nodes, while a pool that suits it is growing, and a little longer. Then it lets go, so
-that the autoscaler removes the nodes which it cannot use.
+A job asks, and a gang holds its nodes, while a pool that suits it is growing, and a little longer. Then it releases
+them, so that the autoscaler removes the nodes which it cannot use.
 """
 
 import logging
@@ -28,11 +28,14 @@ log = logging.getLogger(__name__)
 ANSWER_S: Final = 90.0
 """How long an autoscaler may take to order nodes. The Cluster Autoscaler takes 40 s for a pod with GPUs."""
 SETTLE_S: Final = 15.0
-"""The same after a refusal. Its events and its status come in any order, and a loop of it takes 10 s."""
+"""How long to wait for an order after an autoscaler's refusal.
+
+Its events and its status arrive in any order, and one of its loops takes 10 s.
+"""
 
 
 def begin(ssn: Session, job: Job, state: ScaleUp) -> None:
-    """Begin an attempt."""
+    """Begin a job's attempt to get nodes from the autoscaler, and set its deadline."""
     if not state.asks:  # an autoscaler does not repeat what it has told a previous leader
         state.answered_at = max(state.answered_at, floor(ssn.now) - (1.0 if state.cause else BACK_OFF.first_s))
     state.enter(Phase.ASKING)
@@ -50,7 +53,10 @@ def ask_for_types(ssn: Session, job: Job, state: ScaleUp, types: list[str]) -> N
 
 
 def observe(ssn: Session, job: Job, state: ScaleUp, room: Room | None, *, is_growing: bool) -> None:
-    """Take in the nodes, and have the job judged if they are news to its attempt. Only a gang needs its `room`."""
+    """Update a job's attempt with whether its pool is growing and which nodes have arrived.
+
+    If anything is new, the attempt becomes due for a check. `room` is needed only for a gang.
+    """
     if is_growing != (state.active_at == inf):
         state.active_at, state.due = inf if is_growing else ssn.now, 0.0
     if room is not None and room.newest >= state.asked_at and state.enter(Phase.ORDERED):
@@ -64,10 +70,11 @@ def observe(ssn: Session, job: Job, state: ScaleUp, room: Room | None, *, is_gro
 
 
 def follow(ssn: Session, job: Job, state: ScaleUp, shortfall: Shortfall, room: Room) -> None:
-    """Move an open attempt to its next phase, if any, and set when it is due again.
+    """Move a job's open attempt to get nodes to its next phase, if any, and set when to check it again.
 
-    Once no nodes are on their way, a refusal ends the attempt. So does silence after a gang's order has arrived. Any
-    other job waits for an answer, unless none may come: its pool is fixed, or its pods seem to fit nodes that are held.
+    Once no nodes are on their way, a refusal by the autoscaler ends the attempt. So does silence after the nodes
+    ordered for a gang have arrived. Any other job keeps waiting for an answer, unless none can be expected because its
+    pool is fixed or its pods seem to fit nodes that are held.
     """
     autoscaler, wait_s = ssn.part(Autoscaler), ssn.options.node_wait_s
     is_growing = state.active_at == inf
@@ -100,7 +107,9 @@ def follow(ssn: Session, job: Job, state: ScaleUp, shortfall: Shortfall, room: R
 
 
 def let_go(ssn: Session, job: Job, state: ScaleUp, room: Room, cause: str, has_choice: bool = False) -> None:
-    """Record what an attempt has shown and cost. Then ask for another domain if there is a choice, or else pause."""
+    """End a job's failed attempt to get nodes, and record the pool size that it reached and whether it left nodes
+    empty. Then ask for the next GPU type or topology domain if there is one, or else pause.
+    """
     if state.types:
         ask_for_types(ssn, job, state, state.types[1:] if ssn.steady < state.deadline else [])
         return
@@ -123,9 +132,12 @@ def let_go(ssn: Session, job: Job, state: ScaleUp, room: Room, cause: str, has_c
 
 
 def follow_pause(ssn: Session, job: Job, state: ScaleUp, room: Room) -> bool:
-    """Keep a failed attempt up to date, and return whether its cause may be gone. That is so if the job would fit a
-    domain that grew back to the size that it had. A job at its capability would never ask again, because none is held
-    for it after a failure, so for such a job it is also assumed after a day."""
+    """Update the state of a job whose attempt to get nodes has failed, and return whether to end its pause.
+
+    The pause ends if the job would fit a domain that grew back to its earlier size. For a job that a queue capability
+    holds back, it also ends after a day: no capability is held for such a job after a failure, so it would never ask
+    again.
+    """
     state.has_pool = state.has_pool or room.has_pool
     would_fit = max(room.capacity.values(), default=0.0) >= state.pods
     state.has_new_nodes = room.newest >= state.asked_at and state.is_ordered and would_fit and _is_recent(ssn, state)
@@ -142,8 +154,10 @@ def follow_pause(ssn: Session, job: Job, state: ScaleUp, room: Room) -> bool:
 
 
 def keeps_reserved_nodes(ssn: Session, job: Job, state: ScaleUp, room: Room) -> bool:
-    """Return whether a job may keep empty nodes because its reservation would end without them. It may for
-    `node_wait_s` after its last attempt began, and indefinitely once it is a day old."""
+    """Return whether a job may keep asking for empty nodes that its reservation depends on.
+
+    It may for `node_wait_s` after its last attempt began, and indefinitely once the job is a day old.
+    """
     return room.used("") < state.pods and (_is_recent(ssn, state) or ssn.now > job.created + DAY_S)
 
 

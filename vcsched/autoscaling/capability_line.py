@@ -34,7 +34,10 @@ class _Kind(NamedTuple):
 
 
 class CapabilityLine:
-    """Lines up the jobs that only a capability keeps from asking for nodes, and holds capability for those that ask."""
+    """Queues up the jobs that only a queue capability keeps from asking for nodes.
+
+    It also reserves capability for the jobs that do ask, until their nodes arrive.
+    """
 
     _ssn: Session
 
@@ -122,7 +125,9 @@ class CapabilityLine:
         return inf if has_turn else float(job.priority)
 
     def _left(self, capabilities: list[Capability], priority: float, column: int) -> float:
-        """Return the least that any of `capabilities` has left after holds of at least `priority`; inf if no holds."""
+        """Return the least that any of `capabilities` has left after the holds of at least `priority`; inf without
+        holds.
+        """
         if priority == inf or not self._is_open:
             return inf
         placed, left = self._ssn.placed, inf

@@ -46,8 +46,11 @@ def compete(one: Task | None, other: Task | None) -> bool:
 
 
 def preemptors_of(ssn: Session, gang: Job, states: dict[Job, ScaleUp]) -> list[Job]:
-    """Return the jobs that might evict a gang as soon as it starts. Call when all the gang's nodes are ready, so queue
-    shares include them. If the gang was refused, unrefused jobs count too, because its pool is full."""
+    """Return the jobs that might evict a gang as soon as it starts.
+
+    Call it when all the gang's nodes are ready, so that queue shares include them. Jobs that still expect new nodes
+    count only if the autoscaler refused them or the gang, which shows that the pool is full.
+    """
     if gang.partially_bound or not ssn.configuration.may_evict:
         return []
     is_refused = bool(states[gang].refusal)

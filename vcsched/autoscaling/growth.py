@@ -1,7 +1,7 @@
-"""Tells whether nodes are on their way for a pod, and what the autoscaler's events add to that.
+"""Tells whether nodes are on their way for a pod, from the autoscaler's status and events.
 
-The autoscaler's status says which pools grow. Events are rate-limited, and name other pods in each loop, so they are
-never counted. One says that a job has been heard, which pool was chosen for it, or why it is refused.
+The status says which pools grow. Events are rate-limited, and name other pods in each loop, so they are never counted.
+An event only shows that the autoscaler has seen a job, which pool it chose, or why it refused.
 """
 
 import re
@@ -30,8 +30,11 @@ _QUIET_S: Final = 300.0  # without a status, an order counts as growth for so lo
 
 
 class Growth:
-    """Knows the pools that are growing, and the pods for which they grow. A node group states no labels, so it is known
-    to suit only pods like those."""
+    """Tracks which node pools are growing, and for which pods.
+
+    A Cluster Autoscaler node group states no labels, so it is known to suit only pods similar to those for which it
+    grew.
+    """
 
     def __init__(self) -> None:
         self._pools: set[str] = set()
@@ -50,7 +53,10 @@ class Growth:
         self._pools, self._suits = pools, {}
 
     def suits(self, cluster_state: ClusterState, task: Task, *, is_refused: bool) -> bool:
-        """Return whether a growing pool suits a pod. A group with unknown buyers does, unless the pod is refused."""
+        """Return whether a growing pool suits a pod.
+
+        A node group that grows for unknown pods is assumed to, unless the autoscaler has refused this pod.
+        """
         if (key := (task.form, is_refused)) not in self._suits:
             unknown = set() if is_refused else set(cluster_state.part(Autoscaler).found.groups).difference(self._buyers)
             names = unknown.union([pool.name for pool in pools_for(cluster_state, task)]) if self._pools else set()
@@ -61,7 +67,10 @@ class Growth:
         return self._suits[key]
 
     def read_answers(self, cluster_state: ClusterState, job: Job, state: ScaleUp, shortfall: Shortfall) -> bool:
-        """Take the new events about a job's pods into its `state`, and return whether its main nodes were ordered."""
+        """Apply the autoscaler's new events about a job's pods to `state`.
+
+        Return whether it ordered nodes with the job's main resource.
+        """
         autoscaler, main = cluster_state.part(Autoscaler), shortfall.task
         pods = {pod: task for pod, task in autoscaler.request_pods.of(job).items() if task.node is None}
         if not shortfall.is_steered:

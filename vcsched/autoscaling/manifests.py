@@ -46,8 +46,10 @@ def terms_of(ssn: Session, task: Task) -> list[list[Requirement]]:
 def request_for(
     ssn: Session, job: Job, task: Task, further: list[Requirement], *, or_untyped: bool = False
 ) -> NodeRequest:
-    """Return a request pod for a node that can run `task` and meets the `further` label requirements. With
-    `or_untyped`, a node without a GPU type meets those on the type."""
+    """Return a request pod for a node that can run `task` and meets the `further` label requirements.
+
+    With `or_untyped`, a node without a GPU type label is accepted in place of the required type.
+    """
     untyped = [each for each in further if each.key != GPU_PRODUCT] + [requirement(GPU_PRODUCT, DOES_NOT_EXIST)]
     amounts = quantities({name: n for name, n in task.form.as_asked().request.by_name.items() if n and name != PODS})
     affinity: dict[str, Any] = {}

@@ -111,8 +111,10 @@ class Ceiling:
         return most
 
     def _known_size(self, pool: NodePool, rows: IntArray) -> dict[str, float]:
-        """Return the size of a pool's largest node, or {} if it has none or no longer lists that instance type. A
-        ceiling is an upper bound, unlike a trial, which adds the smallest suitable node."""
+        """Return the capacity of a pool's largest node; {} if it has no node or no longer lists that node's instance
+        type. The largest is used because this estimate is an upper bound; a trial adds the smallest suitable node
+        instead.
+        """
         state = self._state
         offered = state.nodes.alloc[state.space.index[self.resource], rows]
         node = state.node_at[int(rows[offered.argmax()])] if offered.any() else None
@@ -155,7 +157,7 @@ def ceilings_of(cluster_state: ClusterState, usable: Usable, job: Job) -> list[C
 
 
 def session_ceilings(ssn: Session, job: Job) -> list[Ceiling]:
-    """Return `ceilings_of` a job in a session; none without an autoscaler."""
+    """Return a `Ceiling` for each form among a job's needed pods; none if the cluster has no autoscaler."""
     return ceilings_of(ssn.cluster_state, ssn.usable, job) if ssn.scale_ups.is_on else []
 
 

@@ -54,8 +54,10 @@ def slots_of(ssn: Session, job: Job, task: Task, amounts: FloatArray) -> FloatAr
 
 
 def deceptive_nodes(ssn: Session, job: Job, task: Task) -> list[Node]:
-    """Return the nodes on which an autoscaler sees room for a pod that cannot go there, so that it would buy
-    none. They are closed to the pod, or have pods that it ignores."""
+    """Return the nodes on which an autoscaler believes that a pod fits although it does not, so that it adds no node.
+
+    They are set aside, due for maintenance, or occupied by pods that the autoscaler ignores.
+    """
     state, autoscaler = ssn.cluster_state, ssn.part(Autoscaler)
     if not autoscaler.adds_nodes_for(task):
         return []

@@ -34,12 +34,14 @@ if TYPE_CHECKING:
     from vcsched.queues.limits import Capability
 
 LOOK_S: Final = 3.0
-"""The interval at which answers, deadlines and pauses are checked."""
+"""The interval at which the autoscaler's answers and the jobs' deadlines and pauses are checked."""
 _OF_PLACEMENT: Final = (*NODES_MAY_HELP, codes.SHARE, codes.LIMIT, codes.PLUGIN, codes.UNMET)
 
 
 class ScaleUps(NodeScaling):
-    """Maintains `Job.scale_up` of pending jobs across sessions and reloads."""
+    """Decides which pending jobs ask the autoscaler for nodes, and keeps their `Job.scale_up` across sessions and
+    reloads.
+    """
 
     is_on: ClassVar[bool] = True
     _ssn: Session
@@ -47,7 +49,7 @@ class ScaleUps(NodeScaling):
     def __init__(self) -> None:
         self._states: dict[Job, ScaleUp] = {}
         self.gangs: list[tuple[Job, ScaleUp]] = []  # the gangs for which this session holds nodes
-        self._open: dict[Job, ScaleUp] = {}  # those in an attempt
+        self._open: dict[Job, ScaleUp] = {}  # the jobs with an open attempt
         self.awaiting: dict[Job, ScaleUp] = {}  # as of the start of the session
         self._giving_way: list[Job] = []  # the gangs that do not start in this session
         self._rooms, self._growth = Rooms(), Growth()
@@ -55,7 +57,7 @@ class ScaleUps(NodeScaling):
         self._check_at = -inf
         self._version: object = None  # of the nodes and pools at the last check
         self._at_maximum: list[Task] = []  # one refused pod of each form whose pool is full
-        self._wanted: set[Capability] = set()  # those that keep a job without a pause from asking
+        self._wanted: set[Capability] = set()  # the capabilities that keep an unpaused job from asking
         self._pools: tuple[NodePool, ...] = ()  # as last seen
 
     def begin(self, ssn: Session) -> None:
@@ -91,8 +93,10 @@ class ScaleUps(NodeScaling):
         return bool(self._ssn.diagnoser.over_capabilities(job))
 
     def refuses_mixture(self, gang: Job, state: ScaleUp) -> bool:
-        """Return whether a gang whose last node is ready asks for one GPU type, because several were bought and none
-        suffices. It does so once. An autoscaler turns to another type when a group is full, and knows no gangs."""
+        """Make a gang ask for nodes of one GPU type if its new nodes are of several and none suffices; return whether
+        it did. Call it when the gang's last node is ready; it acts once per gang. Mixtures arise because an autoscaler
+        turns to another type when a group is full, and knows nothing of gangs.
+        """
         if state.task is None or state.types is not None or state.label or state.cause or gang.partially_bound:
             return False
         room = self._rooms.of(self._ssn, gang, state.task, GPU_PRODUCT)
@@ -124,13 +128,16 @@ class ScaleUps(NodeScaling):
 
     @override
     def has_order(self, job: Job) -> bool:
-        """Return whether capabilities let a job ask, and nodes are ordered or likely. Not every order has an event."""
+        """Return whether queue capabilities let a job ask for nodes, and nodes are ordered or likely to be.
+
+        Likely is enough, because an autoscaler does not report every order in an event.
+        """
         state = job.scale_up
         return state is not None and state.has_turn and (state.is_ordered or self.could_grow_for(job))
 
     @override
     def note_reservation(self, job: Job, awaited: Iterable[Task]) -> None:
-        """Let a job at its capability forget its failures, if its reservation awaits only pods of its own queue."""
+        """Clear the failed scale-ups of a job at its capability, if all `awaited` pods are in the job's own queue."""
         state, is_own = job.scale_up, all(task.job and task.job.queue is job.queue for task in awaited)
         if is_own and state is not None and state.cause and (state.is_capped or state.is_denied):
             self._forget(job, state)
@@ -192,7 +199,7 @@ class ScaleUps(NodeScaling):
             ssn.committed()
 
     def _observe(self, job: Job, state: ScaleUp, task: Task) -> None:
-        """Tell an open attempt whether nodes are on their way, and which have come."""
+        """Update a job's open attempt with whether nodes are on their way and which have arrived."""
         ssn = self._ssn
         is_growing = self._growth.suits(ssn.cluster_state, task, is_refused=bool(state.refusal))
         room = self._rooms.of(ssn, job, task, state.label) if keeps_arrivals(job) else None
@@ -312,8 +319,11 @@ class ScaleUps(NodeScaling):
         )
 
     def _asks(self, job: Job, state: ScaleUp) -> bool:
-        """Return whether a job asks for nodes now. After a failed attempt, one with a reservation may. So may a single
-        pod, unless its capability denies another job; or else hopeless requests would fill that for ever."""
+        """Return whether a job asks the autoscaler for nodes now.
+
+        It does during an attempt. After a failed one, a job with a reservation may go on. So may a single pod, unless
+        another job waits for the same capability, which hopeless requests would otherwise fill for ever.
+        """
         if state.is_open or (state.keeps_asking and self._wanted.isdisjoint(self._ssn.limits.over(job))):
             return True
         if job.reserved is None or state.task is None or not state.cause or state.is_unhelped or state.is_denied:

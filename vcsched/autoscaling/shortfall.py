@@ -29,12 +29,18 @@ _CHOSEN_LABELS: Final = frozenset({
     keys.ZONE, keys.REGION, keys.OLD_ZONE, keys.OLD_REGION, keys.GPU_PRODUCT, keys.INSTANCE_TYPE,
     "cloud.google.com/gke-nodepool", "eks.amazonaws.com/nodegroup", "kubernetes.azure.com/agentpool",
 })  # fmt: skip
-"""Labels whose values an autoscaler knows before it buys. Asked for a rack, it may buy until it reaches its maximum."""
+"""The node labels whose values an autoscaler knows before it adds a node.
+
+If asked for another label, such as a rack, it may add nodes until it reaches its maximum.
+"""
 
 
 def domains_of(ssn: Session, job: Job) -> tuple[str, dict[Task, str]]:
-    """Return the label of a job's hard topology constraint, or "" if an autoscaler cannot choose nodes by it. Also
-    return, for each pod under that constraint, the label's value where its part of the gang runs, or "" if nowhere."""
+    """Return the node label of a job's hard topology constraint, and the value that each pod under it needs.
+
+    The label is "" if an autoscaler cannot choose nodes by it. A pod's value is that of the nodes on which its part of
+    the gang runs, or "" if that part runs nowhere yet.
+    """
     layout = ssn.topology.layout(job)
     parts = [] if layout is None else list(layout.gang.walk())
     known = _CHOSEN_LABELS.union(ssn.part(Autoscaler).found.labels) if parts else _CHOSEN_LABELS
@@ -86,9 +92,12 @@ def _looks_empty(node: Node | None) -> bool:
 
 
 class Shortfall:
-    """The pods for which a job needs nodes. `needed` are the job's `needed_tasks`; `tasks` adds further pending pods.
-    `task` is the needed pod that requests most of the dearest resource (GPUs first); `pods` counts the needed pods with
-    an equal request. `by_type` has the most that `tasks` may take of each GPU type that a capability limits."""
+    """The pods for which a job needs new nodes, and the constraints on those nodes.
+
+    `needed` has the job's `needed_tasks`; `tasks` adds further pending pods. `task` is the needed pod that requests
+    most of the most expensive resource (GPUs first); `pods` counts the needed pods with an equal request. `by_type` has
+    the most that `tasks` may take of each GPU type that a capability limits.
+    """
 
     def __init__(self, ssn: Session, job: Job) -> None:
         self._ssn, self._job = ssn, job
@@ -160,7 +169,9 @@ class Shortfall:
         return self._of_queue(number) + ([Requirement(self.label, IN, (value,))] if value else [])
 
     def _keeping_mixture(self, room: Room, domain: str) -> list[NodeRequest]:
-        """Return request pods that keep the nodes of other types, on which a gang starts if it gets no single type."""
+        """Return request pods that keep a gang's nodes of other GPU types from being removed while it asks for
+        `domain`. The gang starts on those nodes if it cannot get enough of a single type.
+        """
         if not (self.can_request and self._job.scale_up is not None and self._job.scale_up.types):
             return []
         others = [*self._groups, requirement(self.label, NOT_IN, [domain])]
@@ -188,8 +199,11 @@ class Shortfall:
         return [requirement(keys.HOSTNAME, NOT_IN, names)] if is_accepted else []
 
     def _count_types(self) -> None:
-        """Work out how many pods may ask for each limited GPU type that the pods accept but do not name. A gang asks
-        for a type that is left for only a part of it once an attempt without that type has failed."""
+        """Compute how many pods may ask for each limited GPU type that the job accepts but does not require.
+
+        If a type's limit covers only a part of the gang, the gang asks for it only after an attempt without it has
+        failed.
+        """
         ssn, request, state = self._ssn, self.task.request, self._job.scale_up
         for column in [column for types in ssn.type_columns.of_base.values() for column in types]:
             resource, types = split_name(name := ssn.space.names[column])

@@ -30,8 +30,11 @@ if TYPE_CHECKING:
 
 @dataclass(slots=True)
 class Needs:
-    """The resources that a job needs. `who` is the subject for sentences, such as "this gang". `types`
-    has its GPUs once more, by the types to which it is confined."""
+    """The resources that a job needs.
+
+    `who` is the subject for messages, such as "this gang". `types` repeats its GPUs, under the names of the GPU types
+    to which the job is confined.
+    """
 
     who: str
     amounts: dict[str, float]
@@ -53,7 +56,10 @@ def _unplaced(job: Job) -> int:
 
 
 def needed_tasks(job: Job) -> list[Task]:
-    """Return the pending pods that a job lacks for its minima, or else one more. Gated pods are taken last."""
+    """Return the pending pods that a job needs for its minima or, if it has these, one pod.
+
+    Gated pods are taken last.
+    """
     missing = _unplaced(job)
     if missing >= len(job.pending) or not (job.gated_count or job.role_minimum):
         return list(islice(job.pending.values(), missing))
@@ -107,8 +113,10 @@ def amounts_to_start(space: Space, job: Job) -> dict[int, float]:
 
 
 def next_amounts(space: Space, job: Job) -> dict[int, float]:
-    """Return what a job's next turn adds to its queue: its minimum at admission, then its `needed_tasks`, and then one
-    pod at a time."""
+    """Return what a job would next add to its queue, by resource column.
+
+    That is its minimum before admission, then its `needed_tasks`, and one pod once it has its minimum.
+    """
     if job.pending_phase:
         return _admitted_amounts(space, job)
     tasks = needed_tasks(job) if job.missing_pods() > 0 else next_tasks(job)
@@ -121,7 +129,7 @@ def _admitted_amounts(space: Space, job: Job) -> dict[int, float]:
 
 
 def still_needed(task: Task) -> dict[int, float]:
-    """Return what a pod adds to its queue together with the others that its gang lacks; nothing once it is placed."""
+    """Return the summed requests of a pod and the other pods that its gang lacks, by column; {} if it is pipelined."""
     if task.job is None or task.status == PIPELINED:
         return {}
     others = [each.request for each in next_tasks(task.job) if each is not task]
@@ -145,7 +153,7 @@ def total_of(requests: Iterable[Request]) -> dict[int, float]:
 
 
 def total_with_pods(tasks: Iterable[Task]) -> dict[int, float]:
-    """Return the sum of the tasks' requests by column, with their number."""
+    """Return the sum of the tasks' requests by column, including the number of pods."""
     total: dict[int, float] = {}
     for task in tasks:
         for column, amount in task.request.items:
@@ -162,9 +170,12 @@ def total_by_name(requests: Iterable[Request]) -> dict[str, float]:
 
 
 def main_resource(wanted: dict[int, float], share: Sequence[float], types: TypeColumns | None = None) -> int | None:
-    """Return the column of a job's main resource among those of which its queue has a share: a device if possible, and
-    then the one of which it wants the largest part. A GPU job's CPUs come with the node, so they do not count. With
-    `types`, there is none for a job that needs a GPU type of which its queue, unlike of others, has no share."""
+    """Return the column of a job's main resource, or None if its queue has no share of anything that it wants.
+
+    Among the resources with a share, devices come first, since a GPU job's CPUs come with the node. Next comes the one
+    of which the job wants the largest part of the share. With `types`, the result is also None if the job needs a GPU
+    type of which the queue has no share.
+    """
     if types is not None and types.typed:
         wanted = types.narrowed(wanted, share)
         if any(share[column] <= 0 for column in wanted if column in types.typed):
@@ -174,18 +185,20 @@ def main_resource(wanted: dict[int, float], share: Sequence[float], types: TypeC
 
 
 def dearest_resource(task: Task) -> str:
-    """Return the name of the resource for which a pod's nodes are bought. Shares play no part in that."""
+    """Return the name of the most expensive resource that a pod requests, for which an autoscaler would add a node."""
     return next(iter(dearest_first(task.request.by_name)), keys.PODS)
 
 
 def request_of(amounts: Mapping[int, float]) -> Request:
-    """Return a request that has only these amounts, for a question about limits."""
+    """Return a `Request` with only these amounts by column, for checking them against queue limits."""
     return Request(tuple(amounts.items()), {}, False, 0.0, 0.0)
 
 
 def ask_with[T](request: Request, question: Callable[[Queue, Task], T], queue: Queue, task: Task) -> T:
-    """Return the answer to a question about a task, as if the task had another request. Extension points take a task,
-    and plugins may tell tasks apart by identity, so the request is replaced for the time of the call."""
+    """Call `question(queue, task)` with the task's request temporarily replaced by `request`, and return the result.
+
+    The task itself is passed because plugins may tell tasks apart by identity.
+    """
     own, task.request = task.request, request
     try:
         return question(queue, task)
@@ -194,7 +207,7 @@ def ask_with[T](request: Request, question: Callable[[Queue, Task], T], queue: Q
 
 
 def stand_in(task: Task, request: Request) -> Task:
-    """Return a copy of a task with another request, for questions that may also change the copy or keep it."""
+    """Return a copy of a task with another request, for checks that may modify or keep the task."""
     other = copy(task)
     other.request = request
     return other

@@ -21,7 +21,7 @@ class DeviceQuotaRules:
         )
 
     def ignores(self, name: str, most: float) -> bool:
-        """Return whether an entry of a capability limits nothing, as a count of 0 devices does."""
+        """Return whether an entry of a capability is a device quota that is ignored: turned off, or a count of 0."""
         if not class_of(name) or is_typed(name):
             return False
         return not self.is_on or (most == 0 if name == resource_of(class_of(name)) else not self.has_capacities)

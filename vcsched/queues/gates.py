@@ -10,7 +10,7 @@ if TYPE_CHECKING:
 
 
 def has_opted_in(task: Task) -> bool:
-    """Return whether a pod has the annotation that asks for the gate."""
+    """Return whether a pod has the annotation that opts in to the queue allocation gate."""
     return task.pod.metadata.annotations.get(QUEUE_ALLOCATION_GATE) == "true"
 
 

@@ -1,4 +1,4 @@
-"""The answer to "what may this queue use?". No other module reads the capability column of the queue table.
+"""The limits on what each queue may use. No other module reads the capability column of the queue table.
 
 A capability applies to the jobs of its queue and, in a hierarchy, of the queues below it. It has no effect unless
 `proportion` or `capacity` is configured. Those plugins enforce it together with the guarantees of other queues, and
@@ -53,8 +53,11 @@ class QueueState(Protocol):
 
 class Capability:
     """One limit of the queue named `queue`. `most` has its amounts by resource column, and `members` the table rows of
-    the queues in which it applies, by name. It `is_narrow` if it covers only some jobs of those queues. Shares know
-    nothing of such a limit, and a job that exceeds it is not admitted, reserves nothing and is no demand."""
+    the queues in which it applies, by name.
+
+    A narrow limit (`is_narrow`) covers only some jobs of those queues, as a per-user cap does. Shares ignore it. A job
+    that exceeds it is not admitted, reserves nothing and does not count as demand.
+    """
 
     def __init__(self, table: QueueTable, queue: str, most: list[float]) -> None:
         self._table, self.queue, self.most = table, queue, most
@@ -77,12 +80,16 @@ class Capability:
         return over_limit(self.title(queue), found, needs)
 
     def per_job(self, job: Job) -> dict[int, float]:
-        """Return by column what a job needs of this limit once, beside the requests of its pods."""
+        """Return, by column, what a job takes of this limit besides its pods' requests, such as a slot of a cap on
+        jobs.
+        """
         return {}
 
     def wanted(self, task: Task, held_pods: float) -> dict[int, float]:
-        """Return by column what must be unused for `pod-limit` to allow a pod. All pods that its gang lacks beside
-        `held_pods` count, because pods without requests are placed last."""
+        """Return, by column, how much of this limit must be unused for the plugin `pod-limit` to allow a pod.
+
+        All pods that its gang needs beyond `held_pods` count, because pods without requests are placed last.
+        """
         lacking = 0.0 if task.job is None else task.job.min_available - task.job.counts[SUCCEEDED] - held_pods
         return {PODS: max(dict(task.request.items).get(PODS, 1.0), lacking)} if self.most[PODS] < inf else {}
 
@@ -92,11 +99,11 @@ class Capability:
         return sum([charged[row] for row in self.members.values()], 0.0)
 
     def admitted(self, column: int) -> float:
-        """Return what the admitted jobs under a narrow limit still lack of a resource."""
+        """Return how much of a resource admitted jobs still need for their minimum. Only per-user limits count this."""
         return 0.0
 
     def held_below(self, queue: str, priority: int, column: int) -> float:
-        """Return what a queue's jobs of less than a priority hold under a narrow limit."""
+        """Return how much of a resource the jobs of `queue` below `priority` hold. Only per-user limits count this."""
         return 0.0
 
     def is_obsolete(self) -> bool:
@@ -109,9 +116,11 @@ class Capability:
 
 
 class Limits:
-    """The capabilities that apply to each queue. They are cached until a queue, the set of resources or the
-    configuration changes. A `subject` is a job, or the name of a queue if the question is about all its jobs. Amounts
-    are by resource column."""
+    """Finds the capabilities that apply to each queue or job.
+
+    They are cached until a queue, the set of resources or the configuration changes. A `subject` parameter is a job, or
+    a queue's name to mean all of its jobs. Amounts are by resource column.
+    """
 
     def __init__(self, state: QueueState) -> None:
         self._state, self._table = state, state.queue_table
@@ -124,7 +133,7 @@ class Limits:
         self._device_rules: DeviceQuotaRules | None = None
 
     def configure(self, configuration: Configuration) -> None:
-        """Read from a configuration if capabilities are enforced, form a hierarchy, and limit pods and devices."""
+        """Read from a configuration whether capabilities are enforced, form a hierarchy, and limit pods and devices."""
         enforcing = {each.name: each.arguments for each in configuration.entries() if each.name in ENFORCING_PLUGINS}
         self.are_enforced = bool(enforcing)
         self._device_rules = DeviceQuotaRules(enforcing["capacity"]) if "capacity" in enforcing else None
@@ -151,16 +160,16 @@ class Limits:
         return [*self._state.user_caps.over(subject), *found] if self._state.user_caps.columns else found
 
     def narrow(self, job: Job) -> list[Capability]:
-        """Return the limits over a job that cover only some jobs of its queue."""
+        """Return a job's narrow limits: those that cover only some jobs of its queue, such as per-user caps."""
         return [each for each in self.over(job) if each.is_narrow] if self.narrow_columns() else []
 
     def narrow_columns(self) -> list[int]:
-        """Return the columns in which any narrow limit applies."""
+        """Return the resource columns that any narrow limit, such as a per-user cap, restricts."""
         self.by_queue()
         return self._state.user_caps.columns
 
     def narrow_needs(self, job: Job) -> dict[int, float]:
-        """Return what a job needs of its narrow limits to start, or else for one more pod."""
+        """Return what a job needs of its narrow (per-user) limits to start or, once started, for one more pod."""
         narrow, needs = self.narrow(job), {}
         amounts = by_column(self._state.space, needs_of(job).limited()) if narrow else {}
         for each in narrow:
@@ -168,17 +177,19 @@ class Limits:
         return needs
 
     def holds_back(self, job: Job) -> bool:
-        """Return whether a job exceeds a narrow limit, so that no free node could start it."""
+        """Return whether a job would exceed a narrow (per-user) limit, so that it cannot start even on free nodes."""
         needs = self.narrow_needs(job) if self.narrow_columns() else {}
         return bool(needs) and any(n > each.unused(column) for each in self.narrow(job) for column, n in needs.items())
 
     def go_beyond_shares(self) -> bool:
-        """Return whether `pod-limit` must run, because some capability has a limit in `Capability.wanted`."""
+        """Return whether any limit on pods or any per-user limit exists, so that the plugin `pod-limit` must run."""
         return bool(self.pod_limits() or self.narrow_columns())
 
     def by_queue(self) -> dict[str, list[Capability]]:
-        """Return `over` for all queues that have a capability. The result is the same object while no limit
-        changes, whether narrow or not."""
+        """Return the capabilities that apply to each queue, nearest first, for the queues that have any.
+
+        The result is the same object until any limit changes, per-user ones included.
+        """
         if self._version != (version := self._current_version()):
             self._version, self._lowest = version, None
             found = self._read() if self.are_enforced else {}
@@ -193,8 +204,10 @@ class Limits:
         return least_unused(self.over(subject), column)
 
     def exceeded(self, subject: Job | str, amounts: Mapping[int, float]) -> list[tuple[Capability, int]]:
-        """Return each capability and column that further amounts would exceed, beside what is in use. A job also
-        needs its `Capability.per_job`."""
+        """Return each (capability, column) that would be exceeded if `amounts` were added to the current usage.
+
+        For a job, its `Capability.per_job` amounts are checked too.
+        """
         job = None if isinstance(subject, str) else subject
         return [
             (each, column)
@@ -223,8 +236,10 @@ class Limits:
 
     @property
     def stated(self) -> FloatArray:
-        """What each queue's own spec states, by resource and row. It is the input for dividing the cluster and for
-        showing a queue, and does not say what a job may use."""
+        """The `spec.capability` of each queue, by resource and row, without the limits of its ancestors.
+
+        It is the input for dividing the cluster and for showing a queue, and does not say what a job may use.
+        """
         stated: FloatArray = self._table.capability[:, : self._table.n]
         return stated
 
@@ -257,8 +272,10 @@ class Limits:
         return found
 
     def _cohorts(self, own: dict[str, Capability]) -> list[str]:
-        """Return the parents whose limit on pods covers only the queues that deserve pods, as in Kueue. `vcsched
-        migrate` 0.3.0 wrote no marker on such a cohort, but its top queue always deserves exactly its limit."""
+        """Return the queues whose limit on pods covers only the queues that deserve pods, like a cohort in Kueue.
+
+        `vcsched migrate` 0.3.0 wrote no marker on such a cohort, but its top queue always deserves exactly its limit.
+        """
         deserved = self._table.cells.deserved[PODS]
         members = {name: queue for name, queue in self._state.queues.items() if keys.PODS in queue.obj.spec.deserved}
         limited = [name for name in members if name in own and own[name].most[PODS] < inf]
@@ -275,12 +292,12 @@ class Limits:
 
 
 def least_unused(capabilities: Iterable[Capability], column: int) -> float:
-    """Return the least that some capabilities have left of a resource."""
+    """Return the smallest unused amount of a resource among some capabilities; infinity if there are none."""
     return min([each.unused(column) for each in capabilities], default=inf)
 
 
 def counts_against(limit: Container[str], job: Job | None) -> bool:
-    """Return whether a job counts against a capability, or against the share of the queues with these names."""
+    """Return whether a job counts against `limit`: a `Capability`, or the names of queues with a common share."""
     return limit.covers(job) if isinstance(limit, Capability) else job is not None and job.queue_name in limit
 
 

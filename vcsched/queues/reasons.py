@@ -67,8 +67,10 @@ def over_share(queue: Queue, excess: Excess, needs: Needs) -> Why:
 def guaranteed_away(
     queue: str, excess: Excess, needs: Needs, guarantees: Mapping[str, float], besides: str = ""
 ) -> Why | None:
-    """Explain that the free resources are guaranteed to other queues. Returns None if no other queue has a
-    guarantee. `besides` says what else takes them."""
+    """Explain that the free resources are guaranteed to other queues; return None if no other queue has a guarantee.
+
+    `besides` is a phrase that names what else takes the resources.
+    """
     others = {name: amount for name, amount in guarantees.items() if amount > 0 and name != queue}
     if not others:
         return None
@@ -86,7 +88,7 @@ def guaranteed_away(
 
 
 def held_for_admitted() -> Why:
-    """Explain that admission counts the idle resources of the cluster for other jobs."""
+    """Explain that the cluster's idle resources are reserved for jobs that were admitted earlier."""
     return messages.CLUSTER_HELD(holder="other jobs", purpose="which were admitted before", until="")
 
 

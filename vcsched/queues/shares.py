@@ -16,8 +16,11 @@ if TYPE_CHECKING:
 
 
 class Shares(Protocol):
-    """The shares of one session. They `exist` if a plugin divides the cluster, and `allow_borrowing` unless the switch
-    `sharesAreLimits` is on."""
+    """The fair shares of the queues in one session.
+
+    `exist` is set if a plugin divides the cluster among queues, and `allow_borrowing` unless the switch
+    `sharesAreLimits` is on.
+    """
 
     exist: bool
     allow_borrowing: bool
@@ -29,19 +32,21 @@ class Shares(Protocol):
         """Return what each queue would deserve if all queues were busy."""
 
     def given(self) -> FloatArray:
-        """Return `own` as it would be if all nodes were in service."""
+        """Return what each queue would deserve if all queues were busy and all nodes were in service."""
 
     def exceeds(self, queue: Queue, wanted: dict[int, float]) -> bool:
         """Return whether further amounts would take a queue beyond its current share."""
 
     def is_reached(self, queue: Queue) -> bool:
-        """Return whether the jobs of a queue would borrow, and so wait for those of other queues."""
+        """Return whether a queue has used up its share, so that its further jobs borrow and wait for other queues'
+        jobs.
+        """
 
     def would_reclaim(self, queue: Queue, wanted: dict[int, float]) -> bool:
         """Return whether a queue could reclaim some amounts, for pods that do not exist yet."""
 
     def is_within_limit(self, queue: Queue, task: Task) -> bool:
-        """Return whether a task fits what capabilities and the guarantees of others leave to its queue."""
+        """Return whether a task fits its queue's capabilities without using what is guaranteed to other queues."""
 
     def is_within_capability(self, queue: Queue, task: Task) -> bool:
         """Return whether a queue is open, and could hold a task on a cluster of any size."""

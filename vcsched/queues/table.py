@@ -32,13 +32,13 @@ class QueueSums(Sums, QueueColumns[FloatArray, FloatArray, IntArray, BoolArray])
     cells: QueueColumns[Cells, memoryview[float], memoryview[int], memoryview[int]]
 
     def guaranteed_columns(self, row: int, request: Iterable[tuple[int, float]], pods: int) -> list[int]:
-        """Return the requested columns in which a queue stays within its guarantee with so many further pods."""
+        """Return the columns of `request` in which queue `row` stays within its guarantee with `pods` more pods."""
         charged, guarantee = self.cells.charged, self.cells.guarantee
         return [c for c, amount in request if amount and charged[c][row] + pods * amount <= guarantee[c][row]]
 
 
 class QueueTable(Table, QueueSums, columns=QueueColumns):
-    """The queue table with the operations that `cache.accounting` needs to write it."""
+    """The queue table with the operations that `cache.sums.accounting` needs to write it."""
 
     BY_ROW = True  # like the job table
 

@@ -25,7 +25,7 @@ class Children(NamedTuple):
 
 
 class Tree:
-    """Queues as rows of the queue table. Faulty queues are in `faults` only.
+    """The queue hierarchy, in terms of rows of the queue table. Faulty queues appear only in `faults`.
 
     `paths` has the rows from the root to the queue, by name; without a hierarchy this is the queue alone. `ways` has
     the paths in reverse order, for queues without children, since only these may have jobs. `below` has the children of

@@ -95,7 +95,11 @@ class UserCap(Capability):
 
     @override
     def wanted(self, task: Task, held_pods: float) -> dict[int, float]:
-        """A request without names comes from `ask_with`, and may include the reservations of other users."""
+        """Return, by column, how much of this cap must be unused to allow a pod.
+
+        The amounts of a request without resource names are ignored: it comes from `ask_with`, and may include the
+        reservations of other users.
+        """
         items = task.request.items if task.request.by_name else ()
         wanted = {column: amount for column, amount in items if self.most[column] < inf}
         return wanted if task.job is None else wanted | self.per_job(task.job)
@@ -129,7 +133,7 @@ class UserCap(Capability):
 
 
 class _Counted(NamedTuple):
-    """What a job has added to its caps, by column."""
+    """What one job has added to the usage of its user's caps, by column."""
 
     caps: list[UserCap]
     held: dict[int, float]
@@ -138,10 +142,10 @@ class _Counted(NamedTuple):
 
 
 class UserCaps:
-    """The caps in force. `columns` are those that any of them limits.
+    """The per-user caps of all queues, with each user's usage. `columns` has the resources that any cap limits.
 
-    It caches usage. Key: a capping queue and a user, for as long as the user has a job there. An entry is updated from
-    `job_log`, and all are dropped when a rule changes.
+    Usage is cached by capping queue and user, for as long as the user has a job there. An entry is updated from
+    `job_log`, and all are dropped when a cap changes.
     """
 
     def __init__(self, state: JobState) -> None:
@@ -240,7 +244,10 @@ def _count(job: Job, counted: _Counted, sign: int) -> None:
 
 
 def capped_user(job: Job) -> User:
-    """Return the user against whose caps a job counts. That of a JupyterHub server is read as the history reads it."""
+    """Return the user against whose caps a job counts.
+
+    For a JupyterHub server this is the hub's user, as in the history.
+    """
     name = user_of(job)
     for task in () if name else islice(job.tasks.values(), 1):
         if not job.owner:

@@ -102,6 +102,9 @@ def lacks_pods(job: Job) -> bool:
 
 
 def copies_of_minimum(ssn: Session, job: Job) -> int:
-    """Return how often a job needs its minimum. The PodGroup of a deferred Job may state only one of its pods."""
+    """Return how many times a job needs its `minResources`.
+
+    The PodGroup of a deferred Job may describe only one pod.
+    """
     owner = owner_of(ssn.cluster_state, job) if awaits_resume(job) and job.min_available == 1 else None
     return owner.size if owner and owner.summary and owner.summary.is_whole_gang else 1

@@ -19,8 +19,11 @@ def borrows(ssn: Session, job: Job) -> bool:
 
 
 def is_own(ssn: Session, queue: Queue, wanted: dict[int, float], *, are_held: bool = False) -> bool:
-    """Return whether a queue stays within its own share of the main resource if it gets `wanted`. `are_held` means that
-    its usage already includes `wanted`. Idle queues do not enlarge an own share. True if there are no shares."""
+    """Return whether a queue stays within its own share of the main resource if it gets `wanted`.
+
+    The own share is what it would deserve if all queues were busy. `are_held` means that its usage already includes
+    `wanted`. The result is True if there are no shares.
+    """
     if not ssn.queue_shares.exist:
         return True
     own = ssn.queue_shares.own()[:, queue.row].tolist()
@@ -38,6 +41,6 @@ def heeds_groups(ssn: Session) -> bool:
 
 
 def end_turn(ssn: Session, borrower: Queue) -> None:
-    """Move a queue that has just borrowed, and its ancestors, behind their ties in the queue order."""
+    """Move a queue that has just borrowed, and its ancestors, behind the queues that otherwise rank equal to them."""
     for queue in with_named_parents(borrower, ssn.queues):
         queue.borrowed_at = ssn.cluster_state.changes

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 
 class _Kind(NamedTuple):
-    """What equal pending jobs have in common. `needs` is what each needs next of its limits, by column."""
+    """A class of pending jobs with equal limits, queue row and priority. `needs` is what each needs next, by column."""
 
     limits: tuple[Capability, ...]
     row: int
@@ -26,7 +26,7 @@ class _Kind(NamedTuple):
 
 
 class _Sums:
-    """Of some jobs, by column: the requests of their pending pods, and the minima of those that were passed over."""
+    """Sums over some jobs, by column: the requests of their pending pods, and the minima of the passed-over jobs."""
 
     def __init__(self, jobs: int, pending: FloatArray, passed_over: FloatArray) -> None:
         self.jobs, self.pending, self.passed_over = jobs, pending, passed_over
@@ -38,9 +38,10 @@ class _Sums:
 
 
 class CappedDemand:
-    """`by_queue` has, by queue row, the pending requests beyond narrow limits as of the last `refresh`.
+    """Computes the pending requests that cannot start because of a narrow limit, such as a per-user cap. `by_queue` has
+    them by queue row, as of the last `refresh`.
 
-    It caches sums of pending jobs, so that a session's cost follows the number of `_Kind`s and not of jobs. They are
+    Sums of pending jobs are cached by `_Kind`, so that a session's cost does not grow with the number of jobs. They are
     updated from `job_log`, and dropped when a limit changes.
     """
 
@@ -74,7 +75,9 @@ class CappedDemand:
                 self._stopped.append(kind)
 
     def passed_over(self, priority: int, column: int) -> float:
-        """Return the minima of the passed-over jobs of at least a priority that exceed a narrow limit."""
+        """Return the summed minima of the passed-over jobs of at least `priority` that a per-user limit keeps from
+        starting.
+        """
         sums = [self._of_kind[kind] for kind in self._stopped if kind.priority >= priority]
         return sum([float(each.passed_over[column]) for each in sums], 0.0)
 
@@ -94,7 +97,7 @@ class CappedDemand:
 
 
 def _part_within(kind: _Kind, sums: _Sums, given: dict[tuple[Capability, int], float]) -> float:
-    """Return the fraction of some jobs' pending pods that their limits allow, and add it to what these have `given`."""
+    """Return the fraction of some equal jobs' pending requests that their limits allow, and add it to `given`."""
     part, asked = 1.0, {column: max(float(sums.pending[column]), amount * sums.jobs) for column, amount in kind.needs}
     for limit in kind.limits:
         for column, amount in kind.needs:

@@ -22,7 +22,10 @@ OVER_LIMIT: Final = "node(s) whose devices would exceed the limit of the queue"
 
 
 class ChargeFilter:
-    """The node filter for device charges that depend on the node. It examines nodes only while the limit is near."""
+    """A node filter that rejects the nodes on which a pod's devices would take its queue over its limit.
+
+    It examines nodes only if the pod's highest possible charge would exceed the limit.
+    """
 
     _ssn: Session
 

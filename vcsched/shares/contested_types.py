@@ -36,9 +36,9 @@ class ContestedTypes:
     def remaining(self, reclaimer: Task, victim: Request, headroom: Callable[[int], float]) -> list[int]:
         """Return the columns of the victim's GPU types that a reclaimer may treat as if it had requested them by name.
 
-        The reclaimer accepts several types. All that the victim holds qualify if the `headroom` of the reclaimer's
-        queue for another accepted type is too small for its gang. Otherwise only types qualify for which the queue's
-        guarantee covers the gang.
+        This concerns a reclaimer that accepts several types. If its queue has too little `headroom` in another accepted
+        type for its gang, all the victim's types qualify. Otherwise only those qualify of which the queue's guarantee
+        covers the gang.
         """
         types, names = reclaimer.request.types, self._names
         if types is None:
@@ -56,8 +56,11 @@ class ContestedTypes:
         return cells.charged[column][queue.row] + still_needed(task).get(self.columns.base_of(column), 0.0) <= guarantee
 
     def gives_way(self, victim: Request, column: int, is_over: Callable[[int], bool]) -> bool:
-        """Return whether a victim may be reclaimed because its queue exceeds its share (`is_over`) of `column`. If the
-        victim accepts fewer GPU types, its queue must exceed its share of these too, or it would reclaim in return."""
+        """Return whether a victim may be reclaimed because its queue exceeds its share of the GPUs in `column`.
+
+        `is_over(column)` tells whether the queue exceeds a share. If the victim accepts fewer GPU types, its queue must
+        exceed its share of these too, or it would reclaim in return.
+        """
         columns, base = self.columns, self.columns.base_of(column)
         own = [each for each in self.main(victim) if columns.base_of(each) == base]
         return is_over(column) and all(columns.members(column) <= columns.members(c) or is_over(c) for c in own)

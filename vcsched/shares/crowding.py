@@ -99,7 +99,10 @@ class Crowding:
             self._pools, self._version, self._until = {}, version, ssn.steady + _MAX_AGE_S
 
     def crowded(self, reclaimer: Task) -> list[tuple[Queue, set[int]]]:
-        """Return the queues that crowd a reclaimer out, each with the rows of the nodes where it may evict."""
+        """Return the queues that hold more than their part of the pool CPUs or memory that a reclaimer lacks.
+
+        Each comes with the rows of the nodes on which the reclaimer may evict its pods.
+        """
         found: list[tuple[Queue, set[int]]] = []
         for pool, column, is_short in self._shortages(reclaimer):
             excess = self._claimable(reclaimer, dict(reclaimer.request.items), pool)

@@ -21,8 +21,11 @@ if TYPE_CHECKING:
 
 
 class QueueNumbers(NamedTuple):
-    """The values of all queue gauges. `families` are float64[C, n], and `share` and `weight` float64[n], by queue row.
-    `overused` has, by name, the queues that a session has checked."""
+    """The values of all queue gauges, by queue row.
+
+    The arrays in `families` are indexed by resource column and row. `overused` has, by name, the queues that a session
+    has checked.
+    """
 
     families: Mapping[QueueFamily, FloatArray]
     share: FloatArray
@@ -72,7 +75,7 @@ class QueueGauges:
                 self._overused[name] = is_overused
 
     def _changed(self, what: str, now: FloatArray, fresh: set[int]) -> list[int]:
-        """Return the rows of the queues that are `fresh`, or whose values in `now` (float64[any, rows]) changed."""
+        """Return the rows of the queues that are new (`fresh`), or whose values in `now` have changed."""
         before = self._shown.get(what)
         self._shown[what] = now
         if before is None or before.shape != now.shape:

@@ -44,8 +44,11 @@ class _Usage(NamedTuple):
 
 
 class Guarantees:
-    """Computes how much a queue may take without using the unused guarantees of other queues. It outlives sessions, as
-    its retry hints do. `columns` are the resources that have a guarantee; if it is empty, no check is needed."""
+    """Computes how much a queue may take without using the unused guarantees of other queues.
+
+    The object outlives sessions, because its retry hints do. `columns` has the resources with a guarantee; if it is
+    empty, no check is needed.
+    """
 
     _ssn: Session
     _reserved: ReservedIdle
@@ -76,7 +79,10 @@ class Guarantees:
         self._levels, self._paths, self._most = levels, paths, most
 
     def begin(self, plugin: Plugin, ssn: Session) -> None:
-        """Start a session. The total includes dedicated nodes, because a guarantee may be meant for use there."""
+        """Start a session, and compute the cluster's total.
+
+        That includes dedicated nodes, because a guarantee may be meant for use there.
+        """
         self._ssn, self._reserved, self._usages = ssn, ReservedIdle(ssn), {}
         if self.columns:
             ssn.preemptor_changed.add(plugin, self.set_preemptor)

@@ -1,4 +1,4 @@
-"""Which nodes a pod could ever run on, judged by taints, node affinity, node groups, health and size alone.
+"""Which nodes a pod could ever run on, going only by taints, node affinity, node groups, health and size.
 
 The answers are upper bounds: other filters may still refuse a node. They do not depend on which pods run, so they
 hold until a node changes.
@@ -47,7 +47,11 @@ def filters_of(configuration: Configuration) -> Filters:
 
 
 class Pool(NamedTuple):
-    """What the nodes of a pool have in common. The nodes take only pods that end before the unix time `closes`."""
+    """The properties by which `NodePools` groups nodes.
+
+    The nodes take only pods that end before the unix time `closes`. `is_closed` is set if they are set aside or in
+    maintenance now.
+    """
 
     taints: tuple[Taint, ...] = ()
     closes: float = inf
@@ -55,7 +59,10 @@ class Pool(NamedTuple):
 
 
 class ClosedNodes(NamedTuple):
-    """The rows of the nodes that are `set_aside` or `due` for maintenance, and would otherwise fit `slots` pods."""
+    """The nodes that are closed to a form: the rows that are `set_aside`, and those `due` for maintenance.
+
+    Together they would otherwise fit `slots` of its pods.
+    """
 
     set_aside: IntArray
     due: IntArray
@@ -74,8 +81,9 @@ class FormReach(NamedTuple):
 
 
 class NodePools:
-    """The nodes at one moment, grouped into pools of equal taints. A cordon counts as a taint, and so do a maintenance
-    and being set aside. The parameter `runs_into` comes from a pod's `Exposure`.
+    """A snapshot of the nodes, grouped into pools of equal taints. A cordon, a maintenance and being set aside each
+    count as a taint. In the methods, `runs_into` is the start of the latest maintenance that a pod would run into (see
+    `Exposure`).
 
     `tainted` has the rows of tainted nodes and `pool_of` their pools. `out_of_service[pool]` is set for nodes that are
     cordoned, unhealthy or part of the control plane, as opposed to nodes dedicated to some workload. `in_service` marks
@@ -125,7 +133,7 @@ class NodePools:
         return found
 
     def slots(self, form: Form, groups: Groups | None, capacity: FloatArray, runs_into: float = -inf) -> FloatArray:
-        """Return how many pods of a form each node could take, if the nodes had `capacity` (float64[C, n]) free."""
+        """Return how many pods of a form each node could take if it had `capacity` free (by resource and node row)."""
         slots = slots_in(capacity, [item for item in form.request.items if item[0] != PODS])
         return np.where(self._open_to(form, groups, runs_into), np.minimum(slots, _MANY), 0.0)
 

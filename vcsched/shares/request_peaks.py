@@ -15,7 +15,7 @@ REMEMBERED_S = 60.0
 
 
 class RequestPeaks:
-    """The most that each queue has requested in the last one to two minutes; amounts are float64[C, rows]."""
+    """Tracks the most that each queue has requested in the last one to two minutes, by resource and queue row."""
 
     def __init__(self) -> None:
         self._since = -np.inf

@@ -59,8 +59,10 @@ class Surplus:
         return all(amount <= self._owed(column, queue.row) for column, amount in wanted.items())
 
     def _owed(self, column: int, row: int) -> float:
-        """Return how much of a resource a queue may still reclaim. Shares are computed only to within a tolerance,
-        which is added here except under Volcano's rules."""
+        """Return how much of a resource a queue may still reclaim.
+
+        The tolerance to within which shares are computed is added, except under Volcano's rules.
+        """
         error = 0.0 if self._rivals is None else self._terms[column][2]
         return self._lasting[column][row] - self._charged[column][row] + error
 
@@ -111,8 +113,8 @@ class Surplus:
         holds at most its `lasting` share of the resources that decide reclaim for that pod."""
         if not self.is_open(home):
             return False
-        judged = total_of([victim.as_pending()]) if self._rivals is None else self._rivals.main(victim)
-        return all(self._owed(column, home.row) >= 0 for column in judged)
+        deciding = total_of([victim.as_pending()]) if self._rivals is None else self._rivals.main(victim)
+        return all(self._owed(column, home.row) >= 0 for column in deciding)
 
     def owes(self, queue: Queue, request: Request) -> bool:
         """Return whether a pod with this request could be reclaimed from a queue if the queue started it now."""
@@ -130,8 +132,11 @@ class Surplus:
         return False
 
     def _gives_way(self, reclaimer: Task, victim: Request, held: list[float], row: int) -> bool:
-        """Return whether the reclaimer may evict `victim` from the queue in `row`, whose usage is `held`. Devices that
-        both pods want decide. Another resource counts only if they are uncontested and the reclaimer is owed it."""
+        """Return whether the reclaimer may evict `victim` from the queue in `row`, whose usage is `held`.
+
+        If both pods request the same devices, the queue's share of those decides. Another resource counts only if those
+        devices are not scarce and the reclaimer's queue is below its share of that resource.
+        """
         rivals = self._rivals
         common = [] if rivals is None else rivals.common(reclaimer.request, victim)
         if rivals is None or not common:

@@ -17,8 +17,11 @@ def usable_total(ssn: Session) -> FloatArray:
 
 
 def left_by_others(ssn: Session, held: list[float] | None = None) -> list[float]:
-    """Return, by column, what is left for queues after pods outside any queue: queue usage plus usable free resources.
-    With `othersHoldNothing`, return the usable total. `held` is the usage of all queues, if the caller has it."""
+    """Return, by column, the cluster's resources that pods outside any queue leave to the queues.
+
+    That is the queues' usage plus the usable free resources or, with `othersHoldNothing`, the usable total. `held` is
+    the usage of all queues, if the caller has it.
+    """
     total: list[float] = usable_total(ssn).tolist()
     if ssn.compat.others_hold_nothing:
         return total
@@ -29,7 +32,7 @@ def left_by_others(ssn: Session, held: list[float] | None = None) -> list[float]
 
 
 def held_parts(held: FloatArray, deserved: FloatArray, tolerance: FloatArray) -> FloatArray:
-    """Return, as float64[Q], each queue's highest ratio of held to deserved over its resources."""
+    """Return each queue's highest ratio of held to deserved over its resources, by queue row."""
     parts = np.zeros_like(held)
     np.divide(held, deserved, out=parts, where=deserved >= tolerance[:, None])
     most: FloatArray = parts.max(axis=0)

@@ -100,8 +100,10 @@ class TypeFilter:
         return False
 
     def refused(self, ask: Ask) -> tuple[str, ...]:
-        """Return the GPU types that a pod may not take now because of its queue's limits. A trial assumes that other
-        pods end, so there only the gang's own usage counts against the limit."""
+        """Return the GPU types that a pod may not take now because of its queue's limits.
+
+        In a dry run that assumes other pods have ended, only the gang's own usage counts against the limit.
+        """
         ssn, task, types = self._ssn, ask.task, ask.task.request.types
         if types is None or ask.queue is None or ask.job is None or task.node is not None:
             return ()

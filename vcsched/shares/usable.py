@@ -51,13 +51,13 @@ class Demand(NamedTuple):
 
 
 class Usable:
-    """Usable capacity and satisfiable demand, for the sessions of one configuration. The plugins that need these values
-    call `refresh` when they open.
+    """Computes the capacity that pods can use and the demand that can be met, as inputs to fair shares. It lasts for
+    the sessions of one configuration. The plugins that need these values call `refresh` when they open.
 
-    `unusable` (float64[C]) is what is idle on tainted nodes and of no use to pending pods, and `out_of_service` the
-    part of it on cordoned, unhealthy and control-plane nodes. `in_service` is the size of the cluster without those.
-    `guarantee_scale` is the fraction of their guarantees that queues can have; it is below 1 for a resource of which
-    the nodes that are out of service leave less than is guaranteed.
+    `unusable` has, by resource, what is idle on tainted nodes and of no use to pending pods. `out_of_service` is the
+    part of that on cordoned, unhealthy and control-plane nodes. `in_service` is the size of the cluster without those
+    nodes. `guarantee_scale` is the fraction of their guarantees that queues can have; it is below 1 for a resource of
+    which the nodes in service have less than is guaranteed.
     """
 
     def __init__(self, cluster_state: ClusterState, configuration: Configuration) -> None:
@@ -145,8 +145,11 @@ class Usable:
         return self.within_groups(requested)
 
     def within_groups(self, requested: FloatArray) -> FloatArray:
-        """Cap requests, by resource and queue row, at what each queue's node groups could hold and its capabilities
-        allow of its GPU types, but never below what the queue holds already."""
+        """Return `requested` (by resource and queue row), capped at what each queue could hold.
+
+        The caps are the size of the queue's node groups and its capabilities for GPU types, but never less than what it
+        holds already.
+        """
         state = self._cluster_state
         table, types = state.queue_table, state.gpu_types.columns
         if types.typed and self._limits.by_queue():
@@ -285,7 +288,10 @@ class Usable:
                     self._pods[demand] = total
 
     def _sum_up(self, pools: NodePools) -> None:
-        """Sum the classified pods by queue and by pool. Pods beyond what their nodes could hold count as unmet."""
+        """Sum the classified pending pods by queue and by pool.
+
+        Pods beyond what their nodes could hold count as unmet.
+        """
         width = self._cluster_state.space.width
         self._is_summed, self._unmet_rows = True, set()
         self._unmet = np.zeros((width, self._cluster_state.queue_table.n))
@@ -315,8 +321,11 @@ class Usable:
     # ------------------------------------------------------------------ capacity
 
     def _find_unusable(self, pools: NodePools) -> None:
-        """Set `unusable` and `out_of_service`. A resource that no pod waits for is not contested, and counts on all
-        nodes in service: the idle GPUs of a dedicated pool remain in what queues deserve."""
+        """Compute `unusable` and `out_of_service`: the idle resources on tainted nodes that no pending pod can use.
+
+        A resource that no pod waits for counts on all nodes in service, so the idle GPUs of a dedicated pool remain in
+        what queues deserve.
+        """
         state, count = self._cluster_state, len(pools.out_of_service)
         free = np.maximum(state.nodes.future[:, pools.tainted], 0.0)
         idle = np.array([np.bincount(pools.pool_of, weights=amounts, minlength=count) for amounts in free])
@@ -341,7 +350,7 @@ class Usable:
 
 
 def _beyond_largest(requests: list[tuple[float, int]], count: int) -> float:
-    """Sum (amount, pods) pairs, omitting the `count` largest pods because any pod may be the next to start."""
+    """Return the total of (amount, pod count) pairs without the `count` largest pods, which might start next."""
     rest = 0.0
     for amount, pods in sorted(requests, reverse=True):
         rest += amount * max(0, pods - count)

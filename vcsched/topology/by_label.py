@@ -38,8 +38,8 @@ class LabelLayouts:
             requests = {task: _in_own_domain(task, request) for task, request in requests.items()}
         try:
             return GangLayout(self._gang(requests))
-        except _Unusable as flaw:
-            return GangLayout(GangPart("", list(requests), None), flaw=str(flaw))
+        except _Unusable as error:
+            return GangLayout(GangPart("", list(requests), None), flaw=str(error))
 
     def implied(self, job: Job) -> GangLayout | None:
         """Return a layout if every pod has required pod affinity to the gang's own pods over one label, else None."""

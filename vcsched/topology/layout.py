@@ -20,11 +20,12 @@ _PLACED: Final = frozenset({*HOLDING, PIPELINED})
 
 
 class Constraint:
-    """Some pods must share a domain of a tier up to `limit`. Tiers are tried from `first` upwards.
+    """The requirement that some pods share a topology domain of a tier up to `limit`. Tiers are tried from `first`
+    upwards.
 
-    A preference alone has the root's tier as its limit. `label` is the node label of a required level. `by_label` tells
-    a request by annotation from one by `networkTopology`. A `tier_name`, if set, selects the domains, and `limit` is
-    the highest tier among them.
+    A mere preference has the root's tier as its limit. `label` is the node label of a required level. `by_label` is set
+    if the request came from an annotation and not from `networkTopology`. A `tier_name`, if set, selects the domains,
+    and `limit` is the highest tier among them.
     """
 
     def __init__(
@@ -83,10 +84,11 @@ class Constraint:
 
 
 class GangPart:
-    """Some pods of a job, of any status, and their constraint. `title` names them in messages; it is "" for the gang.
+    """A group of a job's pods, of any status, with their topology constraint.
 
-    `parts` divide the pods further. `sub` is set for a sub-group, which has a minimum of its own. The pending pods of
-    a part that `is_segment` start together. The part shares its domain with the pods in `beside`, of other jobs.
+    `title` names the group in messages; it is "" for the whole gang. `parts` divide the pods further. `sub` is set for
+    a sub-group, which has a minimum of its own. If `is_segment` is set, the pending pods start together. `beside` has
+    pods of other jobs with which the group must share its domain.
     """
 
     def __init__(self, title: str, tasks: list[Task], constraint: Constraint | None) -> None:
@@ -130,9 +132,11 @@ class GangPart:
 
 
 class GangLayout:
-    """The parts of one job. `flaw` says why the job cannot be placed, and `ignored` why a request has no effect.
+    """The topology constraints of one job, as a tree of `GangPart`s.
 
-    A layout that `is_implied` follows from pod affinity to the job's own pods, which the filters enforce anyway.
+    `flaw` says why the request is invalid, so that the job cannot be placed, and `ignored` why a request has no effect.
+    If `is_implied` is set, the layout follows from pod affinity to the job's own pods, which the filters enforce
+    anyway.
     """
 
     def __init__(self, gang: GangPart, *, flaw: str = "", ignored: str = "", is_implied: bool = False) -> None:

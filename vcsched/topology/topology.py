@@ -40,13 +40,16 @@ class Topology:
     def __init__(self, ssn: Session) -> None:
         self._ssn = ssn
         self.levels: TreeKey = ()
-        """The node labels that describe the network, the widest first. A plugin sets them while it opens."""
+        """The node labels that describe the network's levels, the widest first.
+
+        A plugin sets them when the session opens.
+        """
         self._layouts: dict[Job, GangLayout | None] = {}
         self._located: set[Job] = set()
 
     @property
     def key(self) -> TreeKey:
-        """The key under which `tree` is cached: `HYPERNODES`, or else the configured levels."""
+        """The key under which `tree` is cached: `HYPERNODES` if there are any, or else the configured levels."""
         return HYPERNODES if self._ssn.cluster_state.domains.hypernodes else self.levels
 
     @property
@@ -84,7 +87,9 @@ class Topology:
         return layout
 
     def request(self, job: Job) -> GangLayout | None:
-        """Return what a job asks of the network, also if that is flawed or has no effect. None if it asks nothing."""
+        """Return the topology layout that a job asks for, even if it is invalid or has no effect; None if it asks for
+        none.
+        """
         if job in self._layouts:
             return self._layouts[job]
         layout = self._layouts[job] = self._build(job)
@@ -186,7 +191,7 @@ class Topology:
         )
 
     def nodes_for(self, task: Task) -> NodeSet:
-        """Return the nodes to which the constraints of its job restrict one more pod."""
+        """Return the nodes that the topology constraints of a task's job allow for that task, given the placed pods."""
         layout = self.layout(task.job) if task.job is not None else None
         if layout is None:
             return ALL_NODES

@@ -12,7 +12,7 @@ VENV := .venv
 BIN := $(VENV)/bin
 READY := $(VENV)/.ready
 # The markers (pyproject.toml) give every test to exactly one of test, test-slow, e2e, e2e-scale, operators-test and fuzz.
-# fuzz also repeats the random tests of test-all with a new seed; elsewhere SEED is 1 (tests/seeds.py).
+# fuzz also repeats the random tests of test-all with a new seed; elsewhere SEED is 1 (tests/support/seeds.py).
 NO_CLUSTER := not controlplane and not operators and not fuzz
 PYTEST := $(BIN)/pytest -n 2 --dist worksteal
 test test-slow test-all test-newest compiled: export PYTHONHASHSEED ?= 1
@@ -70,8 +70,9 @@ native: $(READY) ## Build the compiled wheel as the image does, and install it i
 
 compiled: native ## Run the session tests on that wheel
 	cd build/compiled && PYTHONPATH=. $(CURDIR)/$(PYTEST) -m "$(NO_CLUSTER) and not inside" \
-		$(addprefix tests/,actions cache cases columns daemon/test_watchdog.py devices eviction framework matrix model plugins scheduling search topology) \
-		tests/week/faults/test_autoscaled_queues.py \
+		$(addprefix tests/,actions cache cases columns framework matrix model plugins policies reporting resources search shares topology) \
+		$(addprefix tests/,autoscaling/test_autoscaled_queues.py daemon/test_watchdog.py queues/test_pod_limit.py) \
+		tests/system/laws/test_holds_law.py --ignore tests/policies/dependencies/test_dense_dependencies.py \
 		$(if $(wildcard ../shared/cases),--cases ../../../shared/cases)
 
 decisions: $(READY) ## Compare every write of the scheduler with a commit's, by default HEAD (BASELINE=0.4.0 ARGS="-k vgpu")
@@ -79,27 +80,27 @@ decisions: $(READY) ## Compare every write of the scheduler with a commit's, by 
 
 # GOGC lets the API server, etcd and kubectl collect garbage less often.
 e2e: $(READY) ## Run the tests on a real kube-apiserver and etcd, built once with Go (E2E_KUBERNETES=1.36)
-	$(BIN)/python -m tests.controlplane.build
-	GOGC=400 $(BIN)/pytest tests/e2e -m "controlplane and not fuzz and not scale" --timeout 600
+	$(BIN)/python -m tests.support.controlplane.build
+	GOGC=400 $(BIN)/pytest tests/system/e2e -m "controlplane and not fuzz and not scale" --timeout 600
 
 e2e-scale: $(READY) ## Bind 10,000 pods on that API server; needs an otherwise idle machine
-	$(BIN)/pytest tests/e2e -m scale --timeout 900
+	$(BIN)/pytest tests/system/e2e -m scale --timeout 900
 
 operators-test: $(READY) ## Run real operators on that API server, built once with Go (ARGS="-k jobset", CAPTURE=1)
-	$(BIN)/python -m tests.controlplane.build
-	$(BIN)/python -m tests.operators.build
-	$(BIN)/python -m tests.operators.spark
-	$(BIN)/python -m tests.operators.launchers.clients
-	$(if $(CAPTURE),$(BIN)/python -m tests.operators.capture,$(BIN)/pytest tests/operators -m operators --timeout 600 -n 4 --dist loadgroup) $(ARGS)
+	$(BIN)/python -m tests.support.controlplane.build
+	$(BIN)/python -m tests.system.operators.build
+	$(BIN)/python -m tests.system.operators.spark
+	$(BIN)/python -m tests.system.operators.launchers.clients
+	$(if $(CAPTURE),$(BIN)/python -m tests.system.operators.capture,$(BIN)/pytest tests/system/operators -m operators --timeout 600 -n 4 --dist loadgroup) $(ARGS)
 
-cluster-test: $(READY) ## Install the image on real nodes and run pods; CLUSTER=kubeconfig for yours (tests/cluster)
-	tests/cluster/run.sh $(ARGS)
+cluster-test: $(READY) ## Install the image on real nodes and run pods; CLUSTER=kubeconfig for yours (tests/system/cluster)
+	tests/system/cluster/run.sh $(ARGS)
 
 page: $(READY) ## Test the web page in a real browser (Chromium)
-	$(BIN)/pytest tests/page -m browser
+	$(BIN)/pytest tests/system/page -m browser
 
 screenshots: $(READY) ## Take the manual's screenshots again, in docs/images (Chromium)
-	$(BIN)/python -m tests.page.pictures
+	$(BIN)/python -m tests.system.page.pictures
 
 fuzz: $(READY) ## Run the random tests, long ones too, with a new seed; some need Go (SEED=7 TESTS=tests/actions)
 	@seed=$(or $(SEED),$$($(BIN)/python -c 'import random; print(random.randrange(2, 10**6))')); \
@@ -107,14 +108,14 @@ fuzz: $(READY) ## Run the random tests, long ones too, with a new seed; some nee
 		SEED=$$seed PYTHONHASHSEED=$$seed $(PYTEST) -m "fuzz or hypothesis or seeded" $(TESTS)
 
 soak: $(READY) ## Inject faults for ten minutes and check invariants (MINUTES=1 SEED=7)
-	$(BIN)/python -m tests.soak $(if $(MINUTES),--minutes $(MINUTES)) $(if $(SEED),--seed $(SEED)) $(if $(REAL),--real)
+	$(BIN)/python -m tests.system.soak $(if $(MINUTES),--minutes $(MINUTES)) $(if $(SEED),--seed $(SEED)) $(if $(REAL),--real)
 
 week: $(READY) ## Simulate a week of cluster life and judge it (SEEDS=3,4 CONF=sharing DAYS=2 ARGS=--examples)
-	@$(BIN)/python -m tests.week $(if $(SEEDS),--seeds="$(SEEDS)") $(if $(CONF),--conf="$(CONF)") $(if $(DAYS),--days="$(DAYS)") $(ARGS)
+	@$(BIN)/python -m tests.system.week $(if $(SEEDS),--seeds="$(SEEDS)") $(if $(CONF),--conf="$(CONF)") $(if $(DAYS),--days="$(DAYS)") $(ARGS)
 
 week-bounds: $(READY) ## Record the figures of CI's short weeks as their bounds
-	$(BIN)/python -m tests.week.bounds
-	$(BIN)/python -m tests.week.company.bounds
+	$(BIN)/python -m tests.system.week.bounds
+	$(BIN)/python -m tests.system.week.company.bounds
 
 bench: $(READY) ## Measure the speed of the core; writes benchmarks/out/latest.json
 	$(BIN)/python -m benchmarks quick

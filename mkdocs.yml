@@ -108,8 +108,8 @@ nav:
       - Benchmark results: benchmarks/RESULTS.md
       - Benchmark method: benchmarks/README.md
       - Contributing: CONTRIBUTING.md
-      - Cluster tests: tests/cluster/README.md
-      - The week: tests/week/README.md
-      - The company: tests/week/company/README.md
+      - Cluster tests: tests/system/cluster/README.md
+      - The week: tests/system/week/README.md
+      - The company: tests/system/week/company/README.md
       - Record of decisions: tests/decisions/README.md
       - Changelog: CHANGELOG.md

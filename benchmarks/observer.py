@@ -6,7 +6,7 @@ import time
 
 import msgspec
 
-from tests.e2e.api import Api
+from tests.support.e2e.api import Api
 
 
 class _Meta(msgspec.Struct):

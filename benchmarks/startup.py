@@ -16,10 +16,10 @@ from benchmarks import machine
 from benchmarks.figures import Figure
 from benchmarks.measures.endtoend import ACCOUNT, NAMESPACE
 from benchmarks.observer import Observer
-from tests.controlplane.kubectl import install
-from tests.controlplane.launch import ControlPlane
-from tests.e2e.api import Api
-from tests.e2e.daemon import Daemon
+from tests.support.controlplane.kubectl import install
+from tests.support.controlplane.launch import ControlPlane
+from tests.support.e2e.api import Api
+from tests.support.e2e.daemon import Daemon
 from vcsched.simulator.world import World
 
 NODES, STARTS = 100, 3

@@ -2,12 +2,14 @@
 
 import pytest
 
-from tests.harness import SessionWorld
+from tests.support.harness import SessionWorld
+
+pytest.register_assert_rewrite("tests.system.e2e.both_stages")
 
 pytest_plugins = [
-    "tests.collector",
-    "tests.object_faults",
-    "tests.seeds",
+    "tests.support.collector",
+    "tests.support.object_faults",
+    "tests.support.seeds",
     "tests.cases.reporting",
     "tests.queues.moved_limits",
 ]

@@ -27,10 +27,10 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      # Without this, each run would compile Kubernetes (tests/controlplane/build.py).
+      # Without this, each run would compile Kubernetes (tests/support/controlplane/build.py).
       - uses: actions/cache@v4
         with:
           path: ~/.cache/vcsched/controlplane
-          key: controlplane-${{ hashFiles('tests/controlplane/go.sum', 'tests/controlplane/build.py') }}
+          key: controlplane-${{ hashFiles('tests/support/controlplane/go.sum', 'tests/support/controlplane/build.py') }}
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: bash .ci/run

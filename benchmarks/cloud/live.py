@@ -24,8 +24,8 @@ from benchmarks.cloud.play import SEED
 from benchmarks.cloud.questions import NODES, PATIENCE_S, with_reclaim
 from benchmarks.figures import Figure, amount, ratio
 from benchmarks.startup import ENVIRONMENT
-from tests.e2e.daemon import Daemon
-from tests.workloads.operators import definition
+from tests.support.e2e.daemon import Daemon
+from tests.support.workloads.operators import definition
 from vcsched.simulator.cluster import Settings, Simulation, kubeconfig
 from vcsched.simulator.world import World
 

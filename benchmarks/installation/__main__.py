@@ -14,9 +14,9 @@ from benchmarks import clusters, machine, report
 from benchmarks.figures import Figure, ratio
 from benchmarks.installation import variants, workload
 from benchmarks.runner import Result
-from tests.controlplane import beside
-from tests.controlplane.launch import ControlPlane
-from tests.e2e.api import Api
+from tests.support.controlplane import beside
+from tests.support.controlplane.launch import ControlPlane
+from tests.support.e2e.api import Api
 from vcsched.simulator.world import World
 
 Costs = dict[tuple[str, str], float]

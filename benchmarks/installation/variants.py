@@ -11,11 +11,11 @@ from pathlib import Path
 import yaml
 
 from benchmarks.startup import ENVIRONMENT
-from tests.controlplane import beside
-from tests.controlplane.kubectl import DEPLOY, kubectl, wait_for_crds
-from tests.controlplane.launch import ControlPlane, ports_of, reserve_ports
-from tests.e2e.controllers.process import Controllers, wait
-from tests.e2e.daemon import Daemon
+from tests.support.controlplane import beside
+from tests.support.controlplane.kubectl import DEPLOY, kubectl, wait_for_crds
+from tests.support.controlplane.launch import ControlPlane, ports_of, reserve_ports
+from tests.support.e2e.controllers import Controllers, wait
+from tests.support.e2e.daemon import Daemon
 
 NAMESPACE = "volcano-system"
 Pids = dict[str, list[int]]

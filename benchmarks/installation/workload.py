@@ -9,8 +9,8 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from tests.controlplane.launch import ControlPlane
-from tests.e2e.api import Api, path
+from tests.support.controlplane.launch import ControlPlane
+from tests.support.e2e.api import Api, path
 from vcsched.kube.write.bodies import now_text
 
 SIZE = 10

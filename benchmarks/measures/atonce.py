@@ -12,9 +12,9 @@ from benchmarks.figures import Figure
 from benchmarks.measures.endtoend import ACCOUNT, NAMESPACE
 from benchmarks.measures.start import MeasuredDaemon
 from benchmarks.observer import Observer
-from tests.controlplane.kubectl import install
-from tests.controlplane.launch import ControlPlane
-from tests.e2e.api import Api
+from tests.support.controlplane.kubectl import install
+from tests.support.controlplane.launch import ControlPlane
+from tests.support.e2e.api import Api
 from vcsched.simulator.world import World
 
 NODES, GANGS, PODS = 100, 20, 10

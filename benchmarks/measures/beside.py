@@ -14,7 +14,7 @@ from benchmarks import clusters, machine
 from benchmarks.figures import Figure, amount
 from benchmarks.measures.schedulers import OURS, ROUNDS, Scheduler, schedulers, side_by_side
 from benchmarks.startup import real_cluster
-from tests.e2e.api import Api
+from tests.support.e2e.api import Api
 from vcsched.kube.keys import TOPOLOGY_REQUIRED
 from vcsched.simulator.world import World
 

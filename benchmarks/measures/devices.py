@@ -12,7 +12,7 @@ from benchmarks.figures import Figure, Watch, rate, ratio
 from benchmarks.measures import beside
 from benchmarks.measures.session import PER_S
 from benchmarks.stage import Stage
-from tests.e2e.api import Api
+from tests.support.e2e.api import Api
 from vcsched.kube.keys import NVIDIA_GPU
 from vcsched.simulator.devices import DRIVER
 from vcsched.simulator.world import World

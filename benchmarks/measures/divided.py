@@ -14,7 +14,7 @@ from benchmarks.figures import Figure, amount
 from benchmarks.measures.endtoend import first_session
 from benchmarks.measures.start import MeasuredDaemon
 from benchmarks.observer import Observer
-from tests.e2e.api import Api
+from tests.support.e2e.api import Api
 from vcsched.kube.keys import GROUP_NAME
 from vcsched.kube.watch.ring import Ring
 from vcsched.simulator.cluster import Settings

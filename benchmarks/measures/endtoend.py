@@ -21,9 +21,9 @@ from benchmarks.figures import Figure, amount, ratio
 from benchmarks.loader import Target, load_in_process, server_of
 from benchmarks.measures.start import MeasuredDaemon
 from benchmarks.observer import Observer
-from tests.controlplane.kubectl import install
-from tests.controlplane.launch import ControlPlane
-from tests.e2e.api import Api
+from tests.support.controlplane.kubectl import install
+from tests.support.controlplane.launch import ControlPlane
+from tests.support.e2e.api import Api
 from vcsched.simulator.world import World
 
 NODES, PODS, LOADED = 1_000, 10_000, 4_000

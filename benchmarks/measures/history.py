@@ -7,7 +7,7 @@ import msgspec
 from sqlalchemy import Engine
 
 from benchmarks.figures import Figure, Watch, amount, duration, ratio
-from tests.history.served import add_job
+from tests.support.history.served import add_job
 from vcsched.history.records import Batch
 from vcsched.history.server import ANSWERS
 from vcsched.history.store.database import engine_of, migrate

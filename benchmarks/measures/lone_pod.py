@@ -8,7 +8,7 @@ from benchmarks.figures import Figure
 from benchmarks.measures.schedulers import ROUNDS, Scheduler, schedulers, side_by_side
 from benchmarks.observer import Observer
 from benchmarks.startup import real_cluster
-from tests.e2e.api import Api
+from tests.support.e2e.api import Api
 from vcsched.simulator.world import World
 
 NODES, PODS = 100, 7

@@ -10,7 +10,7 @@ from functools import partial
 from benchmarks import machine
 from benchmarks.figures import Figure, amount, ratio
 from benchmarks.measures.start import MeasuredDaemon, served, wait
-from tests.workloads.operators import definition, job_set, made, operate
+from tests.support.workloads.operators import definition, job_set, made, operate
 from vcsched.kube import keys
 from vcsched.simulator.fragments import Obj
 from vcsched.simulator.world import World

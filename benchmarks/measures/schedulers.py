@@ -15,9 +15,9 @@ import vcsched
 from benchmarks.figures import Figure, ratio
 from benchmarks.measures.endtoend import ACCOUNT, NAMESPACE
 from benchmarks.measures.start import MeasuredDaemon
-from tests.controlplane.beside import kube_scheduler
-from tests.controlplane.build import tool
-from tests.controlplane.launch import ControlPlane
+from tests.support.controlplane.beside import kube_scheduler
+from tests.support.controlplane.build import tool
+from tests.support.controlplane.launch import ControlPlane
 
 OURS, THEIRS = "volcano", "upstream"
 ROUNDS = int(os.environ.get("BESIDE_ROUNDS", "5"))

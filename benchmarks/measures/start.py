@@ -21,7 +21,7 @@ import uvloop
 
 from benchmarks import clusters, machine
 from benchmarks.figures import Figure, amount
-from tests.e2e.daemon import Daemon
+from tests.support.e2e.daemon import Daemon
 from vcsched.simulator.cluster import Settings, kubeconfig, serve
 from vcsched.simulator.fragments import Obj
 from vcsched.simulator.workers.kubelet import Pace

@@ -21,11 +21,11 @@ from benchmarks import machine
 from benchmarks.figures import Figure, amount, ratio
 from benchmarks.loader import CONNECTIONS, server_of
 from benchmarks.measures.start import MeasuredDaemon
-from tests.controllers.objects import job, pod_spec, queue, task
-from tests.controlplane.kubectl import DEPLOY, kubectl
-from tests.controlplane.launch import ControlPlane
-from tests.e2e.api import Api
-from tests.e2e.controllers.process import Controllers, install
+from tests.support.controller_objects import job, pod_spec, queue, task
+from tests.support.controlplane.kubectl import DEPLOY, kubectl
+from tests.support.controlplane.launch import ControlPlane
+from tests.support.e2e.api import Api
+from tests.support.e2e.controllers import Controllers, install
 from vcsched.controllers import kinds
 from vcsched.controllers.cluster import typed
 from vcsched.controllers.job import manifests

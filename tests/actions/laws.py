@@ -5,7 +5,7 @@
 
 import itertools
 
-from tests.actions.playing import LiveWorld
+from tests.support.actions.playing import LiveWorld
 from vcsched.cache.writes.evictions import Evicted
 from vcsched.model import readiness
 from vcsched.model.job import Job

@@ -11,7 +11,7 @@ itself it sees a moment later, as everything that comes over a watch: who asks i
 import copy
 from typing import Any
 
-from tests.actions.playing import LiveWorld
+from tests.support.actions.playing import LiveWorld
 
 Obj = dict[str, Any]
 

@@ -4,8 +4,8 @@ from typing import Any
 
 import pytest
 
-from tests.actions.playing import LiveWorld
-from tests.actions.situations import CAPACITY, HOST, LOOSE, SHIPPED, TOPOLOGY_AWARE
+from tests.support.actions.playing import LiveWorld
+from tests.support.actions.situations import CAPACITY, HOST, LOOSE, SHIPPED, TOPOLOGY_AWARE
 from vcsched.cache.gangs.lingering import OVERDUE_S
 
 BOTH = pytest.mark.parametrize("conf", [SHIPPED, TOPOLOGY_AWARE], ids=["normal", "topology-aware"])

@@ -4,8 +4,8 @@ from typing import Any
 
 import pytest
 
-from tests.actions.playing import LiveWorld
-from tests.actions.situations import CAPACITY, LOOSE, ONE_TIER, SHIPPED, TREE, UNWEIGHED
+from tests.support.actions.playing import LiveWorld
+from tests.support.actions.situations import CAPACITY, LOOSE, ONE_TIER, SHIPPED, TREE, UNWEIGHED
 
 ADMITTING = SHIPPED.replace("  - name: overcommit\n", "")
 

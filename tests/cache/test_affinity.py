@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from tests.plugins.stage import Obj, Stage, affinity, node, pod, spread, term
+from tests.support.plugins.stage import Obj, Stage, affinity, node, pod, spread, term
 from vcsched.cache.affinity.counters import NOTHING, SWEEP_EVERY
 from vcsched.cache.affinity.label_index import PodIndex, SelectorIndex
 from vcsched.model.rules.selectors import EXISTS, IN, NOBODY, NOT_IN, LabelRule, Selector, requirement

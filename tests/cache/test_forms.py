@@ -5,7 +5,7 @@ import weakref
 
 import pytest
 
-from tests.harness import SessionWorld
+from tests.support.harness import SessionWorld
 from vcsched.cache.affinity.counters import SWEEP_EVERY
 from vcsched.kube.keys import HOSTNAME
 from vcsched.model.form import Form

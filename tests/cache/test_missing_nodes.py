@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.plugins.fairshare.test_fairshare import HOUR, fair, used
-from tests.scheduling.mixed import GPU, TREE, Mixed
+from tests.support.mixed_gpus import GPU, TREE, Mixed
+from tests.support.plugins.fairshare_worlds import HOUR, fair, used
 from vcsched.answers.questions.explain import explain
 from vcsched.answers.questions.queues import queues
 from vcsched.answers.trials.when import when

@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from tests.harness import SessionWorld
+from tests.support.harness import SessionWorld
 from vcsched.cache.options import CacheOptions
 from vcsched.features import new_cache
 

@@ -7,23 +7,13 @@ from collections import Counter
 
 import pytest
 
-from tests.plugins.configuring import WorldWithOptions, conf, warnings_in
+from tests.support.cache.node_shards import shard
+from tests.support.plugins.configuring import WorldWithOptions, conf, warnings_in
 from vcsched.kube.keys import BIND_INTENTS
 from vcsched.kube.link import Bind, SetStatus, SwapIntents, Wrote
 from vcsched.simulator.world import World
 
 CONF = conf(["priority", "gang"], ["predicates", "nodeorder"], actions="enqueue, allocate, preempt")
-
-
-def shard(name, desired, in_use=()):
-    spec, status = {"nodesDesired": list(desired)}, {"nodesInUse": list(in_use)}
-    return {
-        "apiVersion": "shard.volcano.sh/v1alpha1",
-        "kind": "NodeShard",
-        "metadata": {"name": name},
-        "spec": spec,
-        "status": status,
-    }
 
 
 def sharded(mode, *desired):

@@ -3,11 +3,11 @@
 import pytest
 from hypothesis import given
 
-from tests.generators.configurations import CONFIGURATIONS
-from tests.generators.effort import examples
-from tests.generators.faults import no_faults
-from tests.stories.events import Event, stories
-from tests.stories.story import Story
+from tests.support.generators.configurations import CONFIGURATIONS
+from tests.support.generators.effort import examples
+from tests.support.generators.faults import no_faults
+from tests.support.stories.events import Event, stories
+from tests.support.stories.story import Story
 from tests.support.verify import verify
 
 

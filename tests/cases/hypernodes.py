@@ -3,8 +3,8 @@
 import collections
 from collections.abc import Mapping
 
-from tests.oracle.choices import Choices
-from tests.oracle.session import Session
+from tests.support.oracle.choices import Choices
+from tests.support.oracle.session import Session
 
 from .loader import Case
 

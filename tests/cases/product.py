@@ -14,7 +14,7 @@ from typing import Any
 
 import numpy as np
 
-from tests.devices.world import answer
+from tests.support.device_world import answer
 from tests.support.verify import verify
 from vcsched.cache.options import CacheOptions
 from vcsched.conf.configuration import Configuration

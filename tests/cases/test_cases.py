@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from tests.generators.judge import verdict
+from tests.support.generators.judge import verdict
 
 from . import deliberate, product
 from .compare import differences

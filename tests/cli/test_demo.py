@@ -17,8 +17,9 @@ import psutil
 import pytest
 from rich.console import Console
 
-from tests.harness import wire
-from tests.simulator.conftest import eventually
+from tests.support.cli.processes import is_alive
+from tests.support.harness import wire
+from tests.support.polling import eventually
 from vcsched.cli import sandbox, shipped
 from vcsched.cli.controllers import controllers
 from vcsched.cli.demo.audience import Audience, Row
@@ -53,12 +54,6 @@ def running_demo(folder: Path) -> Iterator[tuple[subprocess.Popen[str], list[psu
         yield process, children
     eventually(lambda: [child for child in children if is_alive(child)], [])
     assert list(folder.iterdir()) == []
-
-
-def is_alive(process: psutil.Process) -> bool:
-    with contextlib.suppress(psutil.NoSuchProcess):
-        return process.is_running() and process.status() != psutil.STATUS_ZOMBIE
-    return False
 
 
 @pytest.mark.slow

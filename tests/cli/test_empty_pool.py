@@ -5,8 +5,8 @@ from datetime import UTC, datetime
 import pytest
 from click.testing import CliRunner
 
-from tests.e2e.controllers.process import wait
-from tests.e2e.installation import as_installed
+from tests.support.e2e.controllers import wait
+from tests.support.e2e.installation import as_installed
 from vcsched.cli.main import main
 from vcsched.kube.keys import NVIDIA_GPU, ZONE
 from vcsched.simulator.cluster import ApiServer

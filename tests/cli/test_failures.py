@@ -5,9 +5,15 @@ from functools import partial
 
 import pytest
 
-from tests.cli.test_kubectl import _nothing_else, serve  # noqa: F401
-from tests.cli.test_logs import ended, run  # noqa: F401
-from tests.workloads.conftest import WorkloadWorld
+from tests.support.cli.scripted_logs import (
+    ended,
+    run,  # noqa: F401
+)
+from tests.support.cli.stage import (
+    nothing_else,  # noqa: F401
+    serve,  # noqa: F401
+)
+from tests.support.workloads.world import WorkloadWorld
 from vcsched.answers.trials.branch import Branch
 from vcsched.answers.trials.plan import plan
 from vcsched.cli.explain import command as explain

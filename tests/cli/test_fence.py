@@ -12,8 +12,8 @@ import psutil
 import pytest
 
 from tests.cli.container import Submitted, _at_home, write  # noqa: F401
-from tests.cli.test_log_files import SHELLS
-from tests.week.faults.marks import known_fault, require, setting_up
+from tests.cli.shells import SHELLS
+from tests.system.week.faults.marks import known_fault, require, setting_up
 from vcsched.cli.submit import launcher
 from vcsched.kube import keys
 

@@ -6,10 +6,10 @@ import time
 import pytest
 from click.testing import CliRunner
 
-from tests.e2e.controllers.process import wait
-from tests.e2e.installation import as_installed
-from tests.history.served import IDLE_WARNING, add_readings, sample, served
-from tests.workloads.operators import indexed, made, pod, template
+from tests.support.e2e.controllers import wait
+from tests.support.e2e.installation import as_installed
+from tests.support.history.served import IDLE_WARNING, add_readings, sample, served
+from tests.support.workloads.operators import indexed, made, pod, template
 from vcsched.cli.main import main
 from vcsched.simulator.cluster import ApiServer
 from vcsched.simulator.world import World

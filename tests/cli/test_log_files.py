@@ -1,16 +1,12 @@
 """`submit --log-dir` under the shells that images have as `sh`."""
 
 import os
-import shutil
 import signal
 
 import pytest
 
 from tests.cli.container import Submitted, _at_home, write  # noqa: F401
-
-SHELLS = pytest.mark.parametrize(
-    "shell", [s for s in ("sh", "bash --posix", "busybox sh") if shutil.which(s.split()[0])]
-)
+from tests.cli.shells import SHELLS
 
 
 @pytest.fixture

@@ -8,8 +8,15 @@ from types import SimpleNamespace
 import msgspec
 import pytest
 
-from tests.cli.test_kubectl import _nothing_else, serve  # noqa: F401
-from tests.cli.test_logs import RUNS, ended, run  # noqa: F401
+from tests.support.cli.scripted_logs import (
+    RUNS,
+    ended,
+    run,  # noqa: F401
+)
+from tests.support.cli.stage import (
+    nothing_else,  # noqa: F401
+    serve,  # noqa: F401
+)
 from vcsched.controllers.objects import timestamp
 from vcsched.controllers.pod_status import WatchedPod
 from vcsched.controllers.retry.controller import RetryController

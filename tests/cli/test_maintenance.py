@@ -6,7 +6,10 @@ from datetime import UTC, datetime, timedelta
 import pytest
 from click.testing import CliRunner
 
-from tests.cli.test_kubectl import _nothing_else, serve  # noqa: F401
+from tests.support.cli.stage import (
+    nothing_else,  # noqa: F401
+    serve,  # noqa: F401
+)
 from vcsched.cli.main import main
 from vcsched.simulator.cluster import ApiServer
 from vcsched.simulator.world import World

@@ -5,9 +5,9 @@ import json
 import pytest
 from click.testing import CliRunner
 
-from tests.e2e.controllers.process import wait
-from tests.e2e.installation import as_installed
-from tests.workloads.operators import definition, everything, indexed, made, pod, template
+from tests.support.e2e.controllers import wait
+from tests.support.e2e.installation import as_installed
+from tests.support.workloads.operators import definition, everything, indexed, made, pod, template
 from vcsched.cli.main import main
 from vcsched.kube import keys
 from vcsched.simulator.cluster import ApiServer

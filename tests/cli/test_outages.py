@@ -8,7 +8,7 @@ import pytest
 from click.testing import CliRunner
 
 from tests.cli.container import Submitted, _at_home  # noqa: F401
-from tests.workloads.operators import made
+from tests.support.workloads.operators import made
 from vcsched.cli import shell
 from vcsched.cli.main import main
 from vcsched.kube import keys

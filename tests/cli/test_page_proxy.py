@@ -6,8 +6,8 @@ import urllib.request
 
 import pytest
 
-from tests.cli.test_kubectl import serve  # noqa: F401
-from tests.cli.test_service_proxy import ISSUED
+from tests.cli.issued_token import ISSUED
+from tests.support.cli.stage import serve  # noqa: F401
 from vcsched.cli.client.page_proxy import PageProxy
 from vcsched.cli.client.service_proxy import ServiceProxy
 from vcsched.kube import keys

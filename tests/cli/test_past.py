@@ -2,51 +2,25 @@
 
 import csv
 import json
-import time
 
 import msgspec
 import pytest
 from click.testing import CliRunner
 
-from tests.cli.test_kubectl import serve  # noqa: F401
-from tests.e2e.controllers.process import wait
-from tests.e2e.installation import as_installed
-from tests.history.served import HOUR, add_job, sample, served
-from tests.workloads.operators import indexed, made
+from tests.support.cli.past_jobs import records
+from tests.support.cli.stage import serve  # noqa: F401
+from tests.support.e2e.controllers import wait
+from tests.support.e2e.installation import as_installed
+from tests.support.history.served import served
+from tests.support.workloads.operators import indexed, made
 from vcsched.answers.questions.schema import Estimate, Reason
 from vcsched.cli.main import main
 from vcsched.cli.past import questions
 from vcsched.history.answers import JobPage
-from vcsched.kube.workloads.status import Status
-from vcsched.kube.workloads.summary import summary_of
 from vcsched.simulator.cluster import ApiServer
 from vcsched.simulator.world import World
 
 pytestmark = pytest.mark.slow
-
-ODD = '=1+1;@a,"<b>x</b>'
-PROGRESS = summary_of(
-    {"spec": {"completions": 16, "parallelism": 6}, "status": {"succeeded": 4, "failedIndexes": "0-11"}},
-    Status(),
-    "",
-    [],
-).progress
-
-
-def records():
-    """The sample, in which vision/train has the uid `train`, and 100 jobs of ten days ago."""
-    batch = sample(now := time.time())
-    train = batch.jobs["train"] = batch.jobs.pop(next(iter(batch.jobs)))
-    for run in batch.runs.values():
-        run.job = "train" if run.job == train.uid else run.job
-        run.gpu_type = "NVIDIA-H100" if run.gpus == 4 else None
-    train.uid = "train"
-    for number in range(100):
-        add_job(
-            batch, f"old/j{number}", now - 240 * HOUR, now - 239 * HOUR, user=ODD, message="\x1b[2J"
-        ).kind = "Solver"
-    batch.jobs[next(uid for uid, job in batch.jobs.items() if job.name == "j7")].message = f"{PROGRESS}; \x1b[2J"
-    return batch
 
 
 @pytest.fixture(scope="module")

@@ -5,9 +5,9 @@ import json
 import pytest
 from click.testing import CliRunner
 
-from tests.e2e.controllers.process import wait
-from tests.e2e.installation import as_installed
-from tests.scheduling.mixed import Mixed
+from tests.support.e2e.controllers import wait
+from tests.support.e2e.installation import as_installed
+from tests.support.mixed_gpus import Mixed
 from vcsched.answers.questions.queue import queue
 from vcsched.answers.questions.queues import queues
 from vcsched.cli.main import main

@@ -5,8 +5,8 @@ import json
 import pytest
 from click.testing import CliRunner
 
-from tests.e2e.controllers.process import wait
-from tests.e2e.installation import as_installed
+from tests.support.e2e.controllers import wait
+from tests.support.e2e.installation import as_installed
 from vcsched.cli.main import main
 from vcsched.controllers.admission.queues import field_flaws
 from vcsched.kube.keys import GPU_PRODUCT, NVIDIA_GPU

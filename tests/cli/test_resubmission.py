@@ -3,8 +3,11 @@ force-deleted."""
 
 import pytest
 
-from tests.cli.test_kubectl import Stage, _nothing_else  # noqa: F401
-from tests.workloads.operators import pod, template
+from tests.support.cli.stage import (
+    Stage,
+    nothing_else,  # noqa: F401
+)
+from tests.support.workloads.operators import pod, template
 from vcsched.cli.client.cluster import connected
 from vcsched.cli.submit import namesakes, policies
 from vcsched.client import Client, RefusedError

@@ -1,18 +1,17 @@
 """Which token a command shows the scheduler, and how it waits for a leader. The API server is a stub."""
 
-import base64
 import json
 
 import pytest
 from click.testing import CliRunner
 
-from tests.stub_server import serving
+from tests.cli.issued_token import ISSUED
+from tests.support.stub_server import serving
 from vcsched.cli.client import failover
 from vcsched.cli.main import main
 from vcsched.kube.keys import TOKEN_HEADER
 from vcsched.kube.serving import tls_context
 
-ISSUED = f"head.{base64.urlsafe_b64encode(json.dumps({'aud': ['vcsched']}).encode()).decode().rstrip('=')}.signature"
 REFUSED = 503, {"reason": "ServiceUnavailable", "message": "error trying to reach service: connection refused"}
 NO_ENDPOINTS = 503, {"reason": "ServiceUnavailable", "message": 'no endpoints available for service "vcsched-tls"'}
 STANDS_BY = 503, {"message": f"{failover.STANDBY}; b leads"}

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from tests.cli.container import Submitted, _at_home, write  # noqa: F401
-from tests.programs import program
+from tests.support.programs import program
 from vcsched.cli.submit import launcher
 
 pytestmark = pytest.mark.slow

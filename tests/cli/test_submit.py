@@ -14,8 +14,11 @@ import pytest
 import yaml
 from click.shell_completion import ShellComplete
 
-from tests.cli.test_kubectl import _nothing_else, stage  # noqa: F401
-from tests.workloads.operators import made
+from tests.support.cli.stage import (
+    nothing_else,  # noqa: F401
+    stage,  # noqa: F401
+)
+from tests.support.workloads.operators import made
 from vcsched.cli.client import asking, suggestions
 from vcsched.cli.client.cluster import Cluster
 from vcsched.cli.main import main

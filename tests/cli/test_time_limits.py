@@ -6,9 +6,12 @@ import json
 
 import pytest
 
-from tests.cli.test_kubectl import _nothing_else, stage  # noqa: F401
-from tests.e2e.controllers.process import wait
-from tests.workloads.operators import QUEUE, made, pod, template
+from tests.support.cli.stage import (
+    nothing_else,  # noqa: F401
+    stage,  # noqa: F401
+)
+from tests.support.e2e.controllers import wait
+from tests.support.workloads.operators import QUEUE, made, pod, template
 from vcsched.kube import keys
 
 pytestmark = pytest.mark.slow

@@ -13,7 +13,7 @@ from urllib.parse import urlsplit
 import pytest
 from click.testing import CliRunner
 
-from tests.stub_server import serving
+from tests.support.stub_server import serving
 from vcsched.cli.client import leader
 from vcsched.cli.client.page_proxy import PageProxy
 from vcsched.cli.main import main

@@ -13,7 +13,7 @@ import pytest
 import yaml
 from click.testing import CliRunner
 
-from tests.stub_server import serving
+from tests.support.stub_server import serving
 from vcsched import reading
 from vcsched.cli.main import main
 from vcsched.cli.replay.sources import read, recording
@@ -159,7 +159,7 @@ def test_a_tab_in_the_indentation_is_named_with_its_line(refusal, line):
 
 @pytest.mark.slow
 def test_a_dump_may_end_with_blank_lines(tmp_path):
-    (dump,) = (FILES.parents[1] / "released" / "835ce069").glob("snapshot-*.json")
+    (dump,) = (FILES.parents[1] / "stored" / "835ce069").glob("snapshot-*.json")
     (saved := tmp_path / dump.name).write_bytes(dump.read_bytes() + b" \r\n\n")
 
     assert len(read(saved, None).arrivals) == len(read(dump, None).arrivals) > 0

@@ -1,4 +1,7 @@
-"""`vcsched wait` against scripted answers of the API server and the history. tests/e2e/test_client.py has real ones."""
+"""`vcsched wait` against scripted answers of the API server and the history.
+
+tests/system/e2e/test_client.py has real ones.
+"""
 
 import json
 from types import SimpleNamespace
@@ -7,9 +10,13 @@ from urllib.parse import parse_qsl, urlsplit
 import pytest
 from click.testing import CliRunner
 
-from tests.cli.test_kubectl import _nothing_else, serve  # noqa: F401
-from tests.cli.test_logs import RUNS, WAITS, Script, ended
-from tests.workloads.operators import made, pod, template
+from tests.cli.waiting import DOWN, OFF, UNRECORDED
+from tests.support.cli.scripted_logs import RUNS, WAITS, Script, ended
+from tests.support.cli.stage import (
+    nothing_else,  # noqa: F401
+    serve,  # noqa: F401
+)
+from tests.support.workloads.operators import made, pod, template
 from vcsched.cli.client import asking
 from vcsched.cli.logs import progress
 from vcsched.cli.main import main
@@ -20,7 +27,6 @@ from vcsched.simulator.world import World
 
 STARTS = {"phase": "Pending", "containerStatuses": []}
 GONE = (None,)
-OFF, DOWN, UNRECORDED = (501, b"job history is off"), (503, b"the history is unavailable"), (404, b"no job")
 
 
 def record(state, code=None, **more):

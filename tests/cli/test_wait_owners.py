@@ -8,12 +8,20 @@ import msgspec
 import pytest
 from click.testing import CliRunner
 
-from tests.cli.test_kubectl import _nothing_else, serve  # noqa: F401
-from tests.cli.test_wait import OFF
-from tests.history.conftest import SQLITE_ONLY, engine, postgres, url  # noqa: F401
-from tests.history.world import HistoryWorld
-from tests.week.faults.marks import faulty, setting_up
-from tests.workloads.operators import QUEUE, made, pod, template
+from tests.cli.waiting import OFF
+from tests.support.cli.stage import (
+    nothing_else,  # noqa: F401
+    serve,  # noqa: F401
+)
+from tests.support.history.databases import (
+    SQLITE_ONLY,
+    engine,  # noqa: F401
+    postgres,  # noqa: F401
+    url,  # noqa: F401
+)
+from tests.support.history.world import HistoryWorld
+from tests.support.workloads.operators import QUEUE, made, pod, template
+from tests.system.week.faults.marks import faulty, setting_up
 from vcsched.cli.logs import progress
 from vcsched.cli.main import main
 from vcsched.client import Client

@@ -1,4 +1,7 @@
-"""`vcsched.client` against the embedded API server, a scheduler and a history. tests/e2e has it on a real server."""
+"""`vcsched.client` against the embedded API server, a scheduler and a history.
+
+tests/system/e2e has it on a real server.
+"""
 
 import asyncio
 import io
@@ -14,11 +17,14 @@ import pytest
 import yaml
 from click.testing import CliRunner
 
-from tests.cli.test_kubectl import _nothing_else, serve  # noqa: F401
-from tests.cli.test_logs import RUNS, WAITS, Script
-from tests.e2e.controllers.process import wait
-from tests.e2e.installation import as_installed
-from tests.history.process import History
+from tests.support.cli.scripted_logs import RUNS, WAITS, Script
+from tests.support.cli.stage import (
+    nothing_else,  # noqa: F401
+    serve,  # noqa: F401
+)
+from tests.support.e2e.controllers import wait
+from tests.support.e2e.installation import as_installed
+from tests.support.history.process import History
 from vcsched.cli.logs import progress
 from vcsched.cli.main import main
 from vcsched.client import (

@@ -5,7 +5,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from tests.generators.effort import examples
+from tests.support.generators.effort import examples
 from vcsched.columns.best import NEVER, BestRows
 
 value = st.sampled_from([NEVER, -1.0, 0.0, 1.0, 2.0])

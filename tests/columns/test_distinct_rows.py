@@ -5,7 +5,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from tests.generators.effort import examples
+from tests.support.generators.effort import examples
 from vcsched.columns.distinct_rows import DistinctRows
 from vcsched.columns.rowlog import RowLog
 from vcsched.columns.space import Space

@@ -5,7 +5,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from tests.generators.effort import examples
+from tests.support.generators.effort import examples
 from vcsched.columns.intern import InternColumn
 
 values = st.sampled_from(["a", "b", "c", "d", None])

@@ -7,8 +7,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from tests.generators.effort import examples
-from tests.oracle.heap import Heap
+from tests.support.generators.effort import examples
+from tests.support.oracle.heap import Heap
 from vcsched.columns.live import JoinedQueue, KeyedQueue, Line, LiveQueue
 
 KEYS = 8

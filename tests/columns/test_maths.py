@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from tests.generators.effort import examples
+from tests.support.generators.effort import examples
 from vcsched.columns.maths import ARRAYS, FLOATS
 
 number = st.one_of(

@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from tests.generators.effort import examples
+from tests.support.generators.effort import examples
 from vcsched.columns.rowlog import RowLog
 
 LIMIT = 4

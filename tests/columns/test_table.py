@@ -5,7 +5,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from tests.generators.effort import examples
+from tests.support.generators.effort import examples
 from vcsched.columns.space import CPU, MEMORY, PODS, Space
 from vcsched.columns.table import BoolArray, FloatArray, IntArray, Table
 

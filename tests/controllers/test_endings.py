@@ -4,10 +4,10 @@ import json
 
 import pytest
 
-from tests.controllers.objects import cron, flow, job, on, pod_spec, task
-from tests.controllers.test_jobs import act, pod, read, step, triggers
-from tests.controllers.test_machinery import raw_pod
-from tests.controllers.test_schedules_and_flows import START, stored
+from tests.controllers.job_steps import act, pod, read, step, triggers
+from tests.controllers.raw_pods import raw_pod
+from tests.controllers.schedules import START, stored
+from tests.support.controller_objects import cron, flow, job, on, pod_spec, task
 from vcsched.controllers import cronjob, gc, kinds
 from vcsched.controllers.job import dead_ends, lifecycle, validation
 from vcsched.controllers.objects import owned_meta, timestamp

@@ -5,36 +5,11 @@ import re
 import msgspec
 import pytest
 
-from tests.controllers.objects import INVALID_JOBS, PARTS, job, on, pod_spec, task
+from tests.controllers.job_steps import NOW, act, pod, read, step, triggers
+from tests.support.controller_objects import INVALID_JOBS, PARTS, job, on, pod_spec, task
 from vcsched.controllers.job import lifecycle, manifests, policies, validation
-from vcsched.controllers.job.spec import read_job, with_defaults
+from vcsched.controllers.job.spec import with_defaults
 from vcsched.controllers.objects import Note
-from vcsched.controllers.pods import JobPod
-
-NOW = 1_000.0
-ADMITTED = {"status": {"phase": "Inqueue"}}
-
-
-def read(made, phase="Running", **status):
-    meta = made["metadata"] | {"namespace": "n", "uid": "u"}
-    return read_job(made | {"metadata": meta, "status": {"state": {"phase": phase}, **status}}, "volcano")
-
-
-def pod(index=0, phase="Running", task="w", **fields):
-    return JobPod(f"j-{task}-{index}", task, index, uid=f"{task}{index}", phase=phase, **fields)
-
-
-def triggers(one, *pods, group="Running"):
-    return [(t.action, t.target, t.due_s) for t in policies.triggers(one, pods, group, NOW, {})]
-
-
-def step(one, *pods, group=ADMITTED, valid=True):
-    return lifecycle.next_step(one, one.obj["status"], pods, group, NOW, valid)
-
-
-def act(one, action, *targets):
-    one.obj["status"] = lifecycle.apply_action(one, action, "why", NOW, targets)
-    return one
 
 
 @pytest.mark.parametrize("name", INVALID_JOBS)

@@ -4,9 +4,9 @@ import base64
 
 import pytest
 
-from tests.controllers.objects import job, on, pod_spec, task
-from tests.controllers.test_jobs import NOW, pod, read, step
-from tests.limits.test_objects import capped  # noqa: F401
+from tests.controllers.job_steps import NOW, pod, read, step
+from tests.support.caps import capped  # noqa: F401
+from tests.support.controller_objects import job, on, pod_spec, task
 from vcsched.controllers import quota
 from vcsched.controllers.cluster import decode, encode
 from vcsched.controllers.job import limits, manifests, policies, validation

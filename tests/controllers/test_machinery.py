@@ -7,6 +7,7 @@ import json
 import pytest
 from click.testing import CliRunner
 
+from tests.controllers.raw_pods import raw_pod, version
 from vcsched.cli.controllers import controllers
 from vcsched.controllers import kinds
 from vcsched.controllers.cluster import Cluster
@@ -16,10 +17,6 @@ from vcsched.controllers.store import Index, Store
 from vcsched.controllers.watches import StoreWatch
 from vcsched.controllers.workqueue import WorkQueue
 from vcsched.kube.http.errors import ApiError
-
-
-def version(number, uid="u", **fields):
-    return {"metadata": {"name": "x", "namespace": "n", "uid": uid, "resourceVersion": str(number)}, **fields}
 
 
 def test_a_store_never_goes_back_in_time():
@@ -79,13 +76,6 @@ def test_an_object_that_we_created_during_a_list_outlives_that_list():
     StoreWatch(cluster, kinds.JOB).only([])
 
     assert store.get("n/x") == version(1)
-
-
-def raw_pod(number, **status):
-    owner = {"apiVersion": "batch.volcano.sh/v1alpha1", "kind": "Job", "name": "j", "uid": "ju", "controller": True}
-    pod = version(number, spec={"containers": [{"name": "z"}, {"name": "a"}]}, status=status)
-    pod["metadata"] |= {"name": "j-w-0", "ownerReferences": [owner], "annotations": {"volcano.sh/task-spec": "w"}}
-    return json.dumps(pod).encode()
 
 
 @pytest.fixture

@@ -6,7 +6,7 @@ import json
 import pytest
 from cryptography.hazmat.primitives import serialization
 
-from tests.controllers.objects import PARTS, job, pod_spec, task
+from tests.support.controller_objects import PARTS, job, pod_spec, task
 from vcsched.controllers.job import manifests, validation
 from vcsched.controllers.job.plugins import plugins_of
 from vcsched.controllers.job.spec import read_job

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.controllers.objects import BOTH_TIERS, hypernode, obj, pod_spec, queue, shares
+from tests.support.controller_objects import BOTH_TIERS, hypernode, obj, pod_spec, queue, shares
 from vcsched.controllers import kinds, min_runtime, podgroup, quota
 from vcsched.controllers.admission import pods, queues
 from vcsched.controllers.hypernode import discover, node_count, read_conf

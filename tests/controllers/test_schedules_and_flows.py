@@ -2,17 +2,11 @@
 
 import pytest
 
-from tests.controllers.objects import cron, flow, job, task
+from tests.controllers.schedules import START, stored
+from tests.support.controller_objects import cron, flow, job, task
 from vcsched.controllers import cronjob, jobflow
 from vcsched.controllers.objects import name_of, seconds, timestamp
 from vcsched.controllers.schedule import InvalidSchedule, Schedule
-
-START = seconds("2026-03-28T00:00:00Z")
-
-
-def stored(made, created_s=START, phase=None):
-    meta = made["metadata"] | {"namespace": "n", "uid": name_of(made), "creationTimestamp": timestamp(created_s)}
-    return made | {"metadata": meta} | ({"status": {"state": {"phase": phase}}} if phase else {})
 
 
 @pytest.mark.parametrize(

@@ -4,11 +4,14 @@
 
 import pytest
 
-from tests.growth.test_ended_jobs import site, started  # noqa: F401
-from tests.week.clock import MINUTE
-from tests.week.cluster.api import VOLCANO
-from tests.week.faults.marks import faulty, known_fault, require
-from tests.workloads.operators import QUEUE, indexed, made, pod, template
+from tests.support.growth.ended_jobs import (
+    site,  # noqa: F401
+    started,
+)
+from tests.support.workloads.operators import QUEUE, indexed, made, pod, template
+from tests.system.week.clock import MINUTE
+from tests.system.week.cluster.api import VOLCANO
+from tests.system.week.faults.marks import faulty, known_fault, require
 from vcsched.kube import keys
 from vcsched.kube.http.errors import ApiError
 

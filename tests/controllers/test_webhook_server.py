@@ -1,4 +1,4 @@
-"""The server of the webhook. tests/e2e tries the handlers behind a real API server."""
+"""The server of the webhook. tests/system/e2e tries the handlers behind a real API server."""
 
 import asyncio
 from typing import Any

@@ -1,6 +1,6 @@
 """When a session begins before its time: soon, not too often, and not for what could not start."""
 
-from tests.harness import SessionWorld
+from tests.support.harness import SessionWorld
 from vcsched.daemon.at_once import APART_S, GATHER_S, REST, AtOnce
 
 

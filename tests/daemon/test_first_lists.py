@@ -4,7 +4,7 @@ import threading
 
 import pytest
 
-from tests.harness import SessionWorld
+from tests.support.harness import SessionWorld
 from vcsched.daemon.first_lists import wait_for_first_lists
 from vcsched.kube.link import Synced
 from vcsched.kube.objects import Node, Pod, PodGroup, Queue

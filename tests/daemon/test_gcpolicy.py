@@ -5,7 +5,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.harness import SessionWorld
+from tests.support.harness import SessionWorld
 from vcsched.daemon import gcpolicy
 from vcsched.daemon.gcpolicy import GcPolicy
 from vcsched.framework.session import Session

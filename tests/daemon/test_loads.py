@@ -9,10 +9,10 @@ import time
 
 import pytest
 
-from tests.harness import SessionWorld
-from tests.plugins.configuring import conf, warnings_in
-from tests.programs import program
-from tests.stub_server import serving
+from tests.support.harness import SessionWorld
+from tests.support.plugins.configuring import conf, warnings_in
+from tests.support.programs import program
+from tests.support.stub_server import serving
 from vcsched.conf.reader import parse
 from vcsched.daemon.loads.poller import LoadPoller
 from vcsched.daemon.loads.sources import read_loads

@@ -2,16 +2,15 @@
 
 import asyncio
 import logging
-import math
 import threading
-from collections.abc import Mapping
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 
 import pytest
 
-from tests.harness import SessionWorld
+from tests.support.daemon.loops import loop_of
+from tests.support.harness import SessionWorld
 from vcsched.answers.questions.explain import explain
 from vcsched.answers.questions.questions import Failed, Questions, ask
 from vcsched.answers.trials.ahead import ahead
@@ -27,15 +26,6 @@ from vcsched.kube.link import Deleted, Question, Synced, Unwatched
 from vcsched.kube.objects import Pod, Queue
 from vcsched.model.object_faults import RETRY_S
 from vcsched.model.waiting import codes
-
-
-def loop_of(world: SessionWorld, conf: str = "", plugins: str = "", answers: Mapping[str, Any] | None = None) -> Loop:
-    """A loop around the world's cache and scheduler; nothing is watched unless paths are given."""
-    world.sync()
-    scheduler = world.scheduler
-    in_force = InForce(scheduler.registry, conf, plugins, scheduler.metrics, strict=False)
-    in_force.load()
-    return Loop(world.cache, scheduler, in_force, Questions(answers or {}, math.inf), 0.0, Watchdog(0, lambda: None))
 
 
 def test_a_session_that_fails_is_told_and_the_next_one_runs(

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from tests.harness import SessionWorld
+from tests.support.harness import SessionWorld
 from vcsched.conf.arguments import Arguments
 from vcsched.daemon.watchdog import SAY_AFTER, Watchdog, progress_of, whereabouts
 from vcsched.framework.combining import Opening

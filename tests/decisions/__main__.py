@@ -69,7 +69,8 @@ def _prepare(tree):
     if not (tree / "tests" / "decisions").exists():
         if not is_our_copy:
             raise click.BadParameter(f"{tree} has no tests/decisions; name its commit instead", param_hint="--baseline")
-        shutil.copytree(HERE, tree / "tests" / "decisions")
+        for copy in shutil.copytree(HERE, tree / "tests" / "decisions").glob("*.py"):
+            copy.write_text(copy.read_text().replace("tests.system.week", "tests.week"))  # its place in those commits
     if is_our_copy and SHARED.is_dir() and not (link := tree.parent / "shared").is_symlink():
         link.symlink_to(SHARED.parent)
 

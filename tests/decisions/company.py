@@ -2,7 +2,7 @@
 
 import pytest
 
-play = pytest.importorskip("tests.week.company.play", reason="this commit is older than the company")
+play = pytest.importorskip("tests.system.week.company.play", reason="this commit is older than the company")
 
 
 @pytest.mark.parametrize("conf", ["plain", "gang"])

@@ -4,10 +4,10 @@ from contextlib import closing
 
 import pytest
 
-from tests.week import scenario
-from tests.week.clock import DAY
-from tests.week.cluster.cluster import Cluster
-from tests.week.scaling.cluster import AUTOSCALERS, ScalingCluster
+from tests.system.week import scenario
+from tests.system.week.clock import DAY
+from tests.system.week.cluster.cluster import Cluster
+from tests.system.week.scaling.cluster import AUTOSCALERS, ScalingCluster
 
 SEED = 2
 

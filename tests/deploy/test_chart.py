@@ -7,12 +7,13 @@ import subprocess
 import pytest
 import yaml
 
-from tests.deploy.rendering import CHART, DEPLOY, VERSION, RenderError, chart, kustomization, rights
-from tests.harness import SessionWorld
 from tests.matrix.cluster import Cluster
-from tests.programs import program
-from tests.week.cluster.scheduler import CONFIGURATIONS
-from tests.workloads.test_described import DOCUMENTED_KINDS
+from tests.support.deploy.chart_parts import MONITORING, SCHEDULER, THE_CONTROLLERS, container
+from tests.support.deploy.rendering import CHART, DEPLOY, VERSION, RenderError, chart, kustomization, rights
+from tests.support.harness import SessionWorld
+from tests.support.programs import program
+from tests.support.workloads.described_kinds import DOCUMENTED_KINDS
+from tests.system.week.cluster.scheduler import CONFIGURATIONS
 from vcsched.cli import shipped
 from vcsched.cli.controllers import controllers
 from vcsched.conf.reader import parse
@@ -26,13 +27,7 @@ from vcsched.kube.workloads.kinds import SOURCES
 
 pytestmark = pytest.mark.slow
 
-SCHEDULER, THE_CONTROLLERS = "Deployment/vcsched-scheduler", "Deployment/vcsched-controllers"
 CONFIGURATION = (DEPLOY / "volcano-scheduler.conf").read_text()
-MONITORING = "--api-versions=monitoring.coreos.com/v1"
-
-
-def container(deployment):
-    return deployment["spec"]["template"]["spec"]["containers"][0]
 
 
 def controllers_rights(**custom):

@@ -1,4 +1,7 @@
-"""The chart's check of the image's version. tests/cluster/test_upgrade.py runs it in the previous release's image."""
+"""The chart's check of the image's version.
+
+tests/system/cluster/test_upgrade.py runs it in the previous release's image.
+"""
 
 import subprocess
 import sys
@@ -6,7 +9,7 @@ import sys
 import pytest
 
 from benchmarks.releases import LAST_RELEASE
-from tests.deploy.rendering import VERSION, chart
+from tests.support.deploy.rendering import VERSION, chart
 
 pytestmark = pytest.mark.slow
 

@@ -1,12 +1,12 @@
-"""What the chart renders for the history. tests/e2e/test_history.py has what depends on the cluster."""
+"""What the chart renders for the history. tests/system/e2e/test_history.py has what depends on the cluster."""
 
 import pytest
 import yaml
 from click.testing import CliRunner
 
-from tests.deploy.rendering import CHART, RenderError, chart, rights
-from tests.deploy.test_chart import container
-from tests.week.faults.marks import known_fault
+from tests.support.deploy.chart_parts import container
+from tests.support.deploy.rendering import CHART, RenderError, chart, rights
+from tests.system.week.faults.marks import known_fault
 from vcsched.cli.history import history
 from vcsched.history.settings import Settings
 from vcsched.kube.workloads import kinds

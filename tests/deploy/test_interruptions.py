@@ -1,10 +1,13 @@
-"""When the chart renders the policy or the webhook for interrupted pods. tests/e2e/test_interruptions.py tries both."""
+"""When the chart renders the policy or the webhook for interrupted pods.
+
+tests/system/e2e/test_interruptions.py tries both.
+"""
 
 import pytest
 
-from tests.deploy.rendering import chart, kustomization
-from tests.deploy.test_chart import THE_CONTROLLERS, container
-from tests.deploy.test_routing import POLICIES
+from tests.deploy.routing import POLICIES
+from tests.support.deploy.chart_parts import THE_CONTROLLERS, container
+from tests.support.deploy.rendering import chart, kustomization
 
 pytestmark = pytest.mark.slow
 

@@ -9,12 +9,12 @@ import urllib.request
 import pytest
 import yaml
 
-from tests.controlplane.launch import ports_of, reserve_ports
-from tests.deploy.rendering import CHART, DEPLOY, chart
-from tests.e2e.daemon import CONFIGURATION
-from tests.e2e.installation import as_installed
-from tests.programs import program
-from tests.simulator.conftest import eventually
+from tests.support.controlplane.launch import ports_of, reserve_ports
+from tests.support.deploy.rendering import CHART, DEPLOY, chart
+from tests.support.e2e.daemon import CONFIGURATION
+from tests.support.e2e.installation import as_installed
+from tests.support.polling import eventually
+from tests.support.programs import program
 from vcsched.simulator.cluster import ApiServer, Settings
 from vcsched.simulator.workers.kubelet import Pace
 from vcsched.simulator.world import World

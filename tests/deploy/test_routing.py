@@ -1,21 +1,21 @@
-"""What `custom.pod_routing_enable` renders. tests/e2e/test_routing.py tries it on an API server."""
+"""What `custom.pod_routing_enable` renders. tests/system/e2e/test_routing.py tries it on an API server."""
 
 import json
 
 import pytest
 import yaml
 
-from tests.deploy.rendering import CHART, RenderError, chart, rights
-from tests.deploy.test_chart import THE_CONTROLLERS
-from tests.week.faults.marks import known_fault
-from tests.workloads.conftest import WorkloadWorld
-from tests.workloads.operators import operate, samples
+from tests.deploy.routing import POLICIES
+from tests.support.deploy.chart_parts import THE_CONTROLLERS
+from tests.support.deploy.rendering import CHART, RenderError, chart, rights
+from tests.support.workloads.operators import operate, samples
+from tests.support.workloads.world import WorkloadWorld
+from tests.system.week.faults.marks import known_fault
 from vcsched.kube import keys
 from vcsched.kube.workloads import kinds
 
 pytestmark = pytest.mark.slow
 
-POLICIES = "--api-versions=admissionregistration.k8s.io/v1/MutatingAdmissionPolicy"
 GANG_LABELS = set(yaml.safe_load((CHART / "files/gang-labels.yaml").read_text()))
 WEBHOOKS = "MutatingWebhookConfiguration/vcsched"
 

@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.deploy.rendering import chart, rights
-from tests.deploy.test_chart import MONITORING, SCHEDULER, container
+from tests.support.deploy.chart_parts import MONITORING, SCHEDULER, container
+from tests.support.deploy.rendering import chart, rights
 
 pytestmark = pytest.mark.slow
 

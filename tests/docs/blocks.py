@@ -21,7 +21,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from tests.docs.generated import ROOT
-from tests.programs import program
+from tests.support.programs import program
 
 BIN = Path(sys.executable).parent
 PAGES = [ROOT / "README.md", *sorted((ROOT / "docs/tasks").glob("*.md"))]

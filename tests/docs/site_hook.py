@@ -15,10 +15,10 @@ PUBLISHED = (
     "benchmarks/*.md",
     "deploy/chart/values.yaml",
     "deploy/chart/dashboards/*.json",
-    "tests/cluster/README.md",
+    "tests/system/cluster/README.md",
     "tests/decisions/README.md",
-    "tests/week/README.md",
-    "tests/week/company/README.md",
+    "tests/system/week/README.md",
+    "tests/system/week/company/README.md",
 )
 
 

@@ -1,4 +1,7 @@
-"""The code blocks of the README and the task pages work as printed. tests/e2e/test_manual.py runs the installs."""
+"""The code blocks of the README and the task pages work as printed.
+
+tests/system/e2e/test_manual.py runs the installs.
+"""
 
 import re
 import shutil
@@ -7,13 +10,13 @@ import pytest
 import yaml
 from click.testing import CliRunner
 
-from tests.deploy.rendering import chart
 from tests.docs.blocks import PAGES, Shell, blocks_of
 from tests.docs.generated import ROOT
-from tests.e2e.embedded.test_workloads import install, load
-from tests.e2e.installation import as_installed
-from tests.harness import wire
-from tests.workloads.operators import example, operate
+from tests.support.deploy.rendering import chart
+from tests.support.e2e.installation import as_installed
+from tests.support.e2e.operator_kinds import install, load
+from tests.support.harness import wire
+from tests.support.workloads.operators import example, operate
 from vcsched.cli.check_conf import check_conf
 from vcsched.kube.keys import NVIDIA_GPU
 from vcsched.simulator.cluster import ApiServer, Settings
@@ -26,12 +29,15 @@ RUN_ELSEWHERE = {
     r"pip install \.": ("Makefile", "pip install --quiet --disable-pip-version-check --editable"),
     r"make demo": ("tests/cli/test_demo.py", "demo"),
     r"make test": (".ci/run", "step test"),
-    r"docker build -t \S+ -f deploy/Dockerfile \.": ("tests/cluster/run.sh", "deploy/Dockerfile"),
+    r"docker build -t \S+ -f deploy/Dockerfile \.": ("tests/system/cluster/run.sh", "deploy/Dockerfile"),
     r"kubectl -n volcano-system rollout status deployment/vcsched-scheduler --timeout=5m": (
-        "tests/cluster/kubectl.py",
+        "tests/system/cluster/kubectl.py",
         '"rollout", "status"',
     ),
-    r"kubectl -n volcano-system exec .*deployment/vcsched-.*": ("tests/cluster/test_upgrade.py", "tasks/upgrade.md"),
+    r"kubectl -n volcano-system exec .*deployment/vcsched-.*": (
+        "tests/system/cluster/test_upgrade.py",
+        "tasks/upgrade.md",
+    ),
 }
 """Commands that change the host or need real pods, with the file that does the same and a text from it."""
 
@@ -105,7 +111,7 @@ def test_commands_that_need_the_host_s_tools_or_kubelets_have_a_counterpart(page
 
 def test_the_cluster_test_follows_every_step_of_an_upgrade():
     headings = re.findall(r"(?m)^## (.*)", (ROOT / "docs/tasks/upgrade.md").read_text())
-    test = (ROOT / "tests/cluster/test_upgrade.py").read_text()
+    test = (ROOT / "tests/system/cluster/test_upgrade.py").read_text()
 
     assert [each for each in headings if f'"{each}"' not in test] == ["Build the new image", "Uninstall"]
 

@@ -7,9 +7,9 @@ import pytest
 import yaml
 
 from benchmarks.releases import COMMITS
-from tests.deploy.rendering import VERSION
 from tests.docs import diagrams
 from tests.docs.generated import FILES, PARTS, ROOT, is_read, renewed, sources, specified
+from tests.support.deploy.rendering import VERSION
 from vcsched.conf.compat import SWITCHES
 from vcsched.conf.loader import BUILT_IN
 from vcsched.conf.reader import parse

@@ -6,10 +6,10 @@ import psutil
 import pytest
 import yaml
 
-from tests.cli.test_demo import is_alive
-from tests.deploy.rendering import chart
 from tests.docs.blocks import TUTORIAL, Shell
-from tests.simulator.conftest import eventually
+from tests.support.cli.processes import is_alive
+from tests.support.deploy.rendering import chart
+from tests.support.polling import eventually
 from vcsched.cli.sandbox import configuration
 
 STATUS = "status of the command: "

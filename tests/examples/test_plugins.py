@@ -5,8 +5,8 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from tests.harness import SessionWorld
-from tests.plugins.asking import tasks
+from tests.support.harness import SessionWorld
+from tests.support.plugins.asking import tasks
 from vcsched.framework.registry import Registry
 from vcsched.scheduler import Scheduler
 

@@ -7,9 +7,9 @@ from typing import Any
 
 import pytest
 
-from tests.e2e.api import Api
-from tests.e2e.installation import as_installed
-from tests.simulator.conftest import eventually
+from tests.support.e2e.api import Api
+from tests.support.e2e.installation import as_installed
+from tests.support.polling import eventually
 from vcsched.cli.simulate import read
 from vcsched.simulator.cluster import ApiServer, Settings
 from vcsched.simulator.workers.kubelet import Pace
@@ -83,6 +83,6 @@ def test_every_example_is_in_the_list_and_has_a_test() -> None:
     assert [name for name in files if f"{name})" not in listed] == []
     assert {name for name in files if name.endswith(".yaml")} == {
         "gang.yaml", "job.yaml", "two-queues.yaml", "limited-queue.yaml", "numa.yaml", "devices.yaml",
-        "vcjob.yaml",  # in tests/e2e/controllers
-        "pytorch.yaml", "ray.yaml", "spark.yaml", "mpi.yaml", "argo.yaml", "serving.yaml",  # in tests/e2e/embedded
+        "vcjob.yaml",  # in tests/system/e2e/controllers
+        "pytorch.yaml", "ray.yaml", "spark.yaml", "mpi.yaml", "argo.yaml", "serving.yaml",  # in system/e2e/embedded
     }  # fmt: skip

@@ -4,7 +4,7 @@ import random
 
 import pytest
 
-from tests.plugins.asking import world_with
+from tests.support.plugins.asking import world_with
 from vcsched.framework.api import ABSTAIN, Arguments, Plugin
 from vcsched.framework.orders import first_pending
 

@@ -8,10 +8,10 @@ from typing import Any
 
 import pytest
 
-from tests.actions.playing import LiveWorld
-from tests.actions.situations import SHIPPED
-from tests.framework.test_isolation import with_plugin
-from tests.harness import SessionWorld
+from tests.support.actions.playing import LiveWorld
+from tests.support.actions.situations import SHIPPED
+from tests.support.custom_plugins import with_plugin
+from tests.support.harness import SessionWorld
 from vcsched.answers.questions.queues import queues
 from vcsched.columns.journal import Ledger, Op
 from vcsched.columns.space import CPU

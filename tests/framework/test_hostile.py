@@ -7,10 +7,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from tests.generators import hostile
-from tests.generators.effort import examples
-from tests.generators.faults import no_faults
-from tests.harness import KIND_OF, SessionWorld
+from tests.support.generators import hostile
+from tests.support.generators.effort import examples
+from tests.support.generators.faults import no_faults
+from tests.support.harness import KIND_OF, SessionWorld
 from tests.support.verify import verify
 from vcsched.kube.objects import KINDS
 from vcsched.kube.watch.known import Known

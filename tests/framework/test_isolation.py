@@ -4,11 +4,9 @@ from typing import Any
 
 import pytest
 
-from tests.harness import SessionWorld
-from vcsched.conf.arguments import Arguments
+from tests.support.custom_plugins import with_plugin
+from tests.support.harness import SessionWorld
 from vcsched.conf.loader import BUILT_IN
-from vcsched.framework.combining import Opening
-from vcsched.framework.faults import Faults
 from vcsched.framework.plugin import Plugin
 from vcsched.framework.session import Session
 from vcsched.kube.link import Bind, Event, PodGroupStatus, PodStatus, Wrote
@@ -40,15 +38,6 @@ class Moody(Plugin):
         if self.fails_at == f"bind {task.name}":
             raise SystemExit(3)
         return {"moody": self.mood}
-
-
-def with_plugin(world: SessionWorld, kind: type[Plugin]) -> tuple[Opening, Plugin]:
-    """Put a plugin before those of the configuration."""
-    entry = Opening(kind.name, -1, lambda switch: True), kind(Arguments())
-    world.scheduler.plugins.insert(0, entry)
-    world.scheduler.faults = Faults((opening.plugin, plugin) for opening, plugin in world.scheduler.plugins)
-    world.cache.cluster_state.object_faults.culprit = world.scheduler.faults.culprit
-    return entry
 
 
 def with_moody(world: SessionWorld) -> Moody:

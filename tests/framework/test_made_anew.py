@@ -1,6 +1,6 @@
 """Jobs that are deleted and made again under their name between two sessions, as by `kubectl replace --force`."""
 
-from tests.harness import SessionWorld
+from tests.support.harness import SessionWorld
 
 
 def test_a_job_that_is_gone_waits_for_nothing_though_there_is_another_of_its_name(world: SessionWorld) -> None:

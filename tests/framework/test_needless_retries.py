@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.harness import SessionWorld
 from tests.matrix.configuration import configuration
+from tests.support.harness import SessionWorld
 from vcsched.kube import keys
 from vcsched.simulator.storage.registry import stamp_of
 

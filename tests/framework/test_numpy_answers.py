@@ -6,9 +6,9 @@ from typing import Any
 import numpy as np
 import pytest
 
-from tests.actions.playing import LiveWorld
-from tests.actions.situations import SHIPPED
-from tests.framework.test_isolation import with_plugin
+from tests.support.actions.playing import LiveWorld
+from tests.support.actions.situations import SHIPPED
+from tests.support.custom_plugins import with_plugin
 from vcsched.framework.api import Plugin, Session, VictimPolicyTraits
 
 YES, ONE = np.bool_(True), np.int64(1)

@@ -7,10 +7,10 @@ from typing import Any
 import pytest
 from hypothesis import HealthCheck, given, settings
 
-from tests.actions.playing import LiveWorld
-from tests.actions.situations import CONFIGURATIONS, Situation, situations
-from tests.generators.effort import examples, play_until
-from tests.harness import SessionWorld
+from tests.support.actions.playing import LiveWorld
+from tests.support.actions.situations import CONFIGURATIONS, Situation, situations
+from tests.support.generators.effort import examples, play_until
+from tests.support.harness import SessionWorld
 from vcsched.columns.live import JoinedQueue
 from vcsched.conf.loader import BUILT_IN
 from vcsched.framework import orders

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.plugins.configuring import WorldWithOptions, conf, entry
+from tests.support.plugins.configuring import WorldWithOptions, conf, entry
 from vcsched.kube.keys import QUEUE_ALLOCATION_GATE as GATE
 from vcsched.kube.link import RemoveGate
 

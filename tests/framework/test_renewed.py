@@ -3,7 +3,7 @@ know at once."""
 
 import pytest
 
-from tests.harness import SessionWorld
+from tests.support.harness import SessionWorld
 from vcsched.cache.cluster_state import REVIEWED
 from vcsched.conf.reader import parse
 from vcsched.kube.keys import REASON_SCHEDULED

@@ -11,10 +11,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from tests.generators.digest import digest
-from tests.generators.effort import examples
-from tests.generators.faults import no_faults
-from tests.harness import SessionWorld
+from tests.support.generators.digest import digest
+from tests.support.generators.effort import examples
+from tests.support.generators.faults import no_faults
+from tests.support.harness import SessionWorld
 from tests.support.verify import verify
 from vcsched.conf.arguments import Arguments
 from vcsched.framework.plugin import Ledger, Op, Plugin, Refused

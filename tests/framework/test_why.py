@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.plugins.asking import said
+from tests.support.plugins.asking import said
 from vcsched.conf.arguments import Arguments
 from vcsched.framework.combining import Opening
 from vcsched.framework.plugin import Plugin

@@ -13,14 +13,14 @@ import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from tests.generators.configurations import CONFIGURATIONS
-from tests.generators.digest import digest
-from tests.generators.effort import examples
-from tests.generators.faults import no_faults
-from tests.generators.portrait import portrait
-from tests.harness import SessionWorld
-from tests.stories.events import Event, histories, stories
-from tests.stories.story import Story
+from tests.support.generators.configurations import CONFIGURATIONS
+from tests.support.generators.digest import digest
+from tests.support.generators.effort import examples
+from tests.support.generators.faults import no_faults
+from tests.support.generators.portrait import portrait
+from tests.support.harness import SessionWorld
+from tests.support.stories.events import Event, histories, stories
+from tests.support.stories.story import Story
 from tests.support.verify import verify
 from vcsched.cache.sums.compaction import compact
 from vcsched.columns.space import PODS
@@ -241,7 +241,7 @@ def test_a_world_that_is_left_alone_becomes_quiet(events: list[Event]) -> None:
 
 
 SCRIPT = """
-from tests.stories.story import Story
+from tests.support.stories.story import Story
 story = Story(seed=3)
 for number in range(120):
     kind = number * 7919 % 101

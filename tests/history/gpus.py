@@ -4,8 +4,8 @@ import asyncio
 import json
 from types import SimpleNamespace
 
-from tests.history.world import HistoryWorld
-from tests.workloads.operators import QUEUE, everything, indexed, made, template
+from tests.support.history.world import HistoryWorld
+from tests.support.workloads.operators import QUEUE, everything, indexed, made, template
 from vcsched.history.idle import dcgm
 from vcsched.history.idle.monitor import Monitor
 from vcsched.history.store.readings import latest

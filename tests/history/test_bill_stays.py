@@ -4,14 +4,19 @@
 
 import pytest
 
-from tests.growth.test_ended_jobs import finished, job, site, started  # noqa: F401
-from tests.history.conftest import ask
 from tests.history.gpus import GPU, with_gpus
-from tests.week.clock import HOUR, MINUTE
-from tests.week.cluster import manifests
-from tests.week.cluster.api import VOLCANO
-from tests.week.faults.marks import known_fault, require
-from tests.workloads.operators import QUEUE, made
+from tests.support.growth.ended_jobs import (
+    finished,
+    job,
+    site,  # noqa: F401
+    started,
+)
+from tests.support.history.databases import ask
+from tests.support.workloads.operators import QUEUE, made
+from tests.system.week.clock import HOUR, MINUTE
+from tests.system.week.cluster import manifests
+from tests.system.week.cluster.api import VOLCANO
+from tests.system.week.faults.marks import known_fault, require
 
 pytestmark = pytest.mark.slow
 

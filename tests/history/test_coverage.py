@@ -11,12 +11,15 @@ import msgspec
 import pytest
 from click.testing import CliRunner
 
-from tests.cli.test_kubectl import serve  # noqa: F401
-from tests.e2e.controllers.process import wait
-from tests.history.conftest import SQLITE_ONLY, ask
-from tests.history.process import History, fetch
-from tests.history.served import HOUR, add_job
-from tests.history.test_process import server, states  # noqa: F401
+from tests.history.serving import (
+    server,  # noqa: F401
+    states,
+)
+from tests.support.cli.stage import serve  # noqa: F401
+from tests.support.e2e.controllers import wait
+from tests.support.history.databases import SQLITE_ONLY, ask
+from tests.support.history.process import History, fetch
+from tests.support.history.served import HOUR, add_job
 from vcsched.cli.main import main
 from vcsched.history.answers import Gap
 from vcsched.history.coverage import NO_RECORDS, NOT_OVER

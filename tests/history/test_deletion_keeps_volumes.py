@@ -4,10 +4,18 @@
 
 import pytest
 
-from tests.growth.test_ended_jobs import ENDING_KINDS, VCJOB, delete_due, finished, job, site, started  # noqa: F401
-from tests.week.clock import DAY, MINUTE
-from tests.week.cluster import manifests
-from tests.workloads import operators
+from tests.support.growth.ended_jobs import (
+    ENDING_KINDS,
+    VCJOB,
+    delete_due,
+    finished,
+    job,
+    site,  # noqa: F401
+    started,
+)
+from tests.support.workloads import operators
+from tests.system.week.clock import DAY, MINUTE
+from tests.system.week.cluster import manifests
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.workloads import kinds
 

@@ -5,10 +5,10 @@ from functools import partial
 import pytest
 from click.testing import CliRunner
 
-from tests.history.conftest import SQLITE_ONLY
-from tests.history.world import HistoryWorld
-from tests.workloads.endings import ENDINGS
-from tests.workloads.operators import QUEUE, definition, everything, made, pod, samples, template
+from tests.support.history.databases import SQLITE_ONLY
+from tests.support.history.world import HistoryWorld
+from tests.support.workloads.endings import ENDINGS
+from tests.support.workloads.operators import QUEUE, definition, everything, made, pod, samples, template
 from vcsched.answers.questions.explain import explain
 from vcsched.answers.trials.branch import Branch
 from vcsched.answers.trials.listing import listing

@@ -10,7 +10,7 @@ import time
 import aiohttp
 import pytest
 
-from tests.history.served import sample, served
+from tests.support.history.served import sample, served
 from vcsched.daemon.http import history
 from vcsched.daemon.http.server import Asked
 

@@ -2,10 +2,10 @@
 
 import pytest
 
-from tests.history.conftest import NOW, SQLITE_ONLY, ask
-from tests.history.served import HOUR, sample
-from tests.history.world import HistoryWorld
-from tests.workloads import operators
+from tests.support.history.databases import NOW, SQLITE_ONLY, ask
+from tests.support.history.served import HOUR, sample
+from tests.support.history.world import HistoryWorld
+from tests.support.workloads import operators
 from vcsched.history.store.database import migrate
 from vcsched.history.store.writes import write
 from vcsched.kube.keys import GPU_PRODUCT, NVIDIA_GPU

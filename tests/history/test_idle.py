@@ -2,9 +2,9 @@
 
 import pytest
 
-from tests.history.conftest import SQLITE_ONLY
 from tests.history.gpus import BUSY, IDLE, GpuWorld, with_gpus
-from tests.workloads.operators import QUEUE, made, pod
+from tests.support.history.databases import SQLITE_ONLY
+from tests.support.workloads.operators import QUEUE, made, pod
 from vcsched.history.idle.dcgm import Load
 from vcsched.history.idle.enforcer import MOST_ENDS
 from vcsched.kube import keys

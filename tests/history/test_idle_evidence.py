@@ -6,10 +6,10 @@ from urllib.parse import parse_qs
 import click
 import pytest
 
-from tests.history.conftest import SQLITE_ONLY
 from tests.history.gpus import GpuWorld, with_gpus
-from tests.stub_server import serving
-from tests.week.faults.marks import faulty, known_fault, require, setting_up
+from tests.support.history.databases import SQLITE_ONLY
+from tests.support.stub_server import serving
+from tests.system.week.faults.marks import faulty, known_fault, require, setting_up
 from vcsched.cli.history import history
 from vcsched.history.idle.dcgm import read_loads
 from vcsched.kube.http.plain import AnswerError

@@ -2,9 +2,9 @@
 
 import pytest
 
-from tests.history.conftest import SQLITE_ONLY
-from tests.history.world import HistoryWorld
-from tests.workloads.operators import QUEUE, made, pod, template
+from tests.support.history.databases import SQLITE_ONLY
+from tests.support.history.world import HistoryWorld
+from tests.support.workloads.operators import QUEUE, made, pod, template
 from vcsched.history.collect.tracker import Tracker
 from vcsched.history.settings import Settings
 from vcsched.history.store.writes import tracked

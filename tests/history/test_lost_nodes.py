@@ -3,9 +3,9 @@
 import msgspec
 import pytest
 
-from tests.history.served import HOUR
-from tests.history.test_tracker import run_job, timeline, true
-from tests.history.world import HistoryWorld
+from tests.history.timelines import run_job, timeline, true
+from tests.support.history.served import HOUR
+from tests.support.history.world import HistoryWorld
 from vcsched.cli.usage import _lines
 from vcsched.kube import keys
 from vcsched.simulator.storage.registry import stamp_of

@@ -10,29 +10,24 @@ import psutil
 import psycopg
 import pytest
 
-from tests.e2e.controllers.process import wait
-from tests.history.conftest import SQLITE_ONLY, ask
-from tests.history.postgres import PASSWORD
-from tests.history.process import History, fetch
-from tests.history.served import sample
+from tests.history.serving import answer, server, states
+from tests.support.e2e.controllers import wait
+from tests.support.history.databases import SQLITE_ONLY, ask
+from tests.support.history.postgres import PASSWORD
+from tests.support.history.process import History, fetch
+from tests.support.history.served import sample
 from vcsched.history import recording, settings
 from vcsched.history.recording import NO_API, NO_DATABASE, NOT_RUNNING
 from vcsched.history.store.writes import write
 from vcsched.kube.http.client import Client
 from vcsched.kube.http.login import Login
-from vcsched.simulator.cluster import ApiServer, Settings
-from vcsched.simulator.workers.kubelet import Pace
 from vcsched.simulator.world import World
+
+__all__ = ["server"]
 
 pytestmark = pytest.mark.slow
 
 CAUGHT_UP = [("goes", "Unknown"), ("new", "Running"), ("stays", "Running")]
-
-
-@pytest.fixture
-def server():
-    with ApiServer([World().node("n")], Settings(pace=Pace(start_s=0.02, stop_s=0.02))) as server:
-        yield server
 
 
 @pytest.fixture
@@ -44,14 +39,6 @@ def history(server, url, tmp_path):
             server.create(World().pod(name, node="n", cpu=1))
         wait(lambda: states(history), [("goes", "Running"), ("stays", "Running")])
         yield history
-
-
-def answer(history, question="jobs"):
-    return json.loads(history.post(question)[1])
-
-
-def states(history):
-    return sorted((job["name"], job["state"]) for job in answer(history)["jobs"])
 
 
 def gaps(history):

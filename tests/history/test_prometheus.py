@@ -11,13 +11,14 @@ from urllib.parse import urlsplit
 import pytest
 from click.testing import CliRunner
 
-from tests.controlplane.launch import ports_of, reserve_ports
-from tests.e2e.controllers.process import wait
-from tests.history.conftest import SQLITE_ONLY, ask
 from tests.history.gpus import GPU, with_gpus
-from tests.programs import program
-from tests.stub_server import serving
-from tests.workloads.operators import pod
+from tests.support.controlplane.launch import ports_of, reserve_ports
+from tests.support.e2e.controllers import wait
+from tests.support.history.databases import SQLITE_ONLY, ask
+from tests.support.history.gpu_metrics import ENGINE, UTIL, line
+from tests.support.programs import program
+from tests.support.stub_server import serving
+from tests.support.workloads.operators import pod
 from vcsched.cli.history import history
 from vcsched.history.idle import meter, monitor
 from vcsched.history.idle.dcgm import read_loads
@@ -32,22 +33,8 @@ from vcsched.simulator.world import World
 
 pytestmark = pytest.mark.slow
 
-UTIL, ENGINE = "DCGM_FI_DEV_GPU_UTIL", "DCGM_FI_PROF_GR_ENGINE_ACTIVE"
 TARGETS = {"plain": {}, "default": {"namespace": "gpu-operator", "pod": "dcgm-exporter-x", "container": "exporter"}}
 """By the namespace of its pods, the labels that Prometheus gives an exporter: none, or those of a ServiceMonitor."""
-
-
-def line(metric, card, name, value, *, is_old=False, **more):
-    uuid, namespace, own = ("uuid", "pod_namespace", "pod_name") if is_old else ("UUID", "namespace", "pod")
-    labels = {
-        "gpu": card,
-        uuid: f"GPU-SPACE-{card}",
-        "device": f"nvidia{card}",
-        "modelName": "NVIDIA H100",
-        "Hostname": "n",
-    }
-    labels |= ({namespace: "SPACE", own: name} if name else {}) | more
-    return f"{metric}{{{','.join(f'{key}={json.dumps(str(text))}' for key, text in labels.items())}}} {value}\n"
 
 
 def played(scrape):

@@ -5,8 +5,12 @@ from functools import partial
 import msgspec
 import pytest
 
-from tests.cache.test_queue_access import allow
-from tests.cache.test_queue_moves import (
+from tests.support.harness import start_pod
+from tests.support.history.databases import SQLITE_ONLY
+from tests.support.history.served import HOUR
+from tests.support.history.world import HistoryWorld
+from tests.support.policies.allowed_namespaces import allow
+from tests.support.policies.queue_moves import (
     ESCAPES,
     MOVES,
     RESTARTS,
@@ -23,11 +27,7 @@ from tests.cache.test_queue_moves import (
     settle,
     teams,
 )
-from tests.harness import start_pod
-from tests.history.conftest import SQLITE_ONLY
-from tests.history.served import HOUR
-from tests.history.world import HistoryWorld
-from tests.workloads.operators import QUEUE, made
+from tests.support.workloads.operators import QUEUE, made
 from vcsched.answers.questions.queues import queues
 from vcsched.answers.trials.branch import Branch
 from vcsched.answers.trials.listing import listing

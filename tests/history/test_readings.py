@@ -7,15 +7,15 @@ from pathlib import Path
 import pytest
 from sqlalchemy import MetaData, func, select
 
-from tests.history.conftest import NOW, SQLITE_ONLY, ask
 from tests.history.gpus import BUSY, IDLE, GpuWorld
-from tests.history.served import HOUR, add_readings, sample
+from tests.support.history.databases import NOW, SQLITE_ONLY, ask
+from tests.support.history.served import HOUR, add_readings, sample
 from vcsched.history.records import Batch, Reading
 from vcsched.history.store import database, tables
 from vcsched.history.store.database import UnusableDatabaseError, engine_of, migrate
 from vcsched.history.store.writes import expire, write
 
-RELEASED = Path(__file__).parents[1] / "released" / "462dec10" / "history.db"
+RELEASED = Path(__file__).parents[1] / "stored" / "462dec10" / "history.db"
 
 
 def loads(engine, **given):

@@ -2,9 +2,9 @@
 
 import pytest
 
-from tests.history.conftest import SQLITE_ONLY
 from tests.history.gpus import GpuWorld, with_gpus
-from tests.workloads.operators import made, pod
+from tests.support.history.databases import SQLITE_ONLY
+from tests.support.workloads.operators import made, pod
 from vcsched.kube import keys
 from vcsched.simulator.storage.registry import stamp_of
 

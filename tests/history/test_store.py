@@ -10,9 +10,9 @@ from alembic.autogenerate import compare_metadata
 from alembic.runtime.migration import MigrationContext
 from sqlalchemy import func, select
 
-from tests.history.conftest import NOW, SQLITE_ONLY, ask
-from tests.history.postgres import Postgres
-from tests.history.served import HOUR, add_job, sample
+from tests.support.history.databases import NOW, SQLITE_ONLY, ask
+from tests.support.history.postgres import Postgres
+from tests.support.history.served import HOUR, add_job, sample
 from vcsched.formats import HISTORY
 from vcsched.history.records import Batch
 from vcsched.history.store import tables

@@ -6,9 +6,9 @@ from collections import Counter
 import msgspec
 import pytest
 
-from tests.e2e.evicting import PREEMPT
-from tests.history.served import HOUR
-from tests.history.world import HistoryWorld
+from tests.support.e2e.evicting import PREEMPT
+from tests.support.history.served import HOUR
+from tests.support.history.world import HistoryWorld
 from vcsched.kube.link import Evict
 from vcsched.simulator.storage.registry import stamp_of
 

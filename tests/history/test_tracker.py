@@ -2,15 +2,14 @@
 
 import copy
 
-import msgspec
 import pytest
 
-from tests.history.conftest import SQLITE_ONLY
-from tests.history.served import HOUR
-from tests.history.world import HistoryWorld
-from tests.workloads import operators
-from tests.workloads.test_captured import CAPTURED, Replay
-from vcsched.cli.explain.timeline import lines
+from tests.history.timelines import run_job, timeline, true
+from tests.support.history.databases import SQLITE_ONLY
+from tests.support.history.served import HOUR
+from tests.support.history.world import HistoryWorld
+from tests.support.workloads import operators
+from tests.support.workloads.replay import CAPTURED, Replay
 from vcsched.history.collect.jobs import FIRST_NOTES, LAST_NOTES
 from vcsched.history.store.writes import tracked
 from vcsched.kube import keys
@@ -28,22 +27,6 @@ def world(engine, caplog):
     world.nodes(4, cpu=64)
     yield world
     assert not [record for record in caplog.get_records("call") if record.exc_info]
-
-
-def run_job(world):
-    """Let a Job of two pods run for an hour; returns it and its pods."""
-    objects = operators.everything(operators.made("batch/v1", "Job", "train", operators.indexed(2)))
-    world.create(*objects)
-    world.now += HOUR
-    return objects
-
-
-def true(kind, reason=""):
-    return [{"type": kind, "status": "True", "reason": reason}]
-
-
-def timeline(world):
-    return "\n".join(lines(msgspec.to_builtins(world.ask("job", namespace="default", name="train")), False))
 
 
 def assert_same_jobs(world):

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from tests.workloads.operators import indexed, made
+from tests.support.workloads.operators import indexed, made
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.io import IO
 from vcsched.kube.link import Bind, Deleted, Link, Synced, Unreadable, Upsert, Wrote

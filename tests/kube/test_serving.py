@@ -8,8 +8,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from tests.certificates import UNVERIFIED, Authority
-from tests.stub_server import serving
+from tests.support.certificates import UNVERIFIED, Authority
+from tests.support.stub_server import serving
 from vcsched.kube import serving as guards
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.serving import Scrapers, tls_context

@@ -5,8 +5,8 @@ from collections import defaultdict
 from collections.abc import Iterator
 from typing import Any
 
-from tests.harness import SessionWorld
 from tests.matrix.objects import annotation, name_of, uid_of
+from tests.support.harness import SessionWorld
 from vcsched.conf.configuration import Configuration
 from vcsched.kube import keys
 from vcsched.simulator.fragments import Obj

@@ -2,9 +2,9 @@
 
 import pytest
 
-from tests.matrix.cluster import Cluster
 from tests.matrix.columns import column
-from tests.matrix.objects import allocated_devices, name_of, node_of
+from tests.matrix.incidents import lose_node, urgent_gang_in_rack_a
+from tests.matrix.objects import allocated_devices, name_of
 from tests.matrix.rows import RACK_ROWS, Row
 from tests.matrix.situations import assert_big_gang_runs, require, small_jobs, state_of
 
@@ -109,23 +109,3 @@ def test_devices_stay_taken_and_charged_while_their_slice_is_missing(row: Row) -
 
     assert not cluster.nodes_of("over-limit")
     assert cluster.count_running(small_jobs(6)) == 4
-
-
-def urgent_gang_in_rack_a(row: Row) -> Cluster:
-    """Return a cluster of the nodes A0 and A1, on which the big gang runs with high priority."""
-    cluster = row.cluster(nodes=["A0", "A1"], evicts="preempt")
-    row.add_big_gang(cluster, priority_class="high")
-    cluster.step(times=3)
-    require(cluster.nodes_of("big") == ["A0", "A1"], "the gang does not run in rack A")
-    return cluster
-
-
-def lose_node(cluster: Cluster, node: str) -> None:
-    """Delete a node with its slices and its NUMA report. The big gang's pod there is replaced 40 s later."""
-    (pod,) = [pod for pod in cluster.pods_of("big") if node_of(pod) == node]
-    for obj in cluster.objects():
-        if name_of(obj).startswith(node):
-            cluster.delete(obj)
-    cluster.step(20, times=2)
-    cluster.delete(pod)
-    cluster.replace_pod(pod)

@@ -6,10 +6,10 @@ from collections import Counter
 
 import pytest
 
-from tests.generators.effort import SEED
 from tests.matrix.cluster import Cluster
 from tests.matrix.configuration import configuration
 from tests.matrix.situations import state_of
+from tests.support.generators.effort import SEED
 from vcsched.kube.keys import NODE_GROUP, NODE_GROUP_LIMITS, NVIDIA_GPU
 
 TREE = "{name: capacity, enableHierarchy: true}"

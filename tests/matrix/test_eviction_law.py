@@ -13,11 +13,11 @@ from typing import NamedTuple
 
 import pytest
 
-from tests.generators.effort import SEED
 from tests.matrix.cluster import Cluster
 from tests.matrix.configuration import configuration
 from tests.matrix.objects import annotation, is_terminating, name_of, node_of, occupies_node, uid_of
-from tests.matrix.test_work_lost import RECLAIMING, Teams
+from tests.matrix.teams import RECLAIMING, Teams
+from tests.support.generators.effort import SEED
 from vcsched.actions.eviction.search.idle_holds import IdleHolds
 from vcsched.framework.statement import Statement
 from vcsched.kube.keys import EVICTED_FOR, GPU_PRODUCT, GROUP_NAME, NVIDIA_GPU

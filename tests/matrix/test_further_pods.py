@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.matrix.test_work_lost import HOUR, RECLAIMING, RECLAIMS, Teams
+from tests.matrix.teams import HOUR, RECLAIMING, RECLAIMS, Teams
 
 
 def filled(setup, queues: str = "ab", hours: float = 0) -> Teams:

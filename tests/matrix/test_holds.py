@@ -6,9 +6,9 @@ import pytest
 
 from tests.matrix.cluster import Cluster
 from tests.matrix.configuration import configuration
+from tests.matrix.incidents import lose_node, urgent_gang_in_rack_a
 from tests.matrix.needs import VgpuMemory
 from tests.matrix.rows import ROWS
-from tests.matrix.test_allocation import lose_node, urgent_gang_in_rack_a
 from vcsched.kube.keys import NVIDIA_GPU as GPU
 from vcsched.simulator.gangs import role
 from vcsched.simulator.storage.registry import stamp_of

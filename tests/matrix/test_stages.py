@@ -10,8 +10,8 @@ from tests.matrix.columns import column
 from tests.matrix.objects import name_of
 from tests.matrix.rows import ROWS
 from tests.matrix.situations import PREEMPT_ACTIONS, SHARE_PLUGINS, assert_big_gang_runs, fill, finish, full_cluster
-from tests.workloads.conftest import WorkloadWorld
-from tests.workloads.operators import indexed, made
+from tests.support.workloads.operators import indexed, made
+from tests.support.workloads.world import WorkloadWorld
 from vcsched.kube import keys
 from vcsched.simulator.minting import owner_reference
 

@@ -5,12 +5,12 @@ A write of a type that is not listed raises `NotImplementedError`, so that none 
 
 import json
 
-from tests.device_plugins.kubelet import admit
-from tests.device_plugins.plugins import notes
-from tests.harness import wire
 from tests.matrix.checker import GivenTwice
 from tests.matrix.objects import consumers, is_terminating, node_of
 from tests.matrix.store import Store
+from tests.support.device_plugins.kubelet import admit
+from tests.support.device_plugins.plugins import notes
+from tests.support.harness import wire
 from vcsched.kube import keys
 from vcsched.kube.link import (
     Bind,

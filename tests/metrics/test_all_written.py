@@ -5,10 +5,10 @@ import re
 import pytest
 from prometheus_client.parser import text_string_to_metric_families
 
-from tests.daemon.test_loop import loop_of
 from tests.docs.generated import ROOT
-from tests.harness import SessionWorld
-from tests.plugins.configuring import conf, entry
+from tests.support.daemon.loops import loop_of
+from tests.support.harness import SessionWorld
+from tests.support.plugins.configuring import conf, entry
 from vcsched.kube.link import Bind, Wrote
 
 GPU = "nvidia.com/gpu"

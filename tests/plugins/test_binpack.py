@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.plugins.asking import world_with
 from tests.plugins.nodeorder.scoring import ask_for, cluster_state_of, on_arrays
+from tests.support.plugins.asking import world_with
 from vcsched.conf.arguments import Arguments
 from vcsched.plugins.binpack import Binpack
 

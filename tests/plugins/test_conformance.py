@@ -1,6 +1,6 @@
 """Conformance: critical pods are no victims (spec 05 §5, §20.1)."""
 
-from tests.plugins.asking import tasks, world_with
+from tests.support.plugins.asking import tasks, world_with
 from vcsched.framework.points import EvictionContext
 
 

@@ -8,9 +8,9 @@ from contextlib import contextmanager
 import msgspec
 import pytest
 
-from tests.harness import SessionWorld
-from tests.plugins.configuring import conf, entry, warnings_in
-from tests.stub_server import serving
+from tests.support.harness import SessionWorld
+from tests.support.plugins.configuring import conf, entry, warnings_in
+from tests.support.stub_server import serving
 from vcsched.plugins.extender.protocol import Priorities, Victim, Vote, decode
 from vcsched.simulator.world import role
 

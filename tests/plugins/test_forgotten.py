@@ -6,7 +6,7 @@ from weakref import ref
 
 import pytest
 
-from tests.plugins.asking import world_with
+from tests.support.plugins.asking import world_with
 from vcsched import plugins
 
 

@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.harness import SessionWorld
-from tests.plugins.asking import metric, tasks, world_with
+from tests.support.harness import SessionWorld
+from tests.support.plugins.asking import metric, tasks, world_with
 from vcsched.conf.loader import BUILT_IN
 from vcsched.framework.points import EvictionContext
 from vcsched.kube.link import Bind

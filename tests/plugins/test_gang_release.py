@@ -1,41 +1,33 @@
-"""Which broken gangs release their nodes. `tests/week` and `tests/matrix` follow a release to the start of a job."""
+"""Which broken gangs release their nodes.
+
+`tests/system/week` and `tests/matrix` follow a release to the start of a job.
+"""
 
 import json
 
 import pytest
 
-from tests.cache.test_stranded import JOB, KUEUE, SAFE, VCJOB, deleted_after, owned_by, set_ready, tolerating
-from tests.harness import SessionWorld
-from tests.workloads.conftest import WorkloadWorld
+from tests.support.harness import SessionWorld
+from tests.support.node_health.stranded_pods import (
+    JOB,
+    KUEUE,
+    SAFE,
+    VCJOB,
+    deleted_after,
+    owned_by,
+    set_ready,
+    tolerating,
+)
+from tests.support.plugins.broken_gangs import SHIPPED, SURVIVORS, add_broken, in_the_way
+from tests.support.workloads.world import WorkloadWorld
 from vcsched.answers.questions.podgroup import podgroup
-from vcsched.cli import shipped
 from vcsched.controllers.retry.verdicts import CRASHED, RESTARTED, SURVIVOR
 from vcsched.kube import keys
 from vcsched.kube.link import Evict
 from vcsched.kube.workloads import kinds
-from vcsched.simulator.storage.registry import stamp_of
 
-SHIPPED = shipped.CONFIGURATION.read_text()
-READY = [{"type": "Ready", "status": "True"}]
-SURVIVORS = ["default/train-0", "default/train-1"]
 OWNER = {"namespace": "default", "name": "owner", "uid": "owner"}
 RAY, STATEFUL_SET = "ray.io/v1 RayCluster", "apps/v1 StatefulSet"
-
-
-def add_broken(world, name="train", on=("n-0", "n-1"), owner=VCJOB, conditions=READY, **options):
-    """Add a gang that has run, and of which one pod waits."""
-    gang = world.gang(name, pods=len(on) + 1, cpu=1, on=on, phase="Running", **options)
-    for pod in gang.pods[:-1]:
-        pod["status"] |= {"conditions": conditions, "startTime": stamp_of(world.now)}
-    return owned_by(gang, owner) if owner else gang
-
-
-def in_the_way(conf=SHIPPED, world_type=SessionWorld, **options):
-    world = world_type(conf)
-    world.nodes(2, cpu=1)
-    add_broken(world, **options)
-    world.gang("waits", cpu=1)
-    return world
 
 
 def evicted_in_time(world):

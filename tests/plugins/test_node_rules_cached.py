@@ -4,8 +4,8 @@ import random
 
 import pytest
 
-from tests.harness import SessionWorld
-from tests.plugins.configuring import conf, entry
+from tests.support.harness import SessionWorld
+from tests.support.plugins.configuring import conf, entry
 from vcsched.kube.keys import NODE_GROUP, NODE_GROUP_LIMITS
 from vcsched.kube.link import Measured
 from vcsched.model.load import NodeLoad

@@ -1,7 +1,7 @@
 """nodegroup over several sessions; the recorded cases have its single answers."""
 
-from tests.harness import SessionWorld
-from tests.plugins.configuring import conf, entry, warnings_in
+from tests.support.harness import SessionWorld
+from tests.support.plugins.configuring import conf, entry, warnings_in
 from vcsched.kube.keys import NODE_GROUP, NODE_GROUP_LIMITS
 
 REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"

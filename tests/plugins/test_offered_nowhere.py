@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.harness import SessionWorld
 from tests.plugins.capacity.worlds import world_of
+from tests.support.harness import SessionWorld
 from vcsched.conf.loader import BUILT_IN
 
 GPU = {"nvidia.com/gpu": 1}

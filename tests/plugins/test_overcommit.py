@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.harness import SessionWorld
-from tests.plugins.asking import world_with
+from tests.support.harness import SessionWorld
+from tests.support.plugins.asking import world_with
 from vcsched.kube.link import Event
 
 

@@ -4,8 +4,8 @@ from collections.abc import Callable
 
 import pytest
 
-from tests.harness import SessionWorld
-from tests.plugins.asking import world_with
+from tests.support.harness import SessionWorld
+from tests.support.plugins.asking import world_with
 
 GPU = "nvidia.com/gpu"
 

@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.harness import SessionWorld
-from tests.plugins.asking import tasks, world_with
+from tests.support.harness import SessionWorld
+from tests.support.plugins.asking import tasks, world_with
 from vcsched.framework.session import Session
 from vcsched.model.task import Task
 

@@ -3,8 +3,8 @@
 import numpy as np
 import pytest
 
-from tests.harness import SessionWorld
-from tests.plugins.configuring import conf, entry, warnings_in
+from tests.support.harness import SessionWorld
+from tests.support.plugins.configuring import conf, entry, warnings_in
 from vcsched.kube.keys import SCORING_TYPE, SCORING_WEIGHTS
 
 NAME, GPU = "resource-strategy-fit", "nvidia.com/gpu"

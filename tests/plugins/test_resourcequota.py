@@ -5,8 +5,8 @@ from dataclasses import astuple
 
 import pytest
 
-from tests.harness import SessionWorld
-from tests.plugins.asking import world_with
+from tests.support.harness import SessionWorld
+from tests.support.plugins.asking import world_with
 
 Amounts = Mapping[str, int | str]
 

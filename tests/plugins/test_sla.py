@@ -4,8 +4,8 @@ import logging
 
 import pytest
 
-from tests.harness import SessionWorld
-from tests.plugins.asking import world_with
+from tests.support.harness import SessionWorld
+from tests.support.plugins.asking import world_with
 from vcsched.simulator.world import Gang
 
 TEN_MINUTES = {"volcano.sh/sla-waiting-time": "10m"}

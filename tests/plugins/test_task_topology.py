@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.harness import SessionWorld
+from tests.support.harness import SessionWorld
 from vcsched.cli.shipped import CONFIGURATION
 from vcsched.kube import keys
 

@@ -6,8 +6,8 @@ from datetime import UTC, datetime
 import numpy as np
 import pytest
 
-from tests.harness import SessionWorld
-from tests.plugins.configuring import conf, entry, warnings_in
+from tests.support.harness import SessionWorld
+from tests.support.plugins.configuring import conf, entry, warnings_in
 from vcsched.conf.arguments import Arguments
 from vcsched.kube.link import Measured
 from vcsched.model.load import NodeLoad

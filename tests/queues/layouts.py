@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.scheduling.mixed import TREE, Mixed
+from tests.support.mixed_gpus import TREE, Mixed
 
 OWN, PARENT, FLAT = "own", "parent", "parent-without-hierarchy"
 IN_ALL_LAYOUTS = pytest.mark.parametrize("layout", [OWN, PARENT, FLAT])

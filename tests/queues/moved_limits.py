@@ -17,9 +17,9 @@ from functools import partialmethod
 
 import pytest
 
-from tests.harness import SessionWorld, configuration_of
 from tests.queues.layouts import FLAT, OWN, PARENT
-from tests.workloads.conftest import WorkloadWorld
+from tests.support.harness import SessionWorld, configuration_of
+from tests.support.workloads.world import WorkloadWorld
 from vcsched.queues.limits import ENFORCING_PLUGINS
 
 _ABOVE = "above-"

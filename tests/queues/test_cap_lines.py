@@ -2,11 +2,11 @@
 
 import pytest
 
-from tests.laws.test_limits_hold import add_without_pods
-from tests.queues.test_limits_everywhere import RESERVING
-from tests.queues.test_user_caps import GPUS, JOBS, WITH_EACH_PLUGIN, Lab
-from tests.scheduling.mixed import CONF
-from tests.week.clock import HOUR
+from tests.queues.lab import GPUS, JOBS, WITH_EACH_PLUGIN, Lab
+from tests.queues.reserving_conf import RESERVING
+from tests.support.mixed_gpus import CONF
+from tests.support.podless_jobs import add_without_pods
+from tests.system.week.clock import HOUR
 from vcsched.kube import keys
 from vcsched.model.waiting import messages
 from vcsched.simulator.storage.registry import stamp_of

@@ -1,6 +1,6 @@
 """Shares, limits and reasons agree on what a job needs."""
 
-from tests.scheduling.mixed import GPU, Mixed
+from tests.support.mixed_gpus import GPU, Mixed
 from vcsched.queues.demand import needs_of
 from vcsched.simulator.world import role
 

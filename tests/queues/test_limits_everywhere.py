@@ -2,9 +2,10 @@
 
 import pytest
 
-from tests.daemon.trials.test_helps import helps
 from tests.queues.layouts import FLAT, IN_ALL_LAYOUTS, OWN, limited
-from tests.scheduling.mixed import CONF, GPU, H100, T4, Mixed
+from tests.queues.reserving_conf import RESERVING
+from tests.support.answers.helps import helps
+from tests.support.mixed_gpus import GPU, H100, T4, Mixed
 from vcsched.answers.questions.queue import queue
 from vcsched.answers.questions.queues import queues
 from vcsched.cache.stages.sequences import limits_of
@@ -52,9 +53,6 @@ def test_a_job_is_admitted_to_preempt_only_if_that_brings_it_within_the_limits(l
     world.submit("a-urgent", pods=0, min_member=1, min_resources={GPU: gpus}, priority_class="high")
 
     assert world.job("a-urgent").phase == ("Inqueue" if layout == FLAT or gpus == 4 else "Pending")
-
-
-RESERVING = CONF.replace("{{name: priority}}", "{{name: priority}}, {{name: reservation}}")
 
 
 def waits_beside_a_small_job(world):

@@ -4,13 +4,13 @@ from math import inf
 
 import pytest
 
-from tests.daemon.trials import test_plan, test_when
-from tests.queues.test_limits_everywhere import RESERVING
-from tests.scheduling.mixed import GPU, TREE, Mixed
-from tests.week.clock import HOUR, MINUTE
-from tests.week.faults import test_autoscaled_queues
-from tests.week.faults.test_autoscalers import PURCHASE_S, running
-from tests.week.scaling.cloud import Pool
+from tests.queues.reserving_conf import RESERVING
+from tests.support.answers import estimates, plans
+from tests.support.autoscaling import scaled_queues
+from tests.support.autoscaling.scaled_pools import PURCHASE_S, running
+from tests.support.mixed_gpus import GPU, TREE, Mixed
+from tests.system.week.clock import HOUR, MINUTE
+from tests.system.week.scaling.cloud import Pool
 from vcsched.answers.trials.never import never
 from vcsched.model.job_names import kind_and_name
 from vcsched.model.waiting import codes
@@ -18,7 +18,7 @@ from vcsched.queues.limits import Capability, Limits
 
 pytestmark = pytest.mark.inside
 
-cluster_with, conf, ample_time = test_autoscaled_queues.cluster_with, test_autoscaled_queues.conf, test_when.ample_time
+cluster_with, conf, ample_time = scaled_queues.cluster_with, scaled_queues.conf, estimates.ample_time
 MOST_GPUS = 16
 
 
@@ -137,11 +137,11 @@ def test_a_gang_that_exceeds_the_cap_alone_reserves_no_nodes(world):
 def test_when_and_plan_respect_the_cap(world):
     pod = "{apiVersion: v1, kind: Pod, metadata: {name: a-%s-new, annotations: {scheduling.volcano.sh/queue-name: a}}"
     pod += ", spec: {schedulerName: volcano, containers: [{name: c, resources: {limits: {nvidia.com/gpu: 8}}}]}}"
-    planned = {user: test_plan.ask(world, manifest=pod % user)[0]["starts"] for user in ("ann", "bob")}
+    planned = {user: plans.ask(world, manifest=pod % user)[0]["starts"] for user in ("ann", "bob")}
     world.submit("a-ann-third")
 
     assert planned == {"ann": False, "bob": True}
-    assert 0 < test_when.ask(world, "a-ann-third")["seconds"] < 1000
+    assert 0 < estimates.ask(world, "a-ann-third")["seconds"] < 1000
 
 
 @pytest.mark.slow

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.queues.layouts import FLAT, IN_ALL_LAYOUTS, OWN, limited
-from tests.scheduling.mixed import GPU, H100, T4
+from tests.support.mixed_gpus import GPU, H100, T4
 from vcsched.answers.trials.never import never
 
 

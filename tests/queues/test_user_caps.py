@@ -4,34 +4,19 @@ import gc
 
 import pytest
 
-from tests.daemon.trials import test_plan, test_when
-from tests.laws.test_limits_hold import add_without_pods
-from tests.queues.test_limits_everywhere import RESERVING
-from tests.scheduling.mixed import GPU, H100, TREE, Mixed
-from tests.week.clock import HOUR
+from tests.queues.lab import GPUS, JOBS, WITH_EACH_PLUGIN, Lab
+from tests.queues.reserving_conf import RESERVING
+from tests.support.answers import estimates, plans
+from tests.support.mixed_gpus import GPU, H100
+from tests.support.podless_jobs import add_without_pods
+from tests.system.week.clock import HOUR
 from vcsched.answers.trials.never import never
 from vcsched.kube import keys
 from vcsched.model.waiting import codes, messages
 from vcsched.queues.user_caps import UserCap
 
-ample_time = test_when.ample_time
-GPUS, JOBS = keys.MAX_GPUS_PER_USER, keys.MAX_JOBS_PER_USER
-WITH_EACH_PLUGIN = pytest.mark.parametrize("plugin", ["proportion", "capacity", TREE], ids=["prop", "cap", "tree"])
+ample_time = estimates.ample_time
 EITHER_CAP = pytest.mark.parametrize("caps", [{GPUS: "16"}, {JOBS: "2"}], ids=["gpus", "jobs"])
-
-
-class Lab(Mixed):
-    """The job `a-ann-train` is in queue a, and belongs to ann."""
-
-    def add_job(self, name, types="", **options):
-        marks = {keys.USER: name.split("-")[1]}
-        return super().add_job(name, types, **{"group_annotations": marks, **options})
-
-    def cause(self, name):
-        return self.scheduler.diagnoser.diagnose(self.job(name)).causes[0]
-
-    def running(self, *names):
-        return [self.placed(name) for name in names]
 
 
 def lab(caps, plugin="proportion", **types):
@@ -332,8 +317,8 @@ def test_when_and_plan_respect_the_cap(caps):
     marks = f"{{{keys.QUEUE_NAME}: a, {keys.USER}: %s}}"
     pod = f"{{apiVersion: v1, kind: Pod, metadata: {{name: new, annotations: {marks}}}"
     pod += ", spec: {schedulerName: volcano, containers: [{name: c, resources: {limits: {nvidia.com/gpu: 8}}}]}}"
-    planned = {user: test_plan.ask(world, manifest=pod % user)[0]["starts"] for user in ("ann", "bob")}
+    planned = {user: plans.ask(world, manifest=pod % user)[0]["starts"] for user in ("ann", "bob")}
     world.submit("a-ann-third")
 
     assert planned == {"ann": False, "bob": True}
-    assert 0 < test_when.ask(world, "a-ann-third")["seconds"] < 1000
+    assert 0 < estimates.ask(world, "a-ann-third")["seconds"] < 1000

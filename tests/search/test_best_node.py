@@ -5,9 +5,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from tests.generators.effort import examples
-from tests.harness import SessionWorld
 from tests.search.kept import new_state, operate
+from tests.support.generators.effort import examples
+from tests.support.harness import SessionWorld
 from vcsched.columns.best import NEVER
 from vcsched.framework.session import Session
 from vcsched.framework.statement import Statement

@@ -9,11 +9,11 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from tests.generators.effort import examples
-from tests.generators.faults import no_faults
 from tests.search.kept import assert_kept_is_fresh, operate
-from tests.stories.events import Event, histories, stories
-from tests.stories.story import Story
+from tests.support.generators.effort import examples
+from tests.support.generators.faults import no_faults
+from tests.support.stories.events import Event, histories, stories
+from tests.support.stories.story import Story
 from tests.support.verify import verify
 from vcsched.conf.loader import BUILT_IN
 from vcsched.framework.combining import Opening

@@ -2,7 +2,7 @@
 
 import numpy as np
 
-from tests.harness import SessionWorld
+from tests.support.harness import SessionWorld
 
 
 def test_pods_that_differ_in_their_requests_share_what_is_said_of_node_objects_and_others_do_not() -> None:

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.plugins.asking import world_with
+from tests.support.plugins.asking import world_with
 from vcsched.search import openings
 
 by_size = pytest.mark.parametrize(

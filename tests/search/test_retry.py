@@ -5,7 +5,7 @@ import random
 import numpy as np
 import pytest
 
-from tests.plugins.asking import world_with
+from tests.support.plugins.asking import world_with
 from vcsched.framework.api import ALL_NODES, Arguments, Fit, NodeSet, Plugin, RetryHint, Session
 
 

@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.framework.test_isolation import with_plugin
-from tests.harness import SessionWorld
+from tests.support.custom_plugins import with_plugin
+from tests.support.harness import SessionWorld
 from vcsched.framework.plugin import Plugin
 from vcsched.framework.session import Session
 from vcsched.model.node import Node

@@ -4,7 +4,7 @@ import random
 
 import pytest
 
-from tests.harness import SessionWorld
+from tests.support.harness import SessionWorld
 from vcsched.framework import blocked_jobs
 
 

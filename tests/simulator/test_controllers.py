@@ -4,35 +4,12 @@ from typing import Any
 
 import pytest
 
-from tests.simulator.conftest import eventually
-from tests.simulator.test_stand_ins import bind, phases
+from tests.simulator.pods import bind, phases
+from tests.simulator.workloads import bind_all, status, submit, template
+from tests.support.polling import eventually
 from vcsched.simulator.cluster import ApiServer
 from vcsched.simulator.workers import unserved
 from vcsched.simulator.world import World
-
-
-def template(app: str, **annotations: str) -> dict[str, Any]:
-    keys = {f"simulator.vcsched.io/{key.replace('_', '-')}": value for key, value in annotations.items()}
-    containers = [{"name": "main", "image": "i"}]
-    return {"metadata": {"labels": {"app": app}, "annotations": keys}, "spec": {"containers": containers}}
-
-
-def submit(server: ApiServer, kind: str, api: str = "apps/v1", **spec: Any) -> None:
-    world = World()
-    world.nodes(1)
-    server.load(world.objects())
-    server.create({"apiVersion": api, "kind": kind, "metadata": {"name": "x"}, "spec": spec})
-
-
-def status(server: ApiServer, kind: str, api: str = "apps/v1") -> dict[str, Any]:
-    found: dict[str, Any] = server.objects(kind, api)[0].get("status", {})
-    return found
-
-
-def bind_all(server: ApiServer) -> None:
-    for pod in server.objects("Pod"):
-        if not pod["spec"].get("nodeName"):
-            bind(server, pod["metadata"]["name"])
 
 
 def test_a_job_ends_when_enough_pods_have_succeeded(server: ApiServer) -> None:

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.simulator.conftest import Obj, eventually
+from tests.support.polling import Obj, eventually
 from vcsched.cli.demo.stage import Program, controllers_arguments, scheduler_arguments
 from vcsched.simulator.cluster import ApiServer, Settings
 from vcsched.simulator.workers.kubelet import Pace

@@ -6,6 +6,7 @@ from typing import Any
 import pytest
 import yaml
 
+from tests.simulator.kinds import KINDS
 from vcsched.controllers import kinds
 from vcsched.simulator.http.columns import columns
 from vcsched.simulator.storage import admission, seed
@@ -33,12 +34,6 @@ def schema_defaults(schema: dict[str, Any], given: Any) -> Any:
     if schema.get("type") == "array" and isinstance(given, list):
         return [schema_defaults(schema["items"], each) for each in given]
     return given
-
-
-KINDS = [
-    "Command", "CronJob", "HyperNode", "Job", "JobFlow", "JobTemplate", "NamespaceQueue", "NodeShard", "Numatopology",
-    "PodGroup", "Queue",
-]  # fmt: skip
 
 
 def served(kind: str) -> Resource:

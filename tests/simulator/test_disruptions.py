@@ -5,9 +5,9 @@ from typing import Any
 
 import pytest
 
-from tests.simulator.conftest import Http, Obj, eventually
-from tests.simulator.test_controllers import bind_all, status, submit, template
-from tests.simulator.test_stand_ins import bind, delete, phases
+from tests.simulator.pods import bind, delete, phases
+from tests.simulator.workloads import bind_all, status, submit, template
+from tests.support.polling import Http, Obj, eventually
 from vcsched.simulator.cluster import ApiServer, Settings
 from vcsched.simulator.workers.kubelet import Pace
 from vcsched.simulator.world import World

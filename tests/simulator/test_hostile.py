@@ -10,7 +10,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from urllib3.exceptions import ProtocolError
 
-from tests.simulator.conftest import Http
+from tests.support.polling import Http
 from vcsched.simulator.cluster import ApiServer
 from vcsched.simulator.http.proto import decode
 from vcsched.simulator.storage.errors import ApiError

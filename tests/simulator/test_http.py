@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from tests.simulator.conftest import Http, eventually
+from tests.support.polling import Http, eventually
 from vcsched.simulator.cluster import ApiServer
 from vcsched.simulator.world import World
 

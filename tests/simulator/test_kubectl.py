@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.programs import program
-from tests.simulator.conftest import eventually
+from tests.support.polling import eventually
+from tests.support.programs import program
 from vcsched.simulator.cluster import ApiServer
 from vcsched.simulator.world import World
 

@@ -7,7 +7,7 @@ import pytest
 from kubernetes import client, config, watch
 from kubernetes.client.rest import ApiException
 
-from tests.simulator.test_definitions import KINDS
+from tests.simulator.kinds import KINDS
 from vcsched.simulator.cluster import ApiServer
 from vcsched.simulator.world import World
 

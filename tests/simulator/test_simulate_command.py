@@ -12,7 +12,7 @@ import pytest
 import yaml
 from click.testing import CliRunner
 
-from tests.simulator.conftest import Http
+from tests.support.polling import Http
 from vcsched.cli.simulate import read, simulate
 from vcsched.simulator.cluster import ApiServer, Settings
 from vcsched.simulator.process import ApiServerProcess

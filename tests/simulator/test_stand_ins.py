@@ -2,22 +2,10 @@
 
 import pytest
 
-from tests.simulator.conftest import eventually
+from tests.simulator.pods import bind, delete, phases
+from tests.support.polling import eventually
 from vcsched.simulator.cluster import ApiServer
-from vcsched.simulator.storage.registry import PODS
 from vcsched.simulator.world import World
-
-
-def phases(server: ApiServer) -> dict[str, str]:
-    return {pod["metadata"]["name"]: pod["status"]["phase"] for pod in server.objects("Pod")}
-
-
-def bind(server: ApiServer, name: str, node: str = "n-0") -> None:
-    server.call(lambda simulation: simulation.registry.bind("default", name, {"target": {"name": node}}))
-
-
-def delete(server: ApiServer, name: str, **options: object) -> None:
-    server.call(lambda simulation: simulation.registry.delete(PODS, "default", name, options))
 
 
 def test_a_bound_pod_runs_and_is_ready(server: ApiServer) -> None:

@@ -2,8 +2,8 @@
 
 from typing import Any
 
-from tests.simulator.conftest import eventually
-from tests.simulator.test_stand_ins import bind, phases
+from tests.simulator.pods import bind, phases
+from tests.support.polling import eventually
 from vcsched.kube import keys
 from vcsched.simulator.cluster import ApiServer
 from vcsched.simulator.world import World

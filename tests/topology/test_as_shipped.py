@@ -1,9 +1,9 @@
 """Topology requirements under the configuration that the chart installs."""
 
-from tests.e2e.daemon import CONFIGURATION
-from tests.harness import SessionWorld
-from tests.topology import racks
-from tests.week.faults.marks import known_fault, setting_up
+from tests.support import racks
+from tests.support.e2e.daemon import CONFIGURATION
+from tests.support.harness import SessionWorld
+from tests.system.week.faults.marks import known_fault, setting_up
 
 
 @known_fault("a hard topology is ignored without the plugin network-topology-aware")

@@ -2,10 +2,7 @@
 
 import pytest
 
-from vcsched.kube import keys
-from vcsched.model.load import NodeLoad
-
-from .racks import (
+from tests.support.racks import (
     BLOCK,
     GPU,
     LEVELS,
@@ -20,6 +17,8 @@ from .racks import (
     replace_pod,
     settle,
 )
+from vcsched.kube import keys
+from vcsched.model.load import NodeLoad
 
 IN_ONE_RACK = {keys.TOPOLOGY_REQUIRED: RACK}
 OWN_PODS = {"labelSelector": {"matchLabels": {keys.JOB_NAME: "train"}}, "topologyKey": RACK}

@@ -4,9 +4,8 @@ from collections import Counter
 
 import pytest
 
+from tests.support.racks import AWARE, add_node, empty, gang, nodes_of, replace_pod, settle, switches
 from vcsched.kube import keys
-
-from .racks import AWARE, add_node, empty, gang, nodes_of, replace_pod, settle, switches
 
 ALL = "01234567"
 # fillers as (CPUs, nodes); the job as pods, CPUs, minimum, tier, partitions; its pods by tier-1 HyperNode, or nodes

@@ -1,7 +1,7 @@
 """A tier's name selects the HyperNodes that carry it, also in branches of different depth."""
 
-from tests.harness import SessionWorld
-from tests.topology import racks
+from tests.support import racks
+from tests.support.harness import SessionWorld
 
 CONF = racks.CONF.format(actions="enqueue, allocate", more=racks.AWARE, first="", shares="proportion")
 

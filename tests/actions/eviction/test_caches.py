@@ -6,9 +6,17 @@ from dataclasses import replace
 import pytest
 from hypothesis import HealthCheck, given, settings
 
-from tests.actions.playing import LiveWorld
-from tests.actions.situations import CAPACITY, CONFIGURATIONS, HIERARCHICAL, LOOSE, ONE_TIER, SHIPPED, situations
-from tests.generators.effort import examples
+from tests.support.actions.playing import LiveWorld
+from tests.support.actions.situations import (
+    CAPACITY,
+    CONFIGURATIONS,
+    HIERARCHICAL,
+    LOOSE,
+    ONE_TIER,
+    SHIPPED,
+    situations,
+)
+from tests.support.generators.effort import examples
 from vcsched.actions.eviction.search import index
 from vcsched.kube.keys import HIERARCHY, HIERARCHY_WEIGHTS
 

@@ -3,10 +3,10 @@
 import pytest
 from hypothesis import HealthCheck, given, settings
 
-from tests.actions.eviction.test_failed_searches import PREEMPT
-from tests.actions.playing import LiveWorld
-from tests.actions.situations import CONFIGURATIONS, Gang, Situation, situations
-from tests.generators.effort import examples, play_until
+from tests.actions.eviction.preempting import PREEMPT
+from tests.support.actions.playing import LiveWorld
+from tests.support.actions.situations import CONFIGURATIONS, Gang, Situation, situations
+from tests.support.generators.effort import examples, play_until
 from vcsched.actions.eviction.search.index import Candidate
 from vcsched.actions.eviction.search.victim_search import ENOUGH_NODES, VictimSearch
 

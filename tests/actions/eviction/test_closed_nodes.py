@@ -1,7 +1,7 @@
 """Nodes that were closed to a job when it was last tried, and are not any more."""
 
-from tests.actions.playing import LiveWorld
-from tests.actions.situations import CAPACITY_ONE_TIER, HOST, UNWEIGHED
+from tests.support.actions.playing import LiveWorld
+from tests.support.actions.situations import CAPACITY_ONE_TIER, HOST, UNWEIGHED
 
 
 def test_a_node_that_was_closed_when_the_job_was_tried_is_not_closed_for_good() -> None:

@@ -5,8 +5,9 @@ from collections.abc import Sequence
 import numpy as np
 import pytest
 
-from tests.actions.playing import LiveWorld
-from tests.actions.situations import CAPACITY_ONE_TIER
+from tests.actions.eviction.preempting import PREEMPT
+from tests.support.actions.playing import LiveWorld
+from tests.support.actions.situations import CAPACITY_ONE_TIER
 from vcsched.actions.eviction.retry.failures import MAX_AGE_S, FailedAttempts
 from vcsched.actions.eviction.victims.lower_jobs import JobVictims
 from vcsched.conf.arguments import Arguments
@@ -14,12 +15,6 @@ from vcsched.framework.plugin import PERMIT, REJECT, Plugin
 from vcsched.framework.session import Session
 from vcsched.model.task import Task
 from vcsched.search.sampling import SamplingFlags
-
-PREEMPT = """\
-actions: "enqueue, allocate, preempt, backfill"
-tiers:
-- plugins: [{name: priority}, {name: gang, enablePreemptable: false}, {name: conformance}, {name: predicates}]
-"""
 
 
 class Choosy(Plugin):

@@ -6,8 +6,8 @@ from itertools import islice
 import pytest
 
 from tests.actions.laws import Laws
-from tests.actions.playing import LiveWorld
-from tests.actions.situations import CAPACITY, SHIPPED, TOPOLOGY_AWARE, TREE
+from tests.support.actions.playing import LiveWorld
+from tests.support.actions.situations import CAPACITY, SHIPPED, TOPOLOGY_AWARE, TREE
 from vcsched.actions.eviction.victims.candidates import PreemptionContext
 from vcsched.actions.eviction.victims.limits import AT_ONCE, LimitVictims
 from vcsched.columns.journal import EVICT

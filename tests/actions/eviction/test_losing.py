@@ -4,7 +4,7 @@ import random
 
 import pytest
 
-from tests.harness import SessionWorld
+from tests.support.harness import SessionWorld
 from vcsched.columns.live import LiveQueue
 from vcsched.framework import orders
 from vcsched.framework import victim_order as losing

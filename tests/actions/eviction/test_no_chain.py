@@ -1,7 +1,7 @@
 """Who is reclaimed from does not push out others in turn, as long as a queue that wants nothing back could give."""
 
-from tests.actions.playing import LiveWorld
-from tests.actions.situations import CAPACITY
+from tests.support.actions.playing import LiveWorld
+from tests.support.actions.situations import CAPACITY
 
 
 def test_a_queue_gives_no_pod_that_it_could_reclaim_elsewhere() -> None:

@@ -4,8 +4,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.actions.playing import LiveWorld
-from tests.actions.situations import HIERARCHICAL, UNWEIGHED
+from tests.support.actions.playing import LiveWorld
+from tests.support.actions.situations import HIERARCHICAL, UNWEIGHED
 from vcsched.framework.registry import Registry
 from vcsched.kube.keys import HIERARCHY, HIERARCHY_WEIGHTS
 

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.actions.restarting import RestartingWorld
-from tests.actions.situations import SHIPPED
+from tests.support.actions.situations import SHIPPED
 from vcsched.kube.link import Evict
 
 

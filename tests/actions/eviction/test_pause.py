@@ -2,10 +2,10 @@
 
 import pytest
 
-from tests.actions.playing import LiveWorld
-from tests.actions.situations import SHIPPED
-from tests.cache.test_stranded import SAFE, deleted_after, running, set_ready
-from tests.plugins.test_gang_release import SURVIVORS, in_the_way
+from tests.support.actions.playing import LiveWorld
+from tests.support.actions.situations import SHIPPED
+from tests.support.node_health.stranded_pods import SAFE, deleted_after, running, set_ready
+from tests.support.plugins.broken_gangs import SURVIVORS, in_the_way
 from vcsched.answers.questions.board import overview
 from vcsched.answers.questions.explain import explain
 from vcsched.answers.questions.waiting import waiting

@@ -3,8 +3,8 @@
 import pytest
 from hypothesis import HealthCheck, given, settings
 
-from tests.actions.situations import CONFIGURATIONS, Situation, situations
-from tests.generators.effort import examples, play_until
+from tests.support.actions.situations import CONFIGURATIONS, Situation, situations
+from tests.support.generators.effort import examples, play_until
 from vcsched.actions.eviction.victims.shares import is_claimed_back, may_take, predictors
 
 

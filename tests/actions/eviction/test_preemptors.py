@@ -1,7 +1,7 @@
 """Pending jobs are judged by equivalence class, and a class is tried only while evictions could help it."""
 
-from tests.actions.playing import LiveWorld
-from tests.actions.situations import CAPACITY, SHIPPED
+from tests.support.actions.playing import LiveWorld
+from tests.support.actions.situations import CAPACITY, SHIPPED
 from vcsched.actions.eviction.search.preemptors import Preemptors, by_queue
 from vcsched.answers.trials.outcome import outcome
 from vcsched.answers.trials.simulated_cluster import SimulatedCluster

@@ -2,9 +2,9 @@
 
 import pytest
 
-from tests.actions.test_search_budget import PREEMPT
-from tests.harness import SessionWorld
-from tests.scheduling.mixed import CONF, GUIDE, Mixed
+from tests.actions.eviction.budgeted import PREEMPT
+from tests.support.harness import SessionWorld
+from tests.support.mixed_gpus import CONF, GUIDE, Mixed
 from vcsched.actions.eviction.search.reprieve import reprieve_victims
 from vcsched.kube.keys import HOSTNAME
 

@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.actions.situations import CAPACITY, SHIPPED
-from tests.harness import SessionWorld
+from tests.support.actions.situations import CAPACITY, SHIPPED
+from tests.support.harness import SessionWorld
 from vcsched.kube import keys
 
 GPU = keys.NVIDIA_GPU

@@ -4,8 +4,8 @@ import itertools
 
 import pytest
 
-from tests.actions.playing import LiveWorld
-from tests.actions.situations import CAPACITY, LOOSE, ONE_TIER, SHIPPED, TOPOLOGY_AWARE
+from tests.support.actions.playing import LiveWorld
+from tests.support.actions.situations import CAPACITY, LOOSE, ONE_TIER, SHIPPED, TOPOLOGY_AWARE
 
 
 def two_queues(conf: str, *, cpu: int, owed: int) -> LiveWorld:

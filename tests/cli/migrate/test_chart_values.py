@@ -7,8 +7,8 @@ import pytest
 import yaml
 from click.testing import CliRunner
 
-from tests.cli.migrate.test_migrate import migrated
-from tests.deploy.rendering import chart
+from tests.cli.migrate.migrating import migrated
+from tests.support.deploy.rendering import chart
 from vcsched.cli.check_conf import check_conf
 from vcsched.cli.migrate.volcano_chart import CARRIED_OVER
 

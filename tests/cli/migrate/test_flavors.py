@@ -3,21 +3,13 @@
 import pytest
 import yaml
 
-from tests.cli.migrate.test_migrate import HERE, migrated
-from tests.e2e.embedded.test_workloads import install
-from tests.scheduling.mixed import GPU, H100, TREE, Mixed
+from tests.cli.migrate.flavored_cluster import TEXT, cluster
+from tests.cli.migrate.migrating import migrated
+from tests.support.e2e.operator_kinds import install
+from tests.support.mixed_gpus import GPU, H100
 from vcsched.controllers.admission.queues import Tree
 from vcsched.controllers.settings import QueueRules
 from vcsched.simulator.cluster import ApiServer
-
-TEXT = (HERE / "kueue-types.yaml").read_text()
-
-
-def cluster(text=TEXT, h100=5, t4=5):
-    world = Mixed(TREE, h100=h100, t4=t4)
-    for name, spec in migrated("-f", "-", given=text)["specs"].items():
-        world.queue(name)["spec"] |= spec
-    return world
 
 
 @pytest.mark.parametrize(

@@ -1,38 +1,22 @@
 """What each system's objects become, and that the scheduler then keeps the old limits."""
 
 import json
-from pathlib import Path
 
 import pytest
 import yaml
-from click.testing import CliRunner
 
-from tests.actions.playing import LiveWorld
-from tests.e2e.embedded.test_workloads import install
-from tests.harness import SessionWorld
+from tests.cli.migrate.migrating import HERE, invoke, migrated
+from tests.support.actions.playing import LiveWorld
+from tests.support.e2e.operator_kinds import install
+from tests.support.harness import SessionWorld
 from vcsched.cli.check_conf import check
-from vcsched.cli.migrate import migrate
 from vcsched.controllers.admission.queues import Tree, field_flaws
 from vcsched.controllers.settings import QueueRules
 from vcsched.framework.registry import Registry
 from vcsched.kube.link import Evict
 from vcsched.simulator.cluster import ApiServer
 
-HERE = Path(__file__).parent
 KAI_QUEUE = "{apiVersion: scheduling.run.ai/v2, kind: Queue, metadata: {name: %s}, spec: %s}"
-
-
-def invoke(*arguments, given=None):
-    return CliRunner().invoke(migrate, [str(each) for each in arguments], input=given, catch_exceptions=False)
-
-
-def migrated(*arguments, given=None):
-    done = invoke(*arguments, "-o", "json", given=given)
-    assert done.exit_code == 0, done.output
-    answer = json.loads(done.output)
-    answer["specs"] = {queue["metadata"]["name"]: queue["spec"] for queue in answer["queues"]}
-    answer["said"] = "\n".join(f"{each['about']}: {each['text']}" for each in answer["differences"])
-    return answer
 
 
 def add_queues(world, answer):

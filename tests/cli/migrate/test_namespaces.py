@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.cli.migrate.test_flavors import cluster
-from tests.cli.migrate.test_migrate import migrated
+from tests.cli.migrate.flavored_cluster import cluster
+from tests.cli.migrate.migrating import migrated
 
 QUEUE = """---
 {apiVersion: kueue.x-k8s.io/v1beta2, kind: ClusterQueue, metadata: {name: a}, spec: {cohortName: lab,

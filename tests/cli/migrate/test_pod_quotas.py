@@ -2,9 +2,9 @@
 
 import pytest
 
-from tests.cli.migrate.test_flavors import cluster
-from tests.cli.migrate.test_migrate import migrated
-from tests.scheduling.mixed import TREE, Mixed
+from tests.cli.migrate.flavored_cluster import cluster
+from tests.cli.migrate.migrating import migrated
+from tests.support.mixed_gpus import TREE, Mixed
 
 QUEUE = """---
 {apiVersion: kueue.x-k8s.io/v1beta2, kind: ClusterQueue, metadata: {name: %s}, spec: {cohortName: %s,

@@ -13,11 +13,11 @@ from click.testing import CliRunner
 
 from tests.matrix.cluster import Cluster
 from tests.matrix.configuration import configuration
-from tests.topology import racks
-from tests.workloads.conftest import WorkloadWorld
-from tests.workloads.operators import made, template
-from tests.workloads.test_operator_podgroups import podgroup_for
-from tests.workloads.test_stages import staged
+from tests.support import racks
+from tests.support.workloads.operator_podgroups import podgroup_for
+from tests.support.workloads.operators import made, template
+from tests.support.workloads.staged import staged
+from tests.support.workloads.world import WorkloadWorld
 from vcsched import formats
 from vcsched.answers.questions.schema import ANSWERS
 from vcsched.answers.recorder import Recorder
@@ -190,7 +190,7 @@ def test_a_report_keeps_the_keys_of_its_sample(tmp_path):
 
 def test_answers_with_and_without_a_version_are_read_and_newer_ones_refused(monkeypatch):
     sample = (SAMPLES / "explain-format-1.json").read_bytes()
-    old = (Path(__file__).parents[2] / "released/a5bf563/explain.json").read_bytes()
+    old = (Path(__file__).parents[2] / "stored/a5bf563/explain.json").read_bytes()
     for answer in (sample, old):
         assert b'"formatVersion":1' in msgspec.json.encode(msgspec.json.decode(answer, type=ANSWERS["explain"]))
 

@@ -5,7 +5,12 @@ from pathlib import Path
 
 import pytest
 
-from tests.cli.replay.test_queues import figures, history, queue, run  # noqa: F401
+from tests.cli.replay.replaying import (
+    figures,
+    history,  # noqa: F401
+    queue,
+    run,
+)
 from vcsched.kube.keys import NVIDIA_GPU
 
 H100 = f"{NVIDIA_GPU}:H100"

@@ -8,7 +8,7 @@ import yaml
 from click.testing import CliRunner
 from msgspec.structs import replace
 
-from tests.cli.replay.test_shortcuts import SHIPPED
+from tests.cli.replay.shipped import SHIPPED
 from vcsched.cli.replay import replay
 from vcsched.cli.replay.course import Course
 from vcsched.cli.replay.history import History

@@ -3,21 +3,20 @@
 import random
 from collections import Counter
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 from msgspec.structs import replace as with_fields
 
-from tests.generators.effort import examples, play_until
+from tests.cli.replay.shipped import SHIPPED
+from tests.support.generators.effort import examples, play_until
 from vcsched.cli.replay.course import Course, Moved
 from vcsched.cli.replay.workload import Arrival, Maker, Workload, in_order, node, queue
 from vcsched.conf.loader import BUILT_IN
 from vcsched.conf.reader import parse
 from vcsched.kube.objects import ObjectMeta, PriorityClass
 
-SHIPPED = (Path(__file__).parents[3] / "deploy" / "volcano-scheduler.conf").read_text()
 EVICTING = """
 actions: "enqueue, allocate, preempt, reclaim, backfill"
 tiers:

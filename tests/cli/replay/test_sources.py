@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.harness import SessionWorld
+from tests.support.harness import SessionWorld
 from vcsched.answers.recorder import Recorder
 from vcsched.cli.replay.sources import read
 from vcsched.cli.replay.sources.errors import SourceError

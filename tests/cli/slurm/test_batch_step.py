@@ -6,7 +6,7 @@ from contextlib import ExitStack
 import pytest
 
 from tests.cli.container import Submitted, _at_home, write  # noqa: F401
-from tests.week.faults.marks import known_fault, require, setting_up
+from tests.system.week.faults.marks import known_fault, require, setting_up
 
 pytestmark = pytest.mark.slow
 

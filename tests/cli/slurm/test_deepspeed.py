@@ -3,7 +3,11 @@
 import pytest
 
 from tests.cli.container import _at_home, write  # noqa: F401
-from tests.cli.slurm.test_srun import _names, job_of, lines  # noqa: F401
+from tests.cli.slurm.steps import (
+    job_of,
+    lines,
+    pod_names,  # noqa: F401
+)
 
 pytestmark = pytest.mark.slow
 CHECK = "ssh -o PasswordAuthentication=no"

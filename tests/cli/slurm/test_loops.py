@@ -5,7 +5,7 @@ import shutil
 import pytest
 
 from tests.cli.container import _at_home  # noqa: F401
-from tests.cli.slurm.test_srun import job_of, lines
+from tests.cli.slurm.steps import job_of, lines
 
 pytestmark = pytest.mark.slow
 EACH = "for node in $(scontrol show hostnames); do"

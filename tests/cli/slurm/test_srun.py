@@ -9,34 +9,14 @@ from pathlib import Path
 import pytest
 
 from tests.cli.container import Submitted, _at_home, write  # noqa: F401
-from tests.cli.test_signals import stopped
+from tests.cli.slurm.steps import job_of, lines, pod_names
+from tests.cli.stopping import stopped
 from vcsched.cli.submit import command, launcher
+
+__all__ = ["pod_names"]
 
 pytestmark = pytest.mark.slow
 HEAD = 'head=$(scontrol show hostnames "$SLURM_JOB_NODELIST" | head -n 1)\n'
-
-
-@pytest.fixture(autouse=True)
-def _names(tmp_path, monkeypatch):
-    """The name of the first pod resolves from the second lookup on, as that of a pod that has just started. The
-    image has no SSH server, and its `ssh` reaches nothing."""
-    asked = tmp_path / "asked"
-    lookup = f'[ "$2" = t-0 ] && [ -e {asked} ] && echo "10.1.0.7    STREAM t-0.t" || {{ : >{asked}; exit 2; }}'
-    write(tmp_path / "bin/getent", f"#!/bin/sh\n{lookup}", 0o755)
-    write(tmp_path / "bin/ssh", "#!/bin/sh\nexit 255", 0o755)
-    folders = [each for each in os.get_exec_path() if not each.endswith("sbin")]
-    monkeypatch.setenv("PATH", ":".join([f"{tmp_path}/bin", *folders]))
-
-
-def job_of(directives, body, options="", first_line="#!/bin/bash"):
-    write("t.sh", f"{first_line}\n#SBATCH {directives}\n{body}\n")
-    return Submitted(f"--name t {options} t.sh")
-
-
-def lines(job, index=0, shell="sh"):
-    log, code = job.run(index, shell)
-    assert code == 0, log
-    return sorted(log.splitlines())
 
 
 @pytest.mark.parametrize("shell", [each for each in ("bash", "dash", "busybox") if shutil.which(each)])

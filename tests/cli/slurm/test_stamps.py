@@ -8,7 +8,7 @@ from types import SimpleNamespace
 import pytest
 
 from tests.cli.container import _at_home  # noqa: F401
-from tests.cli.slurm.test_srun import job_of, lines
+from tests.cli.slurm.steps import job_of, lines
 from vcsched.cli.submit import stamps
 
 pytestmark = pytest.mark.slow

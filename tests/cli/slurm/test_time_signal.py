@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from tests.cli.container import Submitted, _at_home, write  # noqa: F401
-from tests.cli.test_log_files import SHELLS
+from tests.cli.shells import SHELLS
 from vcsched.cli.update import changes
 
 WAITS = """

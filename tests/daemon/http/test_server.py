@@ -10,7 +10,7 @@ from pathlib import Path
 import aiohttp
 import pytest
 
-from tests.programs import program
+from tests.support.programs import program
 from vcsched.daemon.http.routes import health_routes, metrics_routes
 from vcsched.daemon.http.server import Asked, Reply, Route, serve, server_tls, split_address
 from vcsched.metrics.metrics import Metrics

@@ -8,9 +8,9 @@ from typing import Any, NamedTuple
 
 import pytest
 
-from tests.kube.http import secure
-from tests.kube.http.secure import ALICE, MIDDLE, OTHER, ROOT, certificate_of, data, kubeconfig, plugin
-from tests.programs import program
+from tests.support import secure
+from tests.support.programs import program
+from tests.support.secure import ALICE, MIDDLE, OTHER, ROOT, certificate_of, data, kubeconfig, plugin
 from vcsched.kube.http.errors import ApiError, LoginError
 
 CA, PROXY, NAMED = "certificate-authority-data", "http://127.0.0.1:<proxy>", "https://api.test:<tls>"

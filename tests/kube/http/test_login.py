@@ -7,7 +7,8 @@ from typing import Any
 
 import pytest
 
-from tests.kube.http.secure import (
+from tests.kube.stage import until
+from tests.support.secure import (
     ALICE,
     BOB,
     ROOT,
@@ -20,8 +21,7 @@ from tests.kube.http.secure import (
     kubeconfig,
     plugin,
 )
-from tests.kube.stage import until
-from tests.stub_server import serving
+from tests.support.stub_server import serving
 from vcsched.kube.http import login as login_module
 from vcsched.kube.http.errors import ApiError, LoginError
 from vcsched.kube.http.login import Login

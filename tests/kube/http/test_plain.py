@@ -6,8 +6,8 @@ import os
 
 import pytest
 
-from tests.kube.http.secure import OTHER, ROOT, echoing
-from tests.stub_server import serving
+from tests.support.secure import OTHER, ROOT, echoing
+from tests.support.stub_server import serving
 from vcsched.kube.http.plain import AnswerError, PlainClient, TransportError
 
 

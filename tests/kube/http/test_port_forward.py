@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.kube.http.secure import by_port_forward, client_of, echoing, kubeconfig
+from tests.support.secure import by_port_forward, client_of, echoing, kubeconfig
 
 
 async def test_an_answer_in_several_messages_arrives_whole(tmp_path: Path) -> None:

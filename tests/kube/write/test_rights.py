@@ -7,7 +7,7 @@ import pytest
 
 from tests.kube.fake import answer
 from tests.kube.stage import Stage, pg_path, pod, pod_path
-from tests.kube.write.test_statuses import RBAC, UNSCHEDULABLE, forbid, group, pg_status
+from tests.kube.write.statuses import RBAC, UNSCHEDULABLE, forbid, group, pg_status
 from vcsched.kube import probe
 from vcsched.kube.link import Event, PodStatus, Reference
 from vcsched.kube.objects import Pod, PodGroup

@@ -1,43 +1,22 @@
 """Status writes: ours only, newest wins, and they work under a role without patch as well as with it."""
 
 import asyncio
-import json
 from typing import Any
 
 import pytest
 
 from tests.kube.fake import Raw
 from tests.kube.stage import Stage, pg_path, pod, pod_path, until
-from vcsched.kube.link import Bind, Condition, PodGroupStatus, PodStatus, QueueStatus
+from tests.kube.write.statuses import UNSCHEDULABLE, as_group, forbid, group, pg_status, to_bytes
+from vcsched.kube.link import Bind, PodGroupStatus, PodStatus, QueueStatus
 from vcsched.kube.objects import Pod, PodGroup, Queue, decode
 from vcsched.kube.probe import PATCH_PODGROUP
 from vcsched.kube.watch.known import Known
 
 QUEUE = "/apis/scheduling.volcano.sh/v1beta1/queues/q"
-UNSCHEDULABLE = Condition("PodScheduled", "False", "Unschedulable", "0/3 nodes are available")
-RBAC = 'podgroups.scheduling.volcano.sh "g" is forbidden: User "s" cannot patch resource'
 
 EMPTY = {"conditions": [], "running": 0, "succeeded": 0, "failed": 0}
 OURS = {"type": "Scheduled", "status": "True", "reason": "Ready", "message": "", "transitionID": "1"}
-
-
-def group(**status: Any) -> Raw:
-    return {
-        "metadata": {"name": "g", "namespace": "ns", "uid": "u", "labels": {"theirs": "kept"}},
-        "spec": {"minMember": 2, "unread": {"kept": True}},
-        "status": status,
-    }
-
-
-def pg_status(no: int, version: str = "", annotations: dict[str, str] | None = None, **status: Any) -> Any:
-    said = tuple(condition["type"] for condition in status.get("conditions", ()))
-    return PodGroupStatus(no, "ns", "g", "u", version, as_group(group(**status)).status, annotations, said)
-
-
-def forbid(s: Stage, *verbs: str) -> None:
-    for verb in verbs:
-        for path in ("/podgroups/g$", "/pods/[^/]*/status", "/queues/q/status"):
-            s.server.fail(verb, path, 403, times=1000, message=RBAC)
 
 
 async def test_a_pod_condition_leaves_foreign_ones_and_keeps_its_transition_time() -> None:
@@ -280,13 +259,5 @@ async def test_a_reply_is_news_once_and_never_brings_back_what_is_gone() -> None
         assert (results[2].ok, results[2].obj) == (True, None)
 
 
-def to_bytes(raw: Raw) -> bytes:
-    return json.dumps(raw).encode()
-
-
 def as_pod(raw: Raw) -> Pod:
     return decode(Pod, to_bytes(raw))
-
-
-def as_group(raw: Raw) -> PodGroup:
-    return decode(PodGroup, to_bytes(raw))

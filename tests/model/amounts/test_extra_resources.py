@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.harness import SessionWorld
+from tests.support.harness import SessionWorld
 
 
 @pytest.mark.parametrize(("pod_level", "free"), [({}, 4), ({"cpu": "6"}, 2)])

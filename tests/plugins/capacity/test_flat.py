@@ -4,9 +4,9 @@ from dataclasses import astuple
 
 import pytest
 
-from tests.harness import SessionWorld
-from tests.plugins.asking import metric, said, tasks, world_with
 from tests.plugins.capacity.worlds import GPU, firm, world_of
+from tests.support.harness import SessionWorld
+from tests.support.plugins.asking import metric, said, tasks, world_with
 from vcsched.framework.points import EvictionContext
 
 

@@ -5,9 +5,9 @@ import random
 import numpy as np
 import pytest
 
-from tests.harness import SessionWorld
-from tests.plugins.asking import tasks
 from tests.plugins.capacity.worlds import GPU, firm, world_of
+from tests.support.harness import SessionWorld
+from tests.support.plugins.asking import tasks
 from vcsched.columns.space import CPU
 from vcsched.plugins.capacity.plugin import Capacity
 from vcsched.plugins.capacity.sums import TreeUsage

@@ -5,8 +5,8 @@ from collections.abc import Mapping
 import numpy as np
 import pytest
 
-from tests.harness import SessionWorld
 from tests.plugins.capacity.worlds import GPU, world_of
+from tests.support.harness import SessionWorld
 from vcsched.model.amounts.algebra import tolerance
 from vcsched.plugins.capacity.limits import QueueBounds, flat_limits, tree_limits
 from vcsched.queues.tree import grow

@@ -7,8 +7,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from tests.generators.effort import examples
 from tests.plugins.capacity.worlds import world_of
+from tests.support.generators.effort import examples
 from vcsched.columns.live import LiveQueue
 from vcsched.framework.orders import queue_less, queue_of_queues
 from vcsched.model.queue import Queues, rows_of
@@ -16,7 +16,7 @@ from vcsched.model.queue import Queues, rows_of
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from tests.harness import SessionWorld
+    from tests.support.harness import SessionWorld
 SHAPES = st.recursive(st.none(), lambda below: st.lists(below, min_size=1, max_size=3), max_leaves=8)
 """A queue without others below it is None."""
 

@@ -1,6 +1,6 @@
 """Worlds with the capacity plugin, and the words in which the specification tells its stories."""
 
-from tests.harness import SessionWorld
+from tests.support.harness import SessionWorld
 
 GPU = "nvidia.com/a100"
 

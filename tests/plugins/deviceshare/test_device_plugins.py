@@ -7,10 +7,10 @@ from typing import Any
 
 import pytest
 
-from tests.device_plugins.kubelet import WrongCards
-from tests.device_plugins.plugins import AllocateFailed, Share, notes
-from tests.plugins.deviceshare.test_other_kinds import NPU, NPU_MEMORY, RING
-from tests.plugins.deviceshare.worlds import CardWorld, vgpu
+from tests.plugins.deviceshare.npus import NPU, NPU_MEMORY, RING
+from tests.support.device_plugins.kubelet import WrongCards
+from tests.support.device_plugins.plugins import AllocateFailed, Share, notes
+from tests.support.plugins.deviceshare_worlds import CardWorld, vgpu
 from vcsched.kube import keys
 from vcsched.kube.link import LockNode, Wrote
 

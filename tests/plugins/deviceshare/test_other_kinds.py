@@ -4,14 +4,13 @@ import json
 
 import pytest
 
-from tests.harness import SessionWorld
-from tests.plugins.deviceshare.worlds import PLUGINS, CardWorld
+from tests.plugins.deviceshare.npus import NPU, NPU_MEMORY, RING
+from tests.support.harness import SessionWorld
+from tests.support.plugins.deviceshare_worlds import PLUGINS, CardWorld
 from vcsched.kube import keys
 from vcsched.kube.link import Bind
 
-NPU, NPU_MEMORY = "huawei.com/Ascend310P", "huawei.com/Ascend310P-memory"
 ALLOCATED = "hami.io/Ascend310P-devices-allocated"
-RING = {keys.ATLAS_RING: "ascend-310P"}
 
 
 def test_gpu_share_gives_memory_of_the_lowest_healthy_card() -> None:

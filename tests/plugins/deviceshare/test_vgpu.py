@@ -2,23 +2,14 @@
 
 import pytest
 
-from tests.harness import SessionWorld
-from tests.plugins.deviceshare.worlds import PLUGINS, CardWorld, vgpu
+from tests.support.harness import SessionWorld
+from tests.support.plugins.deviceshare_worlds import PLUGINS, CardWorld, vgpu
+from tests.support.plugins.mig import MIG
 from vcsched.answers.questions.node import node as about_node
 from vcsched.conf.arguments import Arguments
 from vcsched.kube import keys
 from vcsched.kube.link import Bind, QueueStatus
 from vcsched.plugins.deviceshare import DeviceShare
-
-MIG = """
-nvidia:
-  gpuMemoryFactor: %d
-  knownMigGeometries:
-  - models: [A100]
-    allowedGeometries:
-    - {group: group1, geometries: [{name: 1g.5gb, memory: 5120, count: 7}]}
-    - {group: group2, geometries: [{name: 2g.10gb, memory: 10240, count: 3}, {name: 1g.5gb, memory: 5120, count: 1}]}
-"""
 
 
 def test_the_bind_has_what_the_device_plugin_reads() -> None:

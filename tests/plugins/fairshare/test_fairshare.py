@@ -2,58 +2,35 @@
 
 import json
 from datetime import UTC, datetime
-from pathlib import Path
 
 import msgspec
 import numpy as np
 import pytest
 
-from tests.harness import SessionWorld, wire
-from tests.plugins.configuring import conf, entry, warnings_in
+from tests.support.plugins.configuring import conf, warnings_in
+from tests.support.plugins.fairshare_worlds import (
+    GPU,
+    GPU_HOUR,
+    HOUR,
+    OWN,
+    answer_read,
+    fair,
+    plugin_of,
+    text,
+    use,
+    used,
+)
 from vcsched.answers.questions.podgroup import podgroup
 from vcsched.answers.questions.queues import queues
 from vcsched.cli import queues as queues_command
 from vcsched.cli.explain import words
 from vcsched.conf.reader import parse
 from vcsched.kube.keys import FAIRSHARE_WEIGHT
-from vcsched.kube.link import ReadConfigMap, WriteConfigMap, Wrote
+from vcsched.kube.link import WriteConfigMap
 from vcsched.plugins.fairshare.ledger import UsageLedger
 from vcsched.plugins.fairshare.shares import max_min, with_history
 
-GPU, HOUR = "nvidia.com/gpu", 3600
-GPU_HOUR = 1000 * HOUR
-OWN = (Path(__file__).parent / "state-v1.json").read_text()  # a used 10 GPU hours, 4 hours before the world begins
 VOLCANO = '{"lastCycle": "2027-01-15T04:00:00.123456789Z", "queues": {"default": {"a": 36000000}}}'
-
-
-def text(*after, actions="enqueue, allocate", **arguments):
-    plugin = entry("fairshare", {f"fairshare.{key}": value for key, value in arguments.items()})
-    return conf(["priority", "gang"], [plugin, "drf", "predicates", *after], actions=actions)
-
-
-def fair(*after, gpus=1, **arguments):
-    world = SessionWorld(text(*after, **arguments))
-    world.node("n", cpu=4, resources={GPU: gpus})
-    return world
-
-
-def plugin_of(world):
-    return next(plugin for _, plugin in world.scheduler.plugins if plugin.name == "fairshare")
-
-
-def used(world, namespace="a"):
-    return plugin_of(world).ledger.used(("default", namespace, GPU), world.now) / GPU_HOUR
-
-
-def use(world, namespace, hours, gpus=1, **options):
-    gang = world.running(f"past-{len(world)}", on="n", requests={GPU: gpus}, namespace=namespace, **options)
-    world.session()
-    world.now += hours * HOUR
-    for obj in (gang.group, *gang.pods):
-        world.delete(obj)
-        world.remove(obj["kind"], obj["metadata"]["name"], namespace)
-    world._sent = len(world)
-    world.session()
 
 
 def winner(world, **options_of_a):
@@ -62,12 +39,6 @@ def winner(world, **options_of_a):
     world.session()
     (key,) = world.binds()
     return key.partition("/")[0]
-
-
-def answer_read(world, data, **result):
-    obj = wire({"kind": "ConfigMap", "metadata": {"name": "x"}, "data": data}) if data is not None else None
-    world.cache.link.put(Wrote(world.of_type(ReadConfigMap)[-1].no, **{"ok": True, "obj": obj} | result))
-    world.cache.drain()
 
 
 def test_f1_use_halves_with_each_half_life():

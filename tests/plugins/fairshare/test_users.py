@@ -4,9 +4,9 @@ import json
 
 import pytest
 
-from tests.actions.playing import LiveWorld
-from tests.deploy.rendering import chart
-from tests.plugins.fairshare.test_fairshare import GPU, HOUR, OWN, answer_read, fair, plugin_of, use, used
+from tests.support.actions.playing import LiveWorld
+from tests.support.deploy.rendering import chart
+from tests.support.plugins.fairshare_worlds import GPU, HOUR, OWN, answer_read, fair, plugin_of, use, used
 from vcsched.kube.keys import RUNNING_ESTIMATE, USER
 from vcsched.kube.link import WriteConfigMap
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.plugins.stage import AFFINITY_WEIGHT, SPREAD_WEIGHT, Stage, affinity, node, pod, spread, term
+from tests.support.plugins.stage import AFFINITY_WEIGHT, SPREAD_WEIGHT, Stage, affinity, node, pod, spread, term
 from vcsched.cache.affinity.counters import MOST_PREFERRED
 from vcsched.kube.keys import HOSTNAME, ZONE
 

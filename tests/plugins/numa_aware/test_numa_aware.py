@@ -5,7 +5,7 @@ import json
 import msgspec
 import pytest
 
-from tests.plugins.numa_aware.worlds import CONF, SINGLE, NumaWorld
+from tests.support.plugins.numa_aware_worlds import CONF, SINGLE, NumaWorld
 from vcsched.answers.questions.explain import explain
 from vcsched.cli.explain import podgroup
 from vcsched.kube import keys

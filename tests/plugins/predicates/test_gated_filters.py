@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.plugins.configuring import WorldWithOptions
+from tests.support.plugins.configuring import WorldWithOptions
 
 
 @pytest.mark.parametrize(

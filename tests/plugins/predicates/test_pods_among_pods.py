@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.plugins.stage import Obj, Stage, affinity, node, pod, spread, term
+from tests.support.plugins.stage import Obj, Stage, affinity, node, pod, spread, term
 from vcsched.model.status import RELEASING
 
 WORKER = {"role": "worker"}

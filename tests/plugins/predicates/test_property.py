@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from tests.plugins.stage import Obj, Stage, affinity, node, pod, spread, term
+from tests.support.plugins.stage import Obj, Stage, affinity, node, pod, spread, term
 
 KEYS = st.sampled_from(["host", "zone", "rack"])
 LABELS = st.sampled_from([{"app": "web"}, {"app": "db"}, {"app": "web", "tier": "1"}, {"tier": "1"}, {}])

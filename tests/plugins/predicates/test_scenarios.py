@@ -4,8 +4,8 @@ from typing import Any
 
 import pytest
 
-from tests.harness import SessionWorld
-from tests.plugins.stage import Obj, Stage, affinity, node, pod, spread, term
+from tests.support.harness import SessionWorld
+from tests.support.plugins.stage import Obj, Stage, affinity, node, pod, spread, term
 from vcsched.conf.arguments import Arguments
 from vcsched.model.status import UNRESOLVABLE, UNSCHEDULABLE
 from vcsched.plugins.predicates import Predicates

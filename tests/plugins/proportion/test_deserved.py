@@ -9,8 +9,8 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from tests.oracle.model.resources import Resources, minimum_absent_unlimited, positive_part, total_of
-from tests.oracle.plugins.proportion import Proportion as Oracle
+from tests.support.oracle.model.resources import Resources, minimum_absent_unlimited, positive_part, total_of
+from tests.support.oracle.plugins.proportion import Proportion as Oracle
 from vcsched.columns.table import FloatArray
 from vcsched.plugins.proportion.deserved import Vessels, limits, water_fill
 from vcsched.shares.totals import held_parts

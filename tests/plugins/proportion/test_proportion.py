@@ -4,8 +4,8 @@ from dataclasses import astuple
 
 import pytest
 
-from tests.harness import SessionWorld
-from tests.plugins.asking import metric, said, tasks, world_with
+from tests.support.harness import SessionWorld
+from tests.support.plugins.asking import metric, said, tasks, world_with
 from vcsched.conf.reader import parse
 
 SHARES_AS_LIMITS = parse("""

@@ -5,8 +5,8 @@ from typing import Any
 
 import pytest
 
-from tests.harness import SessionWorld
-from tests.plugins.asking import world_with
+from tests.support.harness import SessionWorld
+from tests.support.plugins.asking import world_with
 from vcsched.model.load import NodeLoad
 from vcsched.plugins.rescheduling.params import Params, Percent, read
 

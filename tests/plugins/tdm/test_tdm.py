@@ -7,8 +7,8 @@ from typing import Any
 import numpy as np
 import pytest
 
-from tests.harness import SessionWorld
-from tests.plugins.asking import tasks, world_with
+from tests.support.harness import SessionWorld
+from tests.support.plugins.asking import tasks, world_with
 from vcsched.plugins.tdm.disruption import count_of, most_evictions
 
 ZONE = "volcano.sh/revocable-zone"

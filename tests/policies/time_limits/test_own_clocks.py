@@ -1,0 +1,59 @@
+"""The time that a job has used does not pass to another job."""
+
+import pytest
+
+from tests.support.e2e.daemon import CONFIGURATION
+from tests.support.workloads.operators import made, pod, template
+from tests.support.workloads.world import WorkloadWorld
+from tests.system.week.faults.marks import known_fault, require, setting_up
+from vcsched.kube import keys
+from vcsched.kube.link import PodStatus
+from vcsched.kube.write import overlay
+from vcsched.simulator.storage.registry import stamp_of
+
+pytestmark = pytest.mark.slow
+
+
+def play(world, minutes):
+    """Let time pass in steps of five minutes, while the pods take the conditions that the scheduler writes."""
+    for _ in range(minutes // 5):
+        world.now += 300
+        first = len(world.writes)
+        world.create()
+        for write in world.writes[first:]:
+            found = isinstance(write, PodStatus) and world.made.get(write.name)
+            if found and overlay.pod_status(found, write, stamp_of(world.now)):
+                world.upsert([found])
+
+
+def submit(world, name):
+    given = template() | {"metadata": {"annotations": {keys.GROUP_NAME: "group"}}}
+    job = made("batch/v1", "Job", name, {"template": given})
+    world.create(job, member := pod(f"{name}-0", given, job))
+    return job, member
+
+
+def runs(member):
+    conditions = {each["type"] for each in member["status"].get("conditions", ())}
+    return "nodeName" in member["spec"] and keys.STOPPED not in conditions
+
+
+@known_fault("the used time belongs to the PodGroup")
+@pytest.mark.parametrize("first_minutes", [100, 130])
+def test_a_new_job_in_the_podgroup_of_a_deleted_one_has_its_own_clock(first_minutes):
+    world = WorkloadWorld(CONFIGURATION)
+    world.nodes(1, cpu=8)
+    world.queue("a", annotations={keys.DEFAULT_TIME_LIMIT: "2h"})
+    world.gang("group", queue="a", pods=0, min_member=1)
+    with setting_up():
+        first, old = submit(world, "first")
+        play(world, first_minutes)
+        require(runs(old) == (first_minutes < 120), "the first job runs until its limit")
+        world.delete(old)
+        world.delete(first)
+        play(world, 5)
+
+        _, new = submit(world, "second")
+        play(world, 60)
+
+    assert runs(new)

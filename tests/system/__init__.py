@@ -1,0 +1,1 @@
+"""Tests of many packages together, and runs of the whole system."""

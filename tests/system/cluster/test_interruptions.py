@@ -1,0 +1,46 @@
+"""A plain Job whose program exits with 0 at SIGTERM is evicted, after a `helm install` with the default admission."""
+
+import json
+from collections.abc import Iterator
+
+import pytest
+import yaml
+
+from tests.system.cluster.helm import helm, install
+from tests.system.cluster.kubectl import JOBS, ROOT, apply, container, get, has, kubectl, name_of, running, wait
+
+SAVES = """
+import signal, sys, time
+signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
+print("ready")
+time.sleep(3600)
+"""
+
+
+@pytest.fixture
+def installed(empty_cluster: None) -> Iterator[None]:
+    install()
+    yield
+    helm("uninstall", "vcsched")
+
+
+def ready() -> set[str]:
+    """Return the running pods whose program handles SIGTERM."""
+    return {name for name in map(name_of, running("train")) if "ready" in kubectl("logs", name, ok=False)}
+
+
+def test_an_evicted_gang_that_exits_with_0_runs_again(installed: None) -> None:
+    job = yaml.safe_load((ROOT / "examples" / "job.yaml").read_text())
+    job["spec"]["template"]["spec"]["containers"] = [container(SAVES)]
+    apply(job)
+    wait(lambda: len(ready()) == 3)
+    evicted = ready()
+
+    for name in evicted:
+        eviction = json.dumps({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": name}})
+        kubectl("create", "--raw", f"/api/v1/namespaces/{JOBS}/pods/{name}/eviction", "-f", "-", given=eviction)
+
+    wait(lambda: not evicted & set(map(name_of, get("pods"))))
+    wait(lambda: len(ready()) == 3 or has(get("job.batch", "train"), "Complete"))
+    status = get("job.batch", "train")["status"]
+    assert (status.get("active"), status.get("succeeded", 0), status.get("failed", 0)) == (3, 0, 0)

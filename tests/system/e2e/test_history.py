@@ -1,0 +1,164 @@
+"""The history on a real API server, with the chart's role and flags."""
+
+import json
+import sqlite3
+import subprocess
+import time
+from contextlib import closing
+
+import pytest
+import yaml
+
+from tests.support.deploy.chart_parts import container
+from tests.support.deploy.rendering import CHART, DEPLOY, chart
+from tests.support.e2e.accounts import OUR_ACCOUNT
+from tests.support.e2e.cluster import SYSTEM
+from tests.support.e2e.controllers import wait
+from tests.support.e2e.daemon import TLS_PORT
+from tests.support.e2e.evicting import ADMIT_ALL, runs
+from tests.support.history.process import History
+from tests.support.programs import program
+from tests.support.workloads.operators import template
+from tests.system.e2e.credentials import fetch
+from tests.system.e2e.running_history import NAME, history
+from vcsched.history.access import AUDIENCE
+from vcsched.simulator.storage.registry import stamp_of
+
+__all__ = ["history"]
+
+pytestmark = pytest.mark.controlplane
+
+
+def test_a_reclaim_is_recorded_and_its_beneficiary_named_to_who_may_see_it(cluster, daemon, history, kubectl, tmp_path):
+    def token(namespace, account, *flags):
+        return kubectl("create", "token", account, "-n", namespace, *flags).stdout.strip()
+
+    def evictions(token=""):
+        url = scheduler.secure_url if token else scheduler.healthz
+        status, text = fetch(f"{url}/history/job?namespace={home}&name=borrower", token)
+        entries = json.loads(text)["entries"] if status == 200 else []
+        return [(each["reason"], each["beneficiary"]) for each in entries if each["what"] == "evicted"]
+
+    home, other, audience = cluster.default_namespace, f"{cluster.default_namespace}-b", f"--audience={AUDIENCE}"
+    cluster.nodes(2, cpu=1)
+    cluster.queue("q1")
+    cluster.queue("q2")
+    cluster.gang("borrower", pods=2, min_member=1, cpu=1, queue="q1")
+    cluster.submit()
+    kubectl("-n", home, "create", "serviceaccount", "ada")
+    kubectl("-n", home, "create", "role", "ada", "--verb=list", "--resource=podgroups.scheduling.volcano.sh")
+    kubectl("-n", home, "create", "rolebinding", "ada", "--role=ada", f"--serviceaccount={home}:ada")
+    (tmp_path / "token").write_text(token(SYSTEM, OUR_ACCOUNT, audience))
+    flags = (
+        TLS_PORT,
+        f"--history-url={history.secure_url}",
+        "--history-skip-tls-verify=true",
+        f"--history-token-file={tmp_path}/token",
+    )
+    scheduler = daemon(*flags, configuration=ADMIT_ALL)
+    cluster.wait(lambda: runs(cluster, "borrower") == 2)
+
+    try:
+        cluster.gang("owner", cpu=1, queue="q2", namespace=other)
+        cluster.submit()
+        wait(evictions, [("reclaim", f"{other}/owner")])
+    finally:
+        cluster.api.delete_all("Pod", other, gracePeriodSeconds="0")
+        cluster.api.delete_all("PodGroup", other)
+
+    assert evictions(token(home, "ada", "--audience=vcsched")) == [("reclaim", "another job")]
+    for wrong in ("", token(home, "ada", audience), token(SYSTEM, OUR_ACCOUNT)):
+        assert history.post("jobs", Authorization=f"Bearer {wrong}")[0] == 403
+
+    history.kill()
+    cluster.gang("later", cpu=1, queue="q2")
+    cluster.submit()
+    cluster.wait(lambda: runs(cluster, "later") == 1)
+    assert fetch(f"{scheduler.healthz}/history/jobs")[0] == 503
+
+
+def test_with_the_charts_rights_a_job_that_ended_long_ago_is_recorded_and_deleted(installed, kubectl, tmp_path):
+    def finish(name):
+        path, at = "/apis/batch/v1/namespaces/default/jobs", stamp_of(time.time())
+        spec = {"managedBy": "example.com/test", "template": template(restartPolicy="Never")}
+        job = installed.request("POST", path, {"metadata": {"name": name}, "spec": spec})
+        ends = [{"type": kind, "status": "True", "lastTransitionTime": at} for kind in ("FailureTarget", "Failed")]
+        installed.request("PUT", f"{path}/{name}/status", job | {"status": {"startTime": at, "conditions": ends}})
+
+    objects = chart(custom={"history_delete_finished_after_days": 7, "history_volume_enable": True})
+    kinds, role = ("ServiceAccount", "ClusterRole", "ClusterRoleBinding"), tmp_path / "role.yaml"
+    role.write_text(yaml.safe_dump_all(objects[f"{kind}/{NAME}"] for kind in kinds))
+    kubectl("apply", "-f", str(role))
+    finish("old")
+    finish("recent")
+    kubeconfig, flags = installed.service_account_kubeconfig(SYSTEM, NAME), container(objects[f"Deployment/{NAME}"])
+    try:
+        with closing(History(kubeconfig, tmp_path, f"sqlite:///{tmp_path}/history.db", *flags["args"])) as history:
+            history.start()
+            with closing(sqlite3.connect(tmp_path / "history.db", isolation_level=None)) as db:
+                wait(lambda: db.execute("SELECT count(*) FROM jobs WHERE name IN ('old', 'recent')").fetchone(), (2,))
+                history.kill()
+                db.execute("UPDATE jobs SET ended = ended - 8 * 86400 WHERE name = 'old'")
+            history.start()
+            wait(lambda: "job/old" in kubectl("-n", "default", "get", "events").stdout)
+        assert kubectl("-n", "default", "get", "jobs", "-o", "name").stdout.split() == ["job.batch/recent"]
+    finally:
+        kubectl("-n", "default", "delete", "jobs", "--all")
+        kubectl("delete", "-f", str(role))
+
+
+def test_the_claim_comes_with_a_default_class_and_outlasts_it_and_the_release(installed, kubectl, tmp_path):
+    def helm(*arguments):
+        command = [program("helm"), *arguments, "-n", "claims", f"--kubeconfig={installed.admin}"]
+        return subprocess.check_output(command, env={"HOME": str(tmp_path)}, text=True)
+
+    values = "--set=custom.crds_enable=false,custom.controller_enable=false,custom.history_enable=true"
+    assert "history will not last" in helm("install", "claims", CHART, "--create-namespace", values)
+    meta = {"name": "usual", "annotations": {"storageclass.kubernetes.io/is-default-class": "true"}}
+    installed.request("POST", "/apis/storage.k8s.io/v1/storageclasses", {"metadata": meta, "provisioner": "none"})
+    try:
+        assert "is kept on uninstall" in helm("upgrade", "claims", CHART, "--reuse-values", "--no-hooks")
+    finally:
+        kubectl("delete", "storageclass", "usual")
+    assert "is kept on uninstall" in helm("upgrade", "claims", CHART, "--reuse-values", "--no-hooks")
+
+    helm("uninstall", "claims")
+
+    claim = installed.request("GET", "/api/v1/namespaces/claims/persistentvolumeclaims/claims-history")
+    assert "deletionTimestamp" not in claim["metadata"]
+    kubectl("-n", "claims", "patch", "pvc", "claims-history", "-p", '{"metadata": {"finalizers": null}}')
+    kubectl("-n", "claims", "delete", "pvc", "claims-history")
+
+
+@pytest.mark.parametrize(("chosen", "warns"), [("", True), ("files", True), ("disks", False)])
+def test_the_notes_warn_of_a_claim_on_nfs(installed, kubectl, tmp_path, chosen, warns):
+    for name, provisioner, is_default in ("files", "nfs.csi.k8s.io", "true"), ("disks", "ebs.csi.aws.com", "false"):
+        meta = {"name": name, "annotations": {"storageclass.kubernetes.io/is-default-class": is_default}}
+        installed.request(
+            "POST", "/apis/storage.k8s.io/v1/storageclasses", {"metadata": meta, "provisioner": provisioner}
+        )
+    values = "crds_enable=false", "controller_enable=false", "history_enable=true", f"history_storage_class={chosen}"
+    command = [program("helm"), "install", "notes", CHART, "--dry-run=server", f"--kubeconfig={installed.admin}"]
+    command += [f"--set=custom.{each}" for each in values]
+    try:
+        said = subprocess.check_output(command, env={"HOME": str(tmp_path)}, text=True)
+    finally:
+        kubectl("delete", "storageclass", "files", "disks")
+
+    assert ("is a network file system" in said) == warns
+
+
+def test_the_history_takes_no_unchecked_user_if_the_policy_was_installed_by_hand(installed, kubectl, tmp_path):
+    command = [program("helm"), "install", "users", CHART, "--dry-run=server", f"--kubeconfig={installed.admin}"]
+    command.append("--set=custom.crds_enable=false,custom.controller_enable=false,custom.history_enable=true")
+    policy = str(DEPLOY / "admission" / "users")
+
+    def reads_the_hubs_user():
+        return "--no-launcher-users" not in subprocess.check_output(command, env={"HOME": str(tmp_path)}, text=True)
+
+    assert reads_the_hubs_user()
+    kubectl("apply", "-k", policy)
+    try:
+        assert not reads_the_hubs_user()
+    finally:
+        kubectl("delete", "-k", policy)

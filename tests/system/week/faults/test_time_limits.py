@@ -1,0 +1,355 @@
+"""The time limits of queues, with the real scheduler and controllers in virtual time."""
+
+import pytest
+
+from tests.system.week.clock import DAY, HOUR, MINUTE
+from tests.system.week.cluster.client import MemoryClient
+from tests.system.week.company.scenario import gpus
+from tests.system.week.faults.marks import faulty, known_fault, require
+from tests.system.week.objects import VCJOB
+from vcsched.controllers.stop import StopController
+from vcsched.kube import keys
+from vcsched.kube.http.errors import ApiError
+
+SLACK_S = 3 * MINUTE  # sessions are a minute apart, and a pod takes 20 seconds to end
+
+
+class Teams:
+    """Two nodes, and the queues `a` and `b` below `lab`. `events` has the time of each event about a time limit."""
+
+    def __init__(self, cluster, a=8, b=8):
+        self.cluster, self.events = cluster, {}
+        cluster.period_s, cluster.on_event = MINUTE, self._note
+        cluster.add_queue("a", gpus(h100=a), "lab")
+        cluster.add_queue("b", gpus(h100=b), "lab")
+
+    def limit(self, queue="lab", **limits):
+        names = {"default": keys.DEFAULT_TIME_LIMIT, "most": keys.MAX_TIME_LIMIT}
+        self.cluster.annotate_queue(queue, {names[name]: text for name, text in limits.items()})
+
+    def start(self, name, team="a", submit=None, **options):
+        job = (submit or self.cluster.submit)(name, team, **{"gpus": 4, "size": 2} | options)
+        require(self.cluster.starts(job, MINUTE), f"{name} starts")
+        return job
+
+    def ends_after(self, job, seconds):
+        """Return whether a job runs for so much longer, and has then freed its GPUs."""
+        if self.cluster.run(seconds - SLACK_S, lambda: not job.placed):
+            return False
+        return self.cluster.run(2 * SLACK_S, lambda: not job.placed)
+
+    def _note(self, event):
+        if event.reason.startswith("TimeLimit"):
+            self.events.setdefault((event.about.name, event.reason), []).append(self.cluster.clock.now)
+
+
+@pytest.fixture
+def teams(company_of):
+    return Teams(company_of(2, lab=16))
+
+
+def test_a_job_is_warned_and_fails_at_the_default_of_its_parent_queue_while_a_service_goes_on(teams):
+    teams.limit(default="2h", most="1d")
+    server = teams.cluster.add_server("chat", "b", 1, gpus=1)
+    job = teams.start("train")
+    began, replica = teams.cluster.clock.now, server.pods[0]
+
+    assert teams.ends_after(job, 2 * HOUR)
+    teams.cluster.run(HOUR)
+
+    assert (job.state, job.starts) == ("Failed", 1)
+    assert teams.events.keys() == {("train", "TimeLimitNear"), ("train", "TimeLimitReached")}
+    assert teams.events["train", "TimeLimitNear"] == [pytest.approx(began + 108 * MINUTE, abs=SLACK_S)]
+    assert server.pods == [replica]
+    assert replica.phase == "Running"
+
+
+def test_a_vcjob_and_a_notebook_end_at_the_limit(teams):
+    teams.limit(default="30m")
+    vcjob = teams.start("train", submit=teams.cluster.submit_vcjob)
+    assert teams.ends_after(vcjob, 30 * MINUTE)
+
+    notebook = teams.start("lab-book", submit=teams.cluster.add_notebook, size=1)
+    assert teams.ends_after(notebook, 30 * MINUTE)
+    assert (
+        teams.cluster.api.get("batch.volcano.sh/v1alpha1", "Job", "train", "a")["status"]["state"]["phase"] == "Failed"
+    )
+
+
+@pytest.mark.parametrize(("estimate_s", "runs_s"), [(10 * MINUTE, 30 * MINUTE), (HOUR, HOUR), (DAY, 2 * HOUR)])
+def test_an_estimate_asks_for_more_than_the_default_and_a_child_cannot_raise_the_maximum(teams, estimate_s, runs_s):
+    teams.limit(default="30m", most="2h")
+    teams.limit("a", most="7d")
+
+    assert teams.ends_after(teams.start("train", estimate_s=estimate_s), runs_s)
+
+
+@pytest.mark.parametrize("restarts", ["never", "while it waits", "while it runs again"])
+def test_running_time_adds_up_over_an_eviction_and_waiting_does_not_count(teams, restarts):
+    cluster = teams.cluster
+    teams.limit("a", default="90m")
+    job = teams.start("borrower", gpus=8)
+    cluster.run(HOUR)
+
+    urgent = cluster.submit("urgent", "a", gpus=8, priority="high", work_s=80 * MINUTE)
+    assert cluster.starts(urgent, SLACK_S)
+    cluster.run(10 * MINUTE)
+    if restarts == "while it waits":
+        cluster.restart_scheduler()
+    assert cluster.starts(job, 2 * HOUR)
+    cluster.run(10 * MINUTE)
+    if restarts == "while it runs again":
+        cluster.restart_scheduler()
+
+    assert teams.ends_after(job, 20 * MINUTE)
+
+
+def test_a_vcjob_keeps_all_its_pods_if_one_takes_longer_to_stop(teams):
+    cluster = teams.cluster
+    teams.limit(default="30m")
+    job = teams.start("train", submit=cluster.submit_vcjob)
+    assert cluster.run(HOUR, lambda: any(pod.condition(keys.STOPPED) for pod in job.pods))
+
+    cluster.api.set_status(job.pods[0].obj, {"Ready": "False"}, phase="Failed", reason="DeadlineExceeded")
+    cluster.run(SLACK_S)
+
+    pods = [pod for pod in cluster.api.list("v1", "Pod").values() if pod["metadata"]["name"].startswith("train-")]
+    assert [pod["status"]["phase"] for pod in pods] == ["Failed"] * 2
+
+
+@pytest.mark.parametrize("restarts", [False, faulty(True, reason="a restart forgets the time of a job without pods")])
+def test_a_suspension_stops_the_clock(teams, restarts):
+    teams.limit(default="1h")
+    job = teams.start("train")
+    teams.cluster.run(40 * MINUTE)
+    teams.cluster.suspend(job)
+    teams.cluster.run(2 * HOUR)
+    if restarts:
+        teams.cluster.restart_scheduler()
+
+    teams.cluster.resume(job)
+
+    require(teams.cluster.starts(job, MINUTE), "the job starts again")
+    assert teams.ends_after(job, 20 * MINUTE)
+
+
+def test_a_restart_after_the_warning_neither_repeats_it_nor_adds_time(teams):
+    teams.limit(default="100m")
+    job = teams.start("train")
+    teams.cluster.run(96 * MINUTE)
+
+    teams.cluster.restart_scheduler()
+
+    assert teams.cluster.run(5 * MINUTE + 30, lambda: not job.placed)
+    assert len(teams.events["train", "TimeLimitNear"]) == 1
+
+
+@pytest.mark.parametrize("earlier", [None, "7d"])
+@pytest.mark.parametrize(("limit", "left_s"), [("7m", HOUR), ("90m", 90 * MINUTE)])
+def test_a_new_or_lowered_limit_counts_from_its_event_and_leaves_at_least_an_hour(teams, earlier, limit, left_s):
+    teams.limit(most=earlier)
+    job = teams.start("train")
+    teams.cluster.run(2 * HOUR)
+
+    teams.limit(most=limit)
+    changed = teams.cluster.clock.now
+    teams.cluster.run(30 * MINUTE)
+    teams.cluster.restart_scheduler()
+
+    assert teams.ends_after(job, left_s - 30 * MINUTE)
+    assert teams.events["train", "TimeLimitSet"] == [pytest.approx(changed, abs=MINUTE)]
+
+
+@pytest.mark.parametrize("later", [None, "0", "1d", "soon"])
+def test_a_warned_job_goes_on_when_its_limit_is_raised_removed_or_unreadable(teams, later):
+    teams.limit(default="30m")
+    job = teams.start("train")
+    assert teams.cluster.run(HOUR, lambda: teams.events)
+
+    teams.limit(default=later)
+
+    assert not teams.cluster.run(HOUR, lambda: not job.is_running)
+
+
+@pytest.mark.slow
+@known_fault("the time under a removed limit counts against the next one")
+@pytest.mark.parametrize(("used_s", "limit_h"), [(115 * MINUTE, 2), (30 * MINUTE, 2), (30 * MINUTE, 3)])
+def test_a_limit_that_is_removed_and_set_again_is_a_new_limit(teams, used_s, limit_h):
+    teams.limit(default="2h")
+    job = teams.start("train")
+    teams.cluster.run(used_s)
+    teams.limit(default=None)
+    teams.cluster.run(3 * HOUR)
+    require(job.is_running, "the job runs without a limit")
+    teams.events.clear()
+
+    teams.limit(default=f"{limit_h}h")
+
+    assert teams.ends_after(job, limit_h * HOUR)
+    assert ("train", "TimeLimitNear") in teams.events
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("annotated", "first_estimate_s", "text"),
+    [
+        ("Job", 0, "72h"),
+        faulty("Job", 0, "3d", reason="an estimate in days is not read"),
+        faulty("Job", 10 * MINUTE, "72h", reason="the estimate of the pods hides that of their Job"),
+        faulty("vcjob", 0, "72h", reason="a new estimate on a running vcjob is not read"),
+        faulty("second pod", 0, "72h", reason="a new estimate on the second pod of a gang is not read"),
+    ],
+)
+def test_a_running_job_gets_the_time_that_its_user_asks_for(teams, annotated, first_estimate_s, text):
+    cluster, is_vcjob = teams.cluster, annotated == "vcjob"
+    teams.limit(default="30m")
+    job = teams.start("train", submit=cluster.submit_vcjob if is_vcjob else None, estimate_s=first_estimate_s)
+    cluster.run(20 * MINUTE)
+    owner = cluster.api.get(VCJOB if is_vcjob else "batch/v1", "Job", "train", "a")
+
+    change = {"metadata": {"annotations": {keys.RUNNING_ESTIMATE: text}}}
+    cluster.api.patch(job.pods[1].obj if annotated == "second pod" else owner, change)
+
+    assert not cluster.run(HOUR, lambda: not job.placed)
+
+
+@pytest.fixture
+def refused(monkeypatch):
+    """The paths whose lists and watches get the status 429. An open watch breaks at its next change."""
+    paths, request, lines = set(), MemoryClient.request, MemoryClient.lines
+
+    def check(path):
+        if path in paths:
+            raise ApiError(429, "TooManyRequests", "try again later")
+
+    async def checked_request(client, method, path, *more, **options):
+        check(path)
+        return await request(client, method, path, *more, **options)
+
+    async def checked_lines(client, path, *more):
+        async for batch in lines(client, path, *more):
+            check(path)
+            yield batch
+
+    monkeypatch.setattr(MemoryClient, "request", checked_request)
+    monkeypatch.setattr(MemoryClient, "lines", checked_lines)
+    return paths
+
+
+@pytest.mark.slow
+@known_fault("a job is ended by the last limit that the scheduler has seen")
+def test_nothing_ends_while_queues_cannot_be_watched(refused, teams):
+    teams.limit(default="30m")
+    job = teams.start("train")
+    refused.add("/apis/scheduling.volcano.sh/v1beta1/queues")
+
+    teams.limit(default="7d")
+    teams.cluster.annotate_queue("root", {keys.EVICTIONS_PAUSED: "storage is down"})
+
+    assert not teams.cluster.run(HOUR, lambda: not job.is_running)
+
+
+def test_nothing_ends_while_evictions_are_paused(teams):
+    teams.limit(default="30m")
+    job = teams.start("train")
+    teams.cluster.annotate_queue("root", {keys.EVICTIONS_PAUSED: "storage is down"})
+    assert not teams.cluster.run(HOUR, lambda: not job.is_running)
+
+    teams.cluster.annotate_queue("root", {keys.EVICTIONS_PAUSED: None})
+
+    assert teams.cluster.run(SLACK_S, lambda: job.state == "Failed")
+
+
+def test_without_the_stop_controller_the_scheduler_deletes_the_pods_unless_evictions_are_paused(
+    company_of, monkeypatch
+):
+    monkeypatch.setattr(StopController, "_pod_seen", lambda *_: None)
+    teams = Teams(cluster := company_of(2, lab=16))
+    teams.limit(default="30m")
+    job = teams.start("train")
+    assert cluster.run(HOUR, lambda: ("train", "TimeLimitReached") in teams.events)
+    cluster.annotate_queue("root", {keys.EVICTIONS_PAUSED: "storage is down"})
+    assert not cluster.run(HOUR, lambda: not job.is_running)
+
+    cluster.annotate_queue("root", {keys.EVICTIONS_PAUSED: None})
+
+    assert cluster.run(SLACK_S, lambda: not job.placed)
+    assert not cluster.run(HOUR, lambda: job.placed)
+
+
+def test_each_task_of_an_array_has_its_own_clock(teams):
+    teams.limit(default="30m")
+    tasks = teams.cluster.submit_array("sweep", "a", [DAY] + [20 * MINUTE] * 6, gpus=8)
+
+    assert teams.cluster.run(3 * HOUR, lambda: all(task.state for task in tasks))
+
+    assert [(task.state, task.starts) for task in tasks] == [("Failed", 1)] + [("Complete", 1)] * 6
+
+
+def test_the_limit_is_a_known_end_for_jobs_when_and_a_maintenance(teams):
+    cluster = teams.cluster
+    teams.limit("a", default="2h")
+    teams.start("first", gpus=8)
+    cluster.run(30 * MINUTE)
+    for node in "h0", "h1":
+        cluster.maintain(node, 4 * HOUR, HOUR)
+    limited, unlimited = cluster.submit("limited", "a", gpus=8, size=2), cluster.submit("unlimited", "b", gpus=8)
+    cluster.run(MINUTE)
+
+    row = cluster.listed(limited)
+    assert (row.seconds_left, row.start_is_guessed) == (2 * HOUR, False)
+    assert row.starts_in_seconds == pytest.approx(89 * MINUTE, abs=SLACK_S)
+    assert cluster.starts(limited, 89 * MINUTE + SLACK_S)
+    assert not unlimited.starts
+
+
+def test_an_estimate_follows_the_run_times_of_earlier_jobs_where_they_end_before_the_limit(teams):
+    cluster = teams.cluster
+    teams.limit(default="7d")
+    for number in range(8):
+        cluster.submit(f"earlier-{number}", "a", gpus=1, cpu=1 + number, work_s=(20 + number) * MINUTE)
+    cluster.run(HOUR)
+    teams.start("first", gpus=8)
+    waiting = cluster.submit("next", "a", gpus=8, size=2)
+    cluster.run(MINUTE)
+
+    row = cluster.listed(waiting)
+
+    assert row.start_is_guessed
+    assert 15 * MINUTE < row.starts_in_seconds < 30 * MINUTE
+
+
+@pytest.mark.parametrize(("limit_h", "fills"), [(6, True), (3, False)])
+def test_a_job_fills_the_gap_before_a_reservation_only_if_it_ends_before_the_limit_of_the_running_one(
+    company_of, limit_h, fills
+):
+    teams = Teams(cluster := company_of(2, lab=16), a=16, b=0)
+    teams.limit(default=f"{limit_h}h")
+    teams.start("first", gpus=8, size=1)
+    gang = cluster.submit("gang", "a", gpus=8, size=2)
+    cluster.run(HOUR)
+
+    late = cluster.submit("late", "a", gpus=4, estimate_s=3 * HOUR, work_s=3 * HOUR, is_protected=True)
+
+    assert cluster.starts(late, 10 * MINUTE) == fills
+    assert cluster.starts(gang, (limit_h - 1) * HOUR + SLACK_S)
+
+
+def test_an_idle_job_that_the_history_has_marked_ends_and_is_not_retried(teams):
+    teams.cluster.annotate_queue("lab", {keys.IDLE_WARN_AFTER: "1h", keys.IDLE_END_AFTER: "1h"})
+    job, other = teams.start("idle"), teams.start("busy", "b")
+
+    for pod in list(job.pods):
+        teams.cluster.api.set_status(pod.obj, {keys.STOPPED: "True"}, reason="Idle")
+    teams.cluster.run(30 * MINUTE)
+
+    assert (job.state, job.starts, other.is_running) == ("Failed", 1, True)
+
+
+def test_without_a_limit_nothing_is_written(teams):
+    teams.limit("b", default="1h")
+    job = teams.start("train")
+    teams.cluster.run(2 * HOUR)
+
+    assert job.is_running
+    assert not any(pod.condition(keys.RUN_TIME) for pod in job.pods)

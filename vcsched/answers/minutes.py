@@ -1,6 +1,6 @@
-"""The last day by minutes, for the page: what was in use, who waited, what sessions did.
+"""Per-minute statistics of the last day for the web page: resource use, waiting jobs, binds and evictions.
 
-Kept only where there is a page. A ring in memory: longer is the business of Prometheus.
+They are collected only if the page is enabled, in an in-memory ring buffer. Prometheus covers longer periods.
 """
 
 from collections import deque
@@ -22,7 +22,11 @@ KEPT = 1440
 
 
 class Minute(NamedTuple):
-    """`at` is its number since 1970; `used` and `total` are of the main resource; `longest_ms` is a session's."""
+    """The statistics of one minute.
+
+    `at` counts minutes since 1970. `used` and `total` are amounts of the cluster's main resource. `longest_ms` is the
+    duration of the minute's longest session.
+    """
 
     at: int
     used: float
@@ -34,14 +38,14 @@ class Minute(NamedTuple):
 
 
 class Minutes:
-    """`take` after each session; `answer` between two of them."""
+    """A ring buffer of per-minute statistics. Call `take` after each session, and `answer` only between sessions."""
 
     def __init__(self) -> None:
         self._stopped: set[str] = set()  # keys of the jobs that lack pods and do not wait
         self._kept: deque[Minute] = deque(maxlen=KEPT)
 
     def take(self, cache: SchedulerCache, report: Report) -> None:
-        """Add what a session did to its minute."""
+        """Add a session's binds, evictions and duration to the statistics of the current minute."""
         at = int(cache.clock() // 60)
         last = self._kept[-1] if self._kept and self._kept[-1].at == at else None
         if last is not None and not (report.bound or report.evicted or report.seconds * 1e3 > last.longest_ms):
@@ -66,7 +70,7 @@ class Minutes:
         )
 
     def answer(self, cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> dict[str, Any]:
-        """Everything that is kept, in columns, and the latest evictions."""
+        """Return the statistics of all stored minutes, as one list for each field, and the latest evictions."""
         return {
             "resource": cache.cluster_state.space.names[main_resource(cache.cluster_state)[0]],
             "minutes": {name: [getattr(minute, name) for minute in self._kept] for name in Minute._fields},
@@ -75,7 +79,10 @@ class Minutes:
 
 
 def _eviction(one: Evicted, hidden: Container[str]) -> dict[str, Any]:
-    """One eviction as the caller may see it. Its reason may name either job, so it needs the right to see both."""
+    """Return an eviction as JSON, without the names from `hidden` namespaces.
+
+    The reason may name the victim or the beneficiary, so it is included only if the caller may see both.
+    """
     pod, beneficiary = shown(one.pod, hidden), shown(one.beneficiary, hidden) if one.beneficiary else ""
     reason = "" if ANOTHER_JOB in (pod, beneficiary) else one.reason
     name = shown(one.to_name, hidden) if one.to_name else beneficiary

@@ -33,15 +33,15 @@ log = logging.getLogger(__name__)
 
 LONGEST_S = 7 * 86400.0
 MOST_BYTES = 256 << 20
-"""Of one recording, compressed."""
+"""The size limit of one compressed recording."""
 MOST_BYTES_IN_ALL = 1 << 30
-"""Of the recordings in the directory; none is started that could exceed this."""
+"""The size limit of all recordings in the directory. A recording that could exceed it is not started."""
 RECORDED: frozenset[type[Object]] = frozenset((Node, HyperNode, Queue, PriorityClass, PodGroup, Pod))
-"""What a replay is made of, besides the objects of held resources."""
+"""The kinds that are recorded, in addition to those that held resources such as volumes and devices need."""
 
 
 HEADER, GANG = "Recording", "DerivedGang"
-"""The kinds of the lines that are no events."""
+"""The kinds of the two lines that are not watch events: the header and a derived gang."""
 
 
 class Gang(msgspec.Struct):
@@ -52,7 +52,7 @@ class Gang(msgspec.Struct):
 
 
 class Line(msgspec.Struct, gc=False, omit_defaults=True):
-    """One event: an object as it is now, or the uid of one that is `gone`."""
+    """One line of a recording: the current state of an object, or the uid of a deleted object in `gone`."""
 
     at: float
     kind: str
@@ -75,7 +75,7 @@ class Recorder:
         self._changed: list[str] = []  # uids of the pods of the last events, whose gangs are known after these
 
     def begin(self, cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> str | Failed:
-        """Start a recording of `args["seconds"]`, in the place of one that runs; returns its path."""
+        """Start a recording of `args["seconds"]` seconds, and return its path. A running recording is ended first."""
         used = sum(path.lstat().st_size for path in self._directory.glob("vcsched-*.rec.gz"))
         if used + MOST_BYTES > MOST_BYTES_IN_ALL:
             return Failed(f"the recordings in {self._directory} take {used >> 20} MiB; delete some first", 507)
@@ -106,7 +106,10 @@ class Recorder:
         return str(path)
 
     def _take(self, cache: SchedulerCache, events: Iterable[Inbound]) -> None:
-        """Called with each drain of the link, also an empty one, so that a quiet cluster's recording ends on time."""
+        """Record a batch of events, or end the recording if its time is up or writing fails.
+
+        The cache passes empty batches too, so that the recording of a quiet cluster ends on time.
+        """
         try:
             self._write_gangs(cache)
             if cache.steady() < self._until:
@@ -169,7 +172,10 @@ class Recorder:
 
 
 def _without_foreign(obj: Object, also: Collection[str] = ()) -> Object:
-    """The object with the annotations that the scheduler reads, as others may hold secrets."""
+    """Return a copy of an object with only the annotations that the scheduler reads and those in `also`.
+
+    Others may hold secrets.
+    """
     meta = obj.metadata
     kept = annotations_of(meta) | {key: meta.annotations[key] for key in also if key in meta.annotations}
     return replace(obj, metadata=replace(meta, annotations=kept))

@@ -1,1 +1,1 @@
-"""The process: flags, the session thread, reload, HTTP, signals."""
+"""The scheduler daemon: its flags, session thread, configuration reload, HTTP servers and signal handling."""

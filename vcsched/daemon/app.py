@@ -63,7 +63,7 @@ class StartError(Exception):
 
 
 def main(options: Options, verbosity: Verbosity, io: Launched) -> int:
-    """Run until told to end; the exit code."""
+    """Run the daemon until it is told to stop, and return the exit code."""
     sys.setswitchinterval(SWITCH_INTERVAL_S)
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     with suppress(ValueError, OSError):  # macOS reports no hard limit, and refuses that as the soft one
@@ -117,7 +117,7 @@ async def _run(options: Options, verbosity: Verbosity, io: Launched) -> int:
 async def _serve_all(
     stack: AsyncExitStack, options: Options, verbosity: Verbosity, scheduling: SchedulingThread
 ) -> None:
-    """Start what listens; it is closed again with the stack."""
+    """Start the HTTP servers and the log-level socket, and register their shutdown on `stack`."""
     exposition = scheduling.exposition if options.enable_metrics else None
     if options.enable_metrics or options.enable_pprof:
         routes = metrics_routes(exposition, sys.argv if options.enable_pprof else None)
@@ -155,7 +155,7 @@ async def _serve_all(
 
 
 def _ask(options: Options, scheduling: SchedulingThread, asker: Asker) -> Ask:
-    """Return the function that answers questions, with what has to be read from Jobs and pods."""
+    """Return the function that answers questions and completes the answers with data from Jobs, vcjobs and pods."""
     ask = with_containers(with_warnings(asker.ask, scheduling.io.read), scheduling.io.read)
     ask = with_vcjobs(ask, scheduling.io.read)
     ask = ask if OWNERS in options.gangs_from else with_deadlines(ask, scheduling.io.read)

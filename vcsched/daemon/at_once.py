@@ -1,8 +1,8 @@
-"""At once: a session that begins before its time, because something came that could start.
+"""Starts a session early when a job arrives that could start (`--schedule-at-once`).
 
-The pause of `--schedule-period` stays as it is; this only ends it earlier (`--schedule-at-once`). What belongs together
-has a moment to arrive together, and the longer the last session took, the longer the thread rests. Only a lone pod
-on an idle cluster does not wait for others.
+This only cuts the pause of `--schedule-period` short. The session waits a moment so that related objects can arrive
+together, and waits longer after a session that used much CPU time. Only a single pod on an idle cluster does not wait
+for others.
 """
 
 from typing import TYPE_CHECKING
@@ -22,17 +22,19 @@ REST = 4.0  # times the last session's CPU time; its waits for a core, as beside
 
 
 class AtOnce:
-    """Knows the last session, and when the next one may begin. Times are monotonic."""
+    """Decides how early the next session may begin, from the timing of the last one. All times are monotonic."""
 
     def __init__(self) -> None:
         self._began = self._rested = self._arrived = 0.0
 
     def ran(self, began: float, ended: float, cpu_s: float) -> None:
-        """A session has run."""
+        """Record when a session began and ended, and how much CPU time it used."""
         self._began, self._rested = began, ended + REST * cpu_s
 
     def due(self, jobs: Collection[Job], now: float) -> float | None:
-        """When to begin for the sake of these jobs, which have come or changed; None if none could start."""
+        """Return the time at which to begin a session for these new or changed jobs, or None if none of them could
+        start.
+        """
         if not any(map(could_start, jobs)):
             return None
         was_idle, self._arrived = now - self._arrived >= IDLE_S, now
@@ -42,13 +44,18 @@ class AtOnce:
 
 
 def _is_lone_pod(jobs: Collection[Job]) -> bool:
-    """Whether all that waits is one pod without a PodGroup. A gang may still get pods, even beyond its minimum."""
+    """Return whether the only waiting job is a single pod without a PodGroup.
+
+    A gang may still get more pods, even beyond its minimum.
+    """
     first, *others = (job for job in jobs if job.counts[PENDING] or job.pending_phase)
     return not others and first.bare and first.min_available <= 1 and first.counts[PENDING] == 1
 
 
 def could_start(job: Job) -> bool:
-    """Whether a job has what it takes: its gang is whole, or it waits to be admitted before its pods are made."""
+    """Return whether a job is worth an early session: its gang is complete, or it has no pods yet and
+    awaits admission.
+    """
     if job.queue is None:
         return False
     if not job.tasks:

@@ -31,7 +31,7 @@ from vcsched import reading
 log = logging.getLogger(__name__)
 
 QUIET_S = 0.2
-"""Files are compared when there was no event for this time."""
+"""Files are compared once there has been no file system event for this many seconds."""
 
 _OF_INTEREST = [
     DirCreatedEvent,
@@ -100,7 +100,7 @@ class DirectoryWatch:
                 log.exception("a change was noticed, but acting on it failed")
 
     def _content(self) -> dict[str, bytes]:
-        """Digest of each relevant file; a file that cannot be read counts as empty."""
+        """Return the digest of each relevant file. A file that cannot be read gets an empty digest."""
         digests = {}
         for path in sorted(self._files()):
             try:
@@ -111,7 +111,10 @@ class DirectoryWatch:
 
 
 class _Stir(FileSystemEventHandler):
-    """Sets the event; which file it was does not matter, since `..data` stands for all."""
+    """Sets a flag on any file system event.
+
+    The file's name is ignored, since a ConfigMap's `..data` link covers all files.
+    """
 
     def __init__(self, stirred: threading.Event) -> None:
         self._stirred = stirred

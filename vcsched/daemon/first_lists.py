@@ -29,7 +29,10 @@ def wait_for_first_lists(
     timeout_s: float,
     stopped: threading.Event,
 ) -> bool:
-    """Drain until the cluster state is complete; False if stopped first. `lagging` gives reasons by plural name."""
+    """Apply watch events until the first list of each kind has arrived. Return False if `stopped` is set first.
+
+    After `timeout_s`, only nodes and pods are still awaited. `lagging` returns why lists are late, by plural name.
+    """
     began = time.monotonic()
     say_at = began + _SAY_S
     while not stopped.is_set():

@@ -17,14 +17,17 @@ FULL_EVERY_S = 600.0
 
 
 class GcPolicy:
-    """Call `synced` once and `between_sessions` in every pause; `stop` restores Python's defaults."""
+    """Restricts Python's garbage collection to the pauses between sessions.
+
+    Call `start` and `synced` once, and `between_sessions` in every pause. `stop` restores Python's defaults.
+    """
 
     def __init__(self) -> None:
         self._before = gc.get_threshold()
         self._last_full = time.monotonic()
 
     def start(self) -> None:
-        """No automatic collection of the old generation from now on."""
+        """Raise the collector's thresholds, so that older generations are no longer collected automatically."""
         gc.set_threshold(YOUNG, 1_000_000, 1_000_000)
 
     def synced(self) -> None:
@@ -32,7 +35,10 @@ class GcPolicy:
         self._freeze()
 
     def between_sessions(self) -> bool:
-        """Collect what the last session left, and everything once in a while; True if it was everything."""
+        """Collect the last session's garbage, or run a full collection if one is due.
+
+        Return whether it was a full one.
+        """
         if time.monotonic() - self._last_full < FULL_EVERY_S:
             gc.collect(1)
             return False

@@ -1,7 +1,7 @@
-"""The cluster state is moved into huge pages once it is complete.
+"""Moves the cluster state into huge pages once the first lists are loaded.
 
-A session walks over hundreds of megabytes of small objects. With pages of 4 KiB a tenth of its time is spent on finding
-the pages. Linux can move memory that is in use since 6.1; elsewhere nothing happens.
+A session walks over hundreds of megabytes of small objects. With 4 KiB pages, a tenth of its time is spent on address
+translation. Linux can move memory that is in use since version 6.1; elsewhere nothing happens.
 """
 
 import ctypes
@@ -15,12 +15,12 @@ _V3 = logging.INFO - 3
 
 SIZE = 2 << 20
 LEAST = 256 << 20
-"""Less memory than this is walked through quickly anyway, and to move it can take seconds on a busy machine."""
+"""The least memory that is worth moving. Less is fast anyway, and moving it can take seconds on a busy machine."""
 _HUGEPAGE, _COLLAPSE = 14, 25  # advice to the kernel: <asm-generic/mman-common.h>
 
 
 def use_huge_pages(least: int = LEAST) -> int:
-    """Move the memory of Python's objects and arrays if it is that much; returns how many bytes."""
+    """Move the process's heap into huge pages now, if it has at least `least` bytes. Return the bytes moved."""
     began = time.perf_counter()
     moved = sum(length for start, length in ask_for_huge_pages(least) if _advise(start, length, _COLLAPSE))
     log.log(_V3, "%d MB lie in huge pages now; that took %.1f s", moved >> 20, time.perf_counter() - began)
@@ -28,8 +28,11 @@ def use_huge_pages(least: int = LEAST) -> int:
 
 
 def ask_for_huge_pages(least: int = LEAST) -> list[tuple[int, int]]:
-    """Have the kernel move what is there now in the background, some megabytes a second: what came since, and what was
-    torn apart when the process was copied. Returns start and length of each part."""
+    """Ask the kernel to move the heap into huge pages in the background, at a few megabytes a second.
+
+    This covers newly allocated memory and the huge pages that a fork has split. Return the start and length of each
+    range, or nothing if the heap has less than `least` bytes.
+    """
     try:
         spans = list(_spans(Path("/proc/self/maps").read_text()))
     except OSError:
@@ -40,7 +43,7 @@ def ask_for_huge_pages(least: int = LEAST) -> list[tuple[int, int]]:
 
 
 def _advise(start: int, length: int, advice: int) -> bool:
-    """Whether the kernel follows."""
+    """Call madvise(2) on a memory range, and return whether it succeeded."""
     try:
         madvise = ctypes.CDLL(None).madvise
     except AttributeError:
@@ -50,7 +53,9 @@ def _advise(start: int, length: int, advice: int) -> bool:
 
 
 def _spans(maps: str) -> Iterator[tuple[int, int]]:
-    """Start and length of what is private, writable and no file, in whole huge pages."""
+    """Yield the start and length of each private, writable, anonymous mapping in `maps`, trimmed to whole
+    huge pages.
+    """
     for line in maps.splitlines():
         area, rights, _, _, inode, *name = line.split()
         if inode != "0" or rights != "rw-p" or (name and name[0] != "[heap]"):

@@ -16,7 +16,10 @@ from vcsched.kube.process.launch import Launched, fork, spawn
 
 
 def launch(logging_format: str = "text") -> Launched:
-    """Start the process. A fork need not import its modules again, but the system libraries of macOS forbid one."""
+    """Start the I/O process.
+
+    Linux forks it, which saves the imports; elsewhere it is spawned, as macOS forbids a fork.
+    """
     if sys.platform == "linux":
         return fork(partial(main, logging_format=logging_format))
     return spawn(__name__, logging_format)

@@ -32,9 +32,9 @@ _FORGED = re.compile(r"^(?=[IWEF]\d{4} )", re.MULTILINE)
 
 
 class KlogFormatter(logging.Formatter):
-    """One klog line for a record; a traceback follows on lines of its own.
+    """Formats a record as one klog line, followed by its traceback if it has one.
 
-    What is logged may come from strangers. It can neither end the line nor look like one of ours.
+    Logged values may be untrusted, so they are escaped: they can neither end the line nor imitate another klog line.
     """
 
     @override
@@ -75,7 +75,7 @@ class JsonFormatter(logging.Formatter):
 
 
 def _message(record: logging.LogRecord) -> str:
-    """The message with all but its own text made printable."""
+    """Return a record's message, with the unprintable characters in its arguments escaped."""
     text, values = str(record.msg), record.args
     if not values:
         return printable_lines(text)
@@ -85,7 +85,7 @@ def _message(record: logging.LogRecord) -> str:
 
 
 class _Shown:
-    """A value whose texts are printable."""
+    """Wraps a log argument so that its `str` and `repr` have no unprintable characters."""
 
     def __init__(self, value: object) -> None:
         self._value = value
@@ -108,9 +108,9 @@ def _letter(level: int) -> str:
 
 
 class Verbosity:
-    """The level in force of the root logger, which a request may raise for a while.
+    """The current verbosity of the root logger, which a request may raise for a while.
 
-    `on_change` is told each new logging level: the I/O process has a log of its own.
+    `on_change` is called with each new logging level, to pass it on to the I/O process, which has its own log.
     """
 
     def __init__(self, start: int) -> None:

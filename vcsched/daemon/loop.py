@@ -78,7 +78,7 @@ class Loop:
         self._cache.link.put(Question("wake", {}, lambda _: None))  # ends the pause
 
     def run(self) -> None:
-        """The loop; returns once stopped, with everything decided handed to the I/O side."""
+        """Run sessions until `stop` is called. Before returning, hand all pending writes to the I/O process."""
         self._gc.start()
         self._gc.synced()
         use_huge_pages()
@@ -93,7 +93,9 @@ class Loop:
             self._gc.stop()
 
     def once(self) -> None:
-        """One turn: a session, and then questions, so that they neither delay it nor count as a part of it."""
+        """Run one session, and then answer questions, so that they neither delay the session nor count towards its
+        time.
+        """
         self._session()
         self._questions.answer_some(self._cache, self._scheduler)
 
@@ -135,14 +137,21 @@ class Loop:
             self._at_once.ran(began, self.last_end, time.thread_time() - cpu_before)
 
     def _count_failures(self, error: str) -> None:
-        """Note the type of a session's error, or "". Its message is left out, since it may name any team's objects."""
+        """Count consecutive failed sessions, and report an outage after `FAILURES_IN_A_ROW`.
+
+        `error` is the type of the session's exception, or "". Its message is left out, since it may name any team's
+        objects.
+        """
         self._failures = self._failures + 1 if error else 0
         self.outage = messages.SESSIONS_FAIL(error=error) if self._failures >= FAILURES_IN_A_ROW else None
         self._scheduler.diagnoser.outage = self.outage
         self._scheduler.metrics.set_sessions_failing(self.outage is not None)
 
     def _rest(self) -> None:
-        """Sleep a period, taking in what arrives meanwhile; less if a session is due at once."""
+        """Pause for one period, and meanwhile apply events and answer questions.
+
+        Return early if a session is due sooner.
+        """
         until = time.monotonic() + self._period_s
         at_once = self._at_once if self._scheduler.compat.profile != "reference" else None
         taken = time.monotonic()

@@ -22,7 +22,10 @@ log = logging.getLogger(__name__)
 
 
 class InForce:
-    """Reads at once: the plugins directory (PluginLoadError), then nothing until `load`."""
+    """Holds the active configuration and custom plugins, and reloads them when their files change.
+
+    The constructor loads the plugins and may raise `PluginLoadError`. The configuration is first read by `load`.
+    """
 
     def __init__(self, registry: Registry, conf: str, plugins_dir: str, metrics: Metrics, *, strict: bool) -> None:
         registry.load_custom()
@@ -57,20 +60,23 @@ class InForce:
                 log.warning("--plugins-dir: %s", error)
 
     def start(self) -> None:
-        """Begin to watch. The threads get the priority of the caller's."""
+        """Start the file watches. Their threads inherit the priority of the calling thread."""
         for watch in self._watches:
             watch.start()
 
     def load(self) -> None:
-        """The first load. ConfigurationError or OSError where a good file is demanded."""
+        """Load the configuration for the first time.
+
+        Raises `ConfigurationError` or OSError if a valid file is required and there is none.
+        """
         self._load_conf()
 
     def note_conf(self) -> None:
-        """The configuration file may have changed. Any thread."""
+        """Request a reload of the configuration file. May be called from any thread."""
         self._conf_changed.set()
 
     def note_plugins(self) -> None:
-        """The plugins directory may have changed. Any thread."""
+        """Request a reload of the custom plugins. May be called from any thread."""
         self._plugins_changed.set()
 
     def refresh(self) -> bool:

@@ -49,19 +49,19 @@ if TYPE_CHECKING:
 log = logging.getLogger(__name__)
 
 DRAIN_S = 12.0
-"""How long the end waits for writes."""
+"""How long the shutdown waits for pending writes."""
 
 LAST_SESSION_S = 8.0
-"""How long the end waits for the session that runs."""
+"""How long the shutdown waits for the running session."""
 
 LAST_S = 24.0
-"""How long the end takes at most. Kubernetes kills a pod 30 s after asking it to end."""
+"""How long the whole shutdown may take. Kubernetes kills a pod 30 s after SIGTERM."""
 
 STALE_SESSIONS_S = 60.0
-"""A leader whose last session ended longer ago than this, and its period, is not ready."""
+"""A leader is not ready if its last session ended more than this many seconds, plus the schedule period, ago."""
 
 LOST_GRACE_S = 10.0
-"""After the loss of the lease a session that does not end is not waited for longer."""
+"""How long the process waits for the running session after it has lost the lease."""
 
 NICENESS = 5
 """Niceness of the session thread, added to the daemon's. With few cores, writes then have priority over the next
@@ -71,9 +71,9 @@ FATAL = 255
 
 
 class SchedulingThread:
-    """The cache, scheduler and loop, and how far their start has got.
+    """Owns the cache, the scheduler and the session loop, and runs them from startup to shutdown.
 
-    Made before anything is started; PluginLoadError or FileNotFoundError if the files named by the options
+    The constructor starts nothing. It raises `PluginLoadError` or FileNotFoundError if the files that the options name
     cannot be used.
     """
 
@@ -108,7 +108,7 @@ class SchedulingThread:
     # ------------------------------------------------------------------ any thread
 
     def stop(self) -> None:
-        """End in an orderly way."""
+        """Begin a graceful shutdown. May be called from any thread."""
         self._stopped.set()
         self._watchdog.hurry(LAST_SESSION_S, LAST_S)
         if self._loop is not None:
@@ -116,15 +116,15 @@ class SchedulingThread:
 
     @property
     def runs_sessions(self) -> bool:
-        """Whether questions are answered."""
+        """Whether the session loop has started, so that questions can be answered."""
         return self._loop is not None
 
     def news(self) -> tuple[int, float]:
-        """A number that grows with everything that changes, and how many ms the last session took."""
+        """Return a counter of changes to the cluster state, and the duration of the last session in ms."""
         return self.cache.cluster_state.changes, self._loop.latest.seconds * 1e3 if self._loop is not None else 0.0
 
     def lacking(self) -> Sequence[str]:
-        """What is missing for readiness. A standby is ready if it could take over (`standby`).
+        """Return why this replica is not ready, or nothing if it is. A standby is ready if it could take over.
 
         A leader stays ready after a refused reload, since it schedules with the last good configuration.
         """
@@ -213,7 +213,10 @@ class SchedulingThread:
         )
 
         def follow() -> tuple[type[Object], ...]:
-            """Watch what is read, by the plugins in force, too."""
+            """Watch the kinds that the scheduler and its current plugins read, and return them.
+
+            Configure the load poller too.
+            """
             read = allowed([*kinds, *(kind for _, plugin in scheduler.plugins for kind in plugin.kinds)], gates)
             io.follow(read)
             self._loads.configure(scheduler.configuration.metrics)
@@ -245,19 +248,21 @@ class SchedulingThread:
     # ------------------------------------------------------------------ other threads
 
     def exposition(self) -> bytes:
-        """What a scrape sees, with what the I/O process has counted, as far as that answers."""
+        """Return the Prometheus metrics, including the request counts of the I/O process if that answers."""
         with contextlib.suppress(ApiError, TimeoutError):
             self.metrics.requests.show(*self.io.requests())
         return self.metrics.exposition()
 
     def _give_up(self) -> None:
-        """The session thread hangs: finish what was decided before, give the lease back, and end without it."""
+        """Exit because the session thread hangs. First finish the pending writes and release the lease."""
         self.io.stop(DRAIN_S)
         logging.shutdown()
         os._exit(FATAL)
 
     def _lost_the_io_side(self, why: str) -> None:
-        """The lease is lost, or the I/O process has ended: nothing that is decided now would be written."""
+        """Shut down because the lease is lost or the I/O process has ended, so that no further decision would be
+        written.
+        """
         self.lost = why
         log.critical("%s", why)
         self.stop()

@@ -18,14 +18,14 @@ ENDING = (signal.SIGTERM, signal.SIGINT)
 
 
 def before_start() -> None:
-    """While nothing can be dumped, ignore who asks for it; while nothing is decided, end at once."""
+    """Install the signal handlers for the startup: SIGTERM exits at once, and the dump signals are ignored."""
     signal.signal(signal.SIGTERM, lambda number, frame: sys.exit(0))
     for number in (signal.SIGUSR1, signal.SIGUSR2):
         signal.signal(number, signal.SIG_IGN)
 
 
 def on_end(loop: asyncio.AbstractEventLoop, stop: Callable[[], object]) -> None:
-    """Call `stop` in the loop at the first signal to end; the second one does not wait for anything."""
+    """Call `stop` in the loop on the first SIGTERM or SIGINT. A second signal exits the process immediately."""
     asked = False
 
     def end(number: signal.Signals) -> None:

@@ -33,7 +33,7 @@ class Standby:
         self._watch_failures = ["the watches have not been tried yet"]
 
     def lacking(self) -> list[str]:
-        """What keeps this replica from taking over. May be called from any thread."""
+        """Return why this replica could not take over as the leader, or nothing. May be called from any thread."""
         refusal = self._in_force.refusal
         return [*([refusal] if refusal else []), *self._watch_failures]
 

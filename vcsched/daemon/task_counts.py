@@ -15,7 +15,7 @@ _LABELS = [name.lower() for name in NAMES]
 
 
 class TaskCounts:
-    """Every queue has a series for every status, so that a count of 0 is shown."""
+    """Maintains the metric of each queue's pods by status. Every status has a series, so that a count of 0 is shown."""
 
     def __init__(self) -> None:
         self._cursor: Cursor[Job] = Cursor()

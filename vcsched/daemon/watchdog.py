@@ -1,15 +1,15 @@
-"""Detects that the session thread hangs: after ten seconds the plugin and the line are logged, later the process ends.
+"""Detects that the session thread hangs. After ten seconds it logs the plugin and the line; later it ends the process.
 
 A plugin may loop forever. The lease would still be renewed and probes answered, so no standby would take over. A long
 session is not ended while it makes progress: it binds or evicts, or reaches a job or pod at which no earlier check has
-seen it. One that goes round in circles runs out of such places.
+seen it. An endless loop soon stops reaching new ones.
 
-Code may also keep all other threads from running, such as a very slow regular expression. Then nobody can see a signal,
-either, and no other process can kill the first one of a container. So there is a timer of the interpreter that ends the
-process unless this thread restarts it in time.
+Code such as a very slow regular expression may also keep all other threads from running. Then no signal handler runs,
+and no other process can kill a container's first process. So a timer of the interpreter ends the process unless the
+watchdog thread restarts it in time.
 
-Work is measured by counting checks a second apart, not with a clock, so that a process that was stopped for some
-seconds does not count as hanging. One that was stopped for longer than `BLOCKED` checks is ended by the timer; by then
+Time is measured by counting checks a second apart, not with a clock, so that a process that was suspended for some
+seconds does not count as hanging. One that was suspended for more than `BLOCKED` checks is ended by the timer; by then
 it has lost its lease.
 """
 
@@ -35,15 +35,17 @@ LOOK_S = 1.0
 SAY_AFTER = 10
 WIND_UP_EVERY = 5
 BLOCKED = 20
-"""After so many seconds in which no thread of ours could run, the process ends. Less than the 25 s within which SIGTERM
-is to work."""
+"""The process exits if none of its threads could run for this many seconds.
+
+That is less than the 25 s within which SIGTERM must take effect.
+"""
 
 
 class Watchdog:
-    """Watches the thread that calls `work` and `rest`.
+    """Detects that the thread that calls `work` and `rest` hangs.
 
-    `hangs()` is called once, in a thread of its own, after `limit_s` of work without a sign of life (0: never). A value
-    of `progress()` that is new in this piece of work is such a sign.
+    `hangs()` is called once, from the watchdog's thread, after `limit_s` seconds of work without progress (0: never).
+    Progress means that `progress()` returns a value that it has not returned since the last call of `work`.
     """
 
     def __init__(
@@ -67,14 +69,14 @@ class Watchdog:
     # ------------------------------------------------------------------ the thread that is looked after
 
     def work(self) -> None:
-        """A piece of work begins: a session, taking in what arrived, reading the configuration."""
+        """Start timing a piece of work of the calling thread, such as a session, applying events, or a reload."""
         self._thread = threading.get_ident()
         self._seen = {self._progress()}
         self._looks = 0
         self._works = True
 
     def rest(self) -> None:
-        """The thread is idle, and may stay so for any time."""
+        """Stop timing: the watched thread is idle, and may stay so for any time."""
         self._works = False
 
     # ------------------------------------------------------------------ any thread
@@ -87,7 +89,9 @@ class Watchdog:
         self._ended.set()
 
     def hurry(self, limit_s: float, last_s: float) -> None:
-        """The process is to end: from now on the work has `limit_s`, and everything together `last_s`."""
+        """Tighten the limits for a shutdown: the current work has `limit_s` seconds, and the process exits after
+        `last_s`.
+        """
         self._limit = limit_s
         self._looks = 0
         self._ends = True
@@ -133,7 +137,9 @@ def progress_of(cache: SchedulerCache) -> Hashable:
 
 
 def whereabouts(thread: int) -> str:
-    """What a thread is doing, as `plugin moody at job_order (Moody.compare, /plugins/moody.py:12)`."""
+    """Describe what a thread is executing, such as `plugin moody at job_order
+    (Moody.compare, /plugins/moody.py:12)`.
+    """
     innermost = sys._current_frames().get(thread)
     if innermost is None:
         return "its thread has ended"
@@ -153,7 +159,9 @@ def _outwards(frame: FrameType | None) -> Iterator[FrameType]:
 
 
 def _functions(ssn: Session) -> Iterator[tuple[CodeType, tuple[str, str]]]:
-    """The code of every function that is registered at a point of the session, with its plugin and the point."""
+    """Yield the code object of each function that a plugin has registered in a session, with the plugin and the
+    extension point.
+    """
     for name in dir(Points()):  # in the compiled extension a session has no `vars`
         point = getattr(ssn, name, None)
         if not isinstance(point, Point):

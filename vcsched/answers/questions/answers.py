@@ -1,4 +1,4 @@
-"""All questions that are asked over HTTP, and who answers them."""
+"""The table of all questions that the scheduler's HTTP API accepts, with their handlers."""
 
 from collections.abc import Mapping
 from typing import Any
@@ -20,10 +20,10 @@ from vcsched.reporting.dump.dump import dump_gzip
 
 OF_PAGES = frozenset(("overview", "nodes", "jobs"))
 SHOWN = OF_PAGES | {"namespaces", "queues", "waiting", "ahead", "capacity"}
-"""These look at the whole cluster, and are asked again and again."""
+"""The questions that read the whole cluster and that clients poll."""
 
 TRIED = frozenset(("helps", "plan", "when", "listing", "starts", "maintenance", "dump"))
-"""These let sessions run in a copy of the process, and take a while."""
+"""The slow questions, which run in a forked copy of the process. Most of them simulate sessions."""
 
 
 def takes_long(question: str, args: Mapping[str, Any]) -> bool:
@@ -34,7 +34,7 @@ def takes_long(question: str, args: Mapping[str, Any]) -> bool:
 
 
 def answers(directory: str) -> Mapping[str, Answer]:
-    """By name of the question; `directory` is where recordings are written."""
+    """Return the handler of each question, by the question's name. Recordings are written to `directory`."""
     estimates, recorder = Estimates(), Recorder(directory)
     return {
         "explain": explain,

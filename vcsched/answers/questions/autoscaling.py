@@ -17,7 +17,7 @@ MOST_VALUES = 10
 
 
 def scaling_warnings(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> list[str]:
-    """Return which of a job's nodes are leaving, and what keeps it from new ones."""
+    """Return warnings about a job's nodes that the autoscaler is removing, and about obstacles to getting new ones."""
     names = {task.node_name for task in job.tasks.values() if task.status in EVICTABLE and not task.is_placeholder}
     found = [removal_warning(name) for name in sorted(names.intersection(cache.part(Autoscaler).leaving))]
     if cache.part(Autoscaler).is_on and any(map(cache.part(Autoscaler).ignores, job.tasks.values())):
@@ -47,13 +47,15 @@ def pool_warning(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> str:
 
 
 def awaits_autoscaler(job: Job) -> bool:
-    """Return whether a job's start turns on nodes that are coming now, which no simulation foresees."""
+    """Return whether a job's start depends on nodes that the autoscaler is adding now, which cannot be simulated."""
     return job.scale_up is not None and job.scale_up.awaits and job.scale_up.phase is not Phase.REFUSED
 
 
 def awaits_boot(job: Job) -> bool:
-    """Return whether a job waits for the nodes of another one. If a simulation starts it at once, then only because
-    nodes take no time to boot there."""
+    """Return whether a job waits for booting nodes that were requested for another job.
+
+    A simulation may start the job at once, but only because simulated nodes take no time to boot.
+    """
     state = job.scale_up
     return (
         state is not None and state.phase is Phase.REFUSED and not any(map(nominated_node_name, job.pending.values()))
@@ -61,7 +63,10 @@ def awaits_boot(job: Job) -> bool:
 
 
 def is_short_of_nodes(cache: SchedulerCache, job: Job) -> bool:
-    """Return whether a job has not got its nodes from the autoscaler, or may wait for a job that has not."""
+    """Return whether a job still lacks nodes from the autoscaler.
+
+    For a job that waits for a dependency, check all pending jobs of its namespace, since any may be that dependency.
+    """
     pending = cache.cluster_state.pending_jobs().values()
     jobs = [job] if job.awaited is None else [each for each in pending if each.namespace == job.namespace]
     states = [each.scale_up for each in jobs if each.scale_up is not None]
@@ -69,7 +74,7 @@ def is_short_of_nodes(cache: SchedulerCache, job: Job) -> bool:
 
 
 def _unknown_label(cache: SchedulerCache, job: Job) -> str:
-    """Return that a job depends on an autoscaler for a label that no node or pool is known to have, or ""."""
+    """Return a warning if a job selects a node label that no node or node pool is known to have, or else ""."""
     tasks = job.pending.values() if cache.part(Autoscaler).is_on else ()
     for key, value in sorted({pair for task in tasks for pair in task.pod.spec.node_selector.items()}):
         known = {node.labels[key] for node in cache.cluster_state.nodes_by_name.values() if key in node.labels}

@@ -1,7 +1,7 @@
-"""What the page shows: all queues and a part of the jobs, in columns, which are small and quick to draw.
+"""The queue overview and the paged job list of the web page, in a compact form that is quick to draw.
 
-Made in a branch, so that no session waits. Amounts are whole devices, CPUs and GiB; a number that names a queue is its
-place in the columns.
+The answers are computed in a forked process, so that they delay no session. Amounts are in devices, CPUs and GiB. A
+number that refers to a queue is the queue's index in the columns.
 """
 
 import math
@@ -34,12 +34,12 @@ if TYPE_CHECKING:
     from vcsched.scheduler import Scheduler
 
 PAGE = 100
-"""Jobs in one answer."""
+"""The most jobs in one answer."""
 UNITS = {resources.MEMORY: 2.0**30}
 
 
 def overview(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> dict[str, Any]:
-    """Every queue with its shares, and how many jobs wait for what."""
+    """Return every queue with its usage and shares, and the number of waiting jobs for each reason."""
     cluster_state = cache.cluster_state
     shown = resources_shown(cluster_state)
     shown[1:1] = types_of(cluster_state, shown[0])
@@ -91,8 +91,11 @@ def overview(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any
 
 
 def jobs(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> dict[str, Any]:
-    """Jobs that wait, the oldest first, or those of `state=runs` or `suspended`; of a queue, a stage, with a text in
-    the name. `others` counts the jobs of hidden namespaces, where no text or stage is asked for."""
+    """Return one page of the waiting jobs, oldest first, or of the jobs in the `state` "runs" or "suspended".
+
+    `args` can filter by `queue`, by the reason for waiting (`why`) and by a `text` in the name. Unless `why` or `text`
+    is given, `others` in the answer counts the jobs in namespaces that the caller may not see.
+    """
     cluster_state, hidden = cache.cluster_state, args.get("hidden", ())
     text, queue, stage = args.get("text", ""), args.get("queue", ""), args.get("why", "")
     waits, after = args.get("state") not in ("runs", "suspended"), int(args.get("after") or 0)
@@ -127,7 +130,10 @@ def _in_state(cache: SchedulerCache, args: Mapping[str, Any]) -> Iterable[Job]:
 
 
 def _has_text(job: Job, text: str) -> bool:
-    """Whether a search finds a job. A generated key counts only in full, since its uid has any short text."""
+    """Return whether a job matches a search text.
+
+    A generated key matches only in full, because the uid in the key would match many short texts by chance.
+    """
     if not text or text in (job.key, job.name) or text in job.queue_name:
         return True
     return text in called(job) or text == "/".join(kind_and_name(job)).lower()
@@ -140,7 +146,7 @@ def _unread(key: str, flaw: str) -> dict[str, Any]:
 
 
 def _stage(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> str:
-    """What holds the job back, as it was last told: to find out again costs a sentence."""
+    """Return the code of the reason why a job waits. Prefer the last reported code, since a diagnosis is slower."""
     if not job.pending and (trouble := trouble_of(cache, job)) is not None:
         return trouble.stage
     if job.verdict is not None and job.verdict.code and job.attached and scheduler.diagnoser.outage is None:
@@ -173,7 +179,7 @@ def _where(scheduler: Scheduler, job: Job) -> str:
 
 
 def main_resource(cluster_state: ClusterState) -> tuple[int, float]:
-    """The column of what the cluster is bought for, and how much of it is one."""
+    """Return the column of the cluster's main resource, such as GPUs, and the divisor that gives whole units of it."""
     name = resources_shown(cluster_state)[0]
     return cluster_state.space.index[name], UNITS.get(name, 1000.0)
 
@@ -198,8 +204,10 @@ def types_of(cluster_state: ClusterState, resource: str) -> list[str]:
 
 
 def unavailable(cluster_state: ClusterState, resource: str) -> float:
-    """Return the idle amount of a resource on nodes that take no pods. Pods that terminate there count as gone, as they
-    do for their queues."""
+    """Return the idle amount of a resource on nodes that accept no pods.
+
+    The requests of terminating pods count as idle, just as they no longer count for their queues.
+    """
     nodes = [node for node in cluster_state.nodes_by_name.values() if closure_of(node)]
     idle = cluster_state.nodes.idle[cluster_state.space.index[resource], [node.row for node in nodes]]
     leaving = [task.request for node in nodes for task in node.tasks.values() if task.status == RELEASING]

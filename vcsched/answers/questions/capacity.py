@@ -25,7 +25,7 @@ _BOOTING, _LEAVING = "booting", "marked for removal"
 
 
 def capacity(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> Capacity:
-    """The nodes that match `args["selector"]`, grouped by GPU type and by their label `args["by"]`."""
+    """Return the resources of the nodes that match `args["selector"]`, grouped by GPU type and label `args["by"]`."""
     state, by = cache.cluster_state, args.get("by") or ZONE
     rule, shown = compile_label_selector(parse_selector(args.get("selector", ""))), resources_shown(state)
     groups: dict[tuple[str, str], dict[int, str]] = defaultdict(dict)  # the closure of each row

@@ -1,4 +1,4 @@
-"""Adds to a job's trouble what the kubelet reports of its pod: an image that cannot be pulled, a crash, an exit code.
+"""Adds container failures to the answers about a job: an image that cannot be pulled, a crash, an exit code.
 
 The scheduler does not decode the states of containers, which would cost time with every pod event. So the pod is read
 when the question is asked, outside the session thread. If that fails, the trouble stays as it is.
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from vcsched.answers.questions.failure_policy import Ask, Read
 
 MOST_PODS = 50
-"""So many pods are read for one list of jobs."""
+"""The most pods that are read from the API server for one list of jobs."""
 _READ_S = 3.0
 _LONGEST_MESSAGE = 300
 _ORDINARY = ("", "ContainerCreating", "PodInitializing")

@@ -53,7 +53,10 @@ def job_deadline(cache: SchedulerCache, task: Task, listed: Mapping[str, float])
 
 
 def deadlines(read: Read) -> dict[str, float]:
-    """Return the unix time at which each Job with a deadline is stopped, by `scoped_uid`, as far as Jobs are listed."""
+    """List the Jobs, and return the deadline of each that has one, as a unix time by `scoped_uid`.
+
+    After an error or a timeout, return the deadlines that were found until then.
+    """
     found: dict[str, float] = {}
     until, query = time.monotonic() + _READ_S, {"limit": str(_PAGE)}
     with suppress(ApiError, TimeoutError, msgspec.DecodeError):

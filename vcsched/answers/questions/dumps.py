@@ -23,7 +23,10 @@ _FILE, _LOG = "dump to a file", "dump to the log"
 
 
 class Dumps:
-    """`to_file` and `to_log` ask for a dump; `answers` are the session thread's side."""
+    """Dumps the cache on request.
+
+    `to_file` and `to_log` queue a request, which the session thread handles through `answers`.
+    """
 
     def __init__(self, link: Link, directory: str) -> None:
         self._link = link

@@ -1,7 +1,6 @@
-"""The question "explain", by kind. What is answered is as the last session left it.
+"""Answers the question `explain` for each kind of object, from the state that the last session left.
 
-Between two sessions the reason of a job is the one that stands in its condition and event, with the numbers of now.
-How an answer is shown is `cli.explain`'s business.
+A job's reason is the one in its condition and event, with current numbers. `cli.explain` formats the answers.
 """
 
 from collections.abc import Mapping
@@ -35,7 +34,7 @@ _KINDS = {"podgroup": "PodGroup", "pod": "Pod", "queue": "Queue", "node": "Node"
 
 
 def explain(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> Any:
-    """The answer about `args["kind"]` and `args["key"]`; None for what is unknown."""
+    """Explain the object with the kind `args["kind"]` and the key `args["key"]`. Return None if it is unknown."""
     kind, key = args["kind"], args.get("key", "")
     answer = _ABOUT[kind](cache, scheduler, args)
     if answer is not None:
@@ -51,15 +50,17 @@ def explain(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]
 
 
 def explain_all(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> AllWaiting:
-    """The answer to `explain` without a name."""
+    """Answer `explain` without a name: list the waiting jobs, each with its reason."""
     answer = waiting(cache, scheduler, args)
     _add_outside(cache, answer, args)
     return answer
 
 
 def _add_outside(cache: SchedulerCache, answer: object, args: Mapping[str, Any]) -> None:
-    """Add who holds the cluster's main device outside any queue. A job gets that only while it has no room, and asks
-    for that device."""
+    """Add to an answer which namespaces hold the cluster's main device outside any queue.
+
+    An answer about a job gets this list only if the job requests that device and waits for free resources.
+    """
     if not isinstance(answer, AllWaiting | AboutQueue | AboutPodGroup):
         return
     device = resources_shown(cache.cluster_state)[0]
@@ -77,7 +78,7 @@ def _asks_for(job: Job, resource: str) -> bool:
 
 
 def _bare_pod(cache: SchedulerCache, key: str) -> str:
-    """A pod of the Job, Deployment … of this name, if its pods have no PodGroup."""
+    """Return the key of a pod without a PodGroup whose name starts with the workload name in `key`, or else ""."""
     start = f"{key}-"
     for task in cache.cluster_state.tasks.values():
         if task.job is not None and task.job.bare and task.key.startswith(start):

@@ -64,7 +64,10 @@ def with_warnings(ask: Ask, read: Read) -> Ask:
 
 
 def warnings(group: AboutPodGroup, read: Read) -> list[str]:
-    """The warning about the group's Job, unless it has a rule for disruptions or is a single pod with retries."""
+    """Return a warning if the group's batch/v1 Job counts evicted pods against its `backoffLimit`.
+
+    There is none if the Job has a `podFailurePolicy` rule for disruptions, or is a single pod with retries.
+    """
     namespace = group.pod_group.partition("/")[0]
     try:
         body = read(f"/apis/batch/v1/namespaces/{namespace}/jobs/{quote(group.batch_job, safe='')}", _READ_S)

@@ -14,7 +14,10 @@ SHOWN = 5
 
 
 def history(scheduler: Scheduler, queue: Queue, hidden: Container[str] = (), namespace: str = "") -> list[History]:
-    """Return the history of each resource, with the namespaces that used most and are not `hidden`, and `namespace`."""
+    """Return a queue's past use of each resource.
+
+    Each entry also lists the namespaces that used most, and `namespace`. Those in `hidden` are left out.
+    """
     uses = [use for _, plugin in scheduler.plugins for use in plugin.past_use(queue)]
     uses.sort(key=lambda use: (-use.average, use.namespace))
     found = []

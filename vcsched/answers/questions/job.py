@@ -1,4 +1,4 @@
-"""What the scheduler knows about a Job, whichever kind it is: the group of pods that it owns."""
+"""Answers `explain job` for a workload of any kind, by finding the group of pods that the workload owns."""
 
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
@@ -14,6 +14,9 @@ if TYPE_CHECKING:
 
 
 def job(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> AboutPodGroup | None:
-    """The group of the owner `args["key"]` ("namespace/name"), if possible of the kind `args["owner"]`, or None."""
+    """Explain the pod group of the workload `args["key"]` ("namespace/name"), or return None if there is none.
+
+    If several workloads have that name, prefer the one of the kind `args["owner"]`.
+    """
     found = owned_by(cache.cluster_state, args["key"], args.get("owner", "")) or podless_job(cache, args)
     return podgroup(cache, scheduler, {**args, "key": found.key}) if found is not None else None

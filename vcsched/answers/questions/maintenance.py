@@ -1,4 +1,4 @@
-"""What a maintenance would do: from when it holds jobs back, and which running work does not end before it."""
+"""Previews a node maintenance: how early it holds jobs back, and which running jobs it would interrupt."""
 
 from collections import Counter
 from collections.abc import Mapping
@@ -20,8 +20,11 @@ if TYPE_CHECKING:
 
 
 def maintenance(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the lead time, and the jobs with pods on the `nodes` that are not known to end by the unix time `start`.
-    `ends` is the unix time of a job's declared end, or None."""
+    """Return the lead time of a maintenance, and the jobs that it would interrupt.
+
+    Those are the jobs with pods on `args["nodes"]` that are not known to end by the unix time `args["start"]`. In each
+    entry, `ends` is the unix time of the job's declared end, or None.
+    """
     state, pods = cache.cluster_state, Counter[tuple[str, str]]()
     ends: dict[tuple[str, str], float] = {}
     for node in [state.nodes_by_name[name] for name in args["nodes"] if name in state.nodes_by_name]:

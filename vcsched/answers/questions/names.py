@@ -17,10 +17,10 @@ def shown(key: str, hidden: Container[str]) -> str:
 
 
 def owned_by(cluster_state: ClusterState, key: str, kind: str = "") -> Job | None:
-    """Return the group of the owner "namespace/name", or of the pod of that name that nobody owns, or None.
+    """Return the job of the workload or standalone pod that `key` ("namespace/name") names, or None.
 
-    Owners may share a name, as a RayJob and its submitter Job do. That of `kind` (in lower case) comes first, then a
-    group that waits, then the largest.
+    Workloads may share a name, as a RayJob and its submitter Job do. Prefer the workload of `kind` (in lower case),
+    then a job that waits, then the job with the largest minimum.
     """
     namespace, _, name = key.partition("/")
     found = [
@@ -33,7 +33,10 @@ def owned_by(cluster_state: ClusterState, key: str, kind: str = "") -> Job | Non
 
 
 def _may_have_owner(job: Job, name: str) -> bool:
-    """Rule out most jobs quickly, because the next session waits for the search."""
+    """Return whether a job might belong to a workload or pod called `name`.
+
+    This quick check rules out most jobs, which matters because the search delays the next session.
+    """
     if job.derived is not None and name in job.derived.names:
         return True
     owners = job.obj.metadata.owner_references if job.obj is not None else ()

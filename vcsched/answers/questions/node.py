@@ -23,11 +23,11 @@ if TYPE_CHECKING:
     from vcsched.scheduler import Scheduler
 
 SHOWN = 10
-"""So many of its jobs are listed, those with most pods."""
+"""The most jobs that are listed for a node. Those with the most pods come first."""
 
 
 def node(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> AboutNode | None:
-    """The node named `args["key"]`; None if there is none."""
+    """Explain the node named `args["key"]`, or return None if there is none."""
     found = cache.cluster_state.nodes_by_name.get(args["key"])
     if found is None:
         return None

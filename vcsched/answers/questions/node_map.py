@@ -27,11 +27,11 @@ if TYPE_CHECKING:
 
 MOST_LABELS = 40
 _TIER = "tier:"
-"""Begins a grouping by a tier of the network. No label key has a colon."""
+"""The prefix of a grouping by network tier. It cannot be mistaken for a label key, which has no colon."""
 
 
 def nodes(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> dict[str, Any]:
-    """Every node with its domain under the grouping `by`, what it has of `resource` and of CPUs, and what is free.
+    """Return all nodes in columns, each with its domain and its total and free CPUs and `args["resource"]`.
 
     A grouping is a tier of the network or a label key. The default is the lowest tier, or else the zone.
     """
@@ -71,7 +71,10 @@ def nodes(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) 
 
 
 def node_detail(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> dict[str, Any] | None:
-    """The resources of the node `args["key"]`, and its pods with their requests and devices; None if there is none."""
+    """Return the resources of the node `args["key"]`, and its pods with their requests and devices.
+
+    Return None if the node is unknown.
+    """
     state, hidden = cache.cluster_state, args.get("hidden", ())
     if (node := state.nodes_by_name.get(args.get("key", ""))) is None:
         return None
@@ -117,7 +120,10 @@ def _by_label(key: str) -> Callable[[Node], str]:
 
 
 def _by_tier(tree: DomainTree, tier: int) -> Callable[[Node], str]:
-    """Return what names a node's domain of a tier, after the domains above it: equal rack names may repeat."""
+    """Return a function that names a node's domain at a tier.
+
+    The name includes the domains above, because rack names may repeat.
+    """
     names = []
     for domain in tree.domains:
         path = [each for each in domain.upwards() if each.tier >= tier and each is not tree.root]

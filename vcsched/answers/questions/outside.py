@@ -17,8 +17,11 @@ if TYPE_CHECKING:
 def outside(
     cache: SchedulerCache, resource: str, hidden: Container[str], nodes: Iterable[Node] | None = None
 ) -> list[Outside]:
-    """Return what each namespace holds of a device on these nodes, or on all. The largest comes first, and the sum of
-    the `hidden` ones last. CPU and memory have no rows, since the system pods of every cluster use them."""
+    """Return how much of a device each namespace holds outside any queue, on `nodes` or else on all nodes.
+
+    The largest holder comes first, and the sum of the `hidden` namespaces last. For CPU and memory the result is empty,
+    since the system pods of every cluster use them.
+    """
     if "/" not in resource:
         return []
     held: dict[str, list[float]] = defaultdict(list)
@@ -30,8 +33,11 @@ def outside(
 
 
 def pods_without_queue(cache: SchedulerCache, nodes: Iterable[Node] | None = None) -> list[Task]:
-    """Return the pods on these nodes, or on all, that count for no queue. Terminating pods are left out, as they are
-    for queues. So are, in a shard, the pods of this scheduler's name, whose queue only another shard may know."""
+    """Return the pods that count for no queue, on `nodes` or else on all nodes.
+
+    Terminating pods are left out, as they are for queues. A shard also leaves out the pods with this scheduler's name,
+    because another shard may know their queue.
+    """
     of_shards = cache.options.scheduler_names if cache.options.shard else ()
     return [
         task

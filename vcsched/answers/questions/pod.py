@@ -16,8 +16,10 @@ if TYPE_CHECKING:
 
 
 def pod(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> AboutPod | None:
-    """The pod with key `args["key"]` ("namespace/name"); None if there is none, or another scheduler's without a
-    node."""
+    """Explain the pod `args["key"]` ("namespace/name").
+
+    Return None if it is unknown, as the unbound pods of other schedulers are.
+    """
     task = next((task for task in cache.cluster_state.tasks.values() if task.key == args["key"]), None)
     if task is None:
         return None
@@ -45,7 +47,7 @@ def _claim(claim: ResourceClaim) -> PodClaim:
 
 
 def _own(task: Task) -> Reason | None:
-    """What holds back this pod alone."""
+    """Return why a pod waits regardless of its gang: it is invalid or has scheduling gates. Otherwise return None."""
     if task.flaw:
         return Reason("invalid", task.flaw)
     if task.gates:

@@ -1,4 +1,4 @@
-"""What the scheduler knows about one PodGroup: its gang, the one reason, the nodes, its queue."""
+"""Answers `explain podgroup`: the state of the gang, why it waits, why nodes reject it, and its queue's usage."""
 
 from collections import Counter
 from collections.abc import Mapping
@@ -34,7 +34,7 @@ if TYPE_CHECKING:
 
 
 def podgroup(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> AboutPodGroup | None:
-    """The PodGroup with key `args["key"]` ("namespace/name"); None if there is none."""
+    """Explain the PodGroup `args["key"]` ("namespace/name"), or return None if there is none."""
     jobs, (namespace, _, name) = cache.cluster_state.jobs, args["key"].partition("/")
     job = jobs.get(args["key"]) or jobs.get(f"{namespace}/wk:{name}") or jobs.get(f"{namespace}/spl:{name}")
     if job is None and ":" in name:
@@ -93,14 +93,14 @@ def _mixed_types(cache: SchedulerCache, job: Job) -> list[str]:
 
 
 def _devices(job: Job) -> list[tuple[str, int]]:
-    """How many devices of each driver are allocated to the claims of a job's pods."""
+    """Return how many devices of each driver are allocated to the claims of a job's pods."""
     claims = {claim for task in job.tasks.values() if task.devices is not None for claim in task.devices.claims}
     allocations = [claim.status.allocation for claim in claims if claim.status.allocation is not None]
     return sorted(Counter(result.driver for each in allocations for result in each.devices.results).items())
 
 
 def _batch_job(job: Job) -> str:
-    """The name of the batch/v1 Job that owns the group's pods, or ""."""
+    """Return the name of the batch/v1 Job that owns the group's pods, or ""."""
     owners = next((task.pod.metadata.owner_references for task in job.tasks.values()), ())
     return next((owner.name for owner in owners if (owner.api_version, owner.kind) == ("batch/v1", "Job")), "")
 
@@ -120,7 +120,7 @@ def _gang(cache: SchedulerCache, job: Job) -> Gang:
 
 
 def _nodes(scheduler: Scheduler, job: Job) -> Examined | None:
-    """How many nodes were examined and what stood against them, for the kind of pod that failed most often."""
+    """Return why nodes rejected a job's pods, for the most common failure. Return None if no pod was rejected."""
     failed = [job.tasks[uid] for uid in job.fit_errors if uid in job.tasks]
     if not failed:
         return None
@@ -129,13 +129,13 @@ def _nodes(scheduler: Scheduler, job: Job) -> Examined | None:
 
 
 def examined(scheduler: Scheduler, task: Task, fit: FitRecord) -> Examined:
-    """How many nodes were examined, for how many of them which reason stood against the pod, and what plugins say."""
+    """Return how many nodes were examined for a pod, how many rejected it for each reason, and the plugins' remarks."""
     remarks = [text for _, plugin in scheduler.plugins if (text := plugin.explain(task))]
     return Examined(fit.n, [Against(reason, count) for reason, count in fit.decisive.items()], remarks)
 
 
 def _reservation(cache: SchedulerCache, job: Job) -> Reservation | None:
-    """The nodes that are kept for the job, and in how many seconds they should be free."""
+    """Return the nodes that are reserved for a job and in how many seconds they should be free, or None."""
     hold = cache.withheld.table().of_capability.get(job.key)
     reserved = job.reserved if hold is None else Reserved((), hold.until)
     if reserved is None:

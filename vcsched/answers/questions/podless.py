@@ -1,6 +1,6 @@
 """Workloads that have neither pods nor a PodGroup, because they are suspended or the API server refuses their pods.
 
-The cluster state has no job for them. An answer gets one that belongs to no queue or table.
+The cluster state has no `Job` for such a workload, so answers use a temporary one that is in no queue or table.
 """
 
 from collections.abc import Container, Iterable, Iterator, Mapping
@@ -26,8 +26,10 @@ if TYPE_CHECKING:
 def podless(
     cache: SchedulerCache, states: Container[str], namespace: str = "", vcjobs: Iterable[Vcjob] = ()
 ) -> list[Job]:
-    """Return a job for each such workload of this scheduler in one of the states. A shard has none, since it does not
-    see the pods of other shards. `vcjobs` are stopped ones."""
+    """Return a temporary job for each workload of this scheduler that has no pods or PodGroup and is in `states`.
+
+    The stopped vcjobs in `vcjobs` are added. A shard returns nothing, since it does not see the pods of other shards.
+    """
     jobs, workloads = cache.cluster_state.jobs, cache.derived.workloads.by_uid
     found = {
         uid: each
@@ -51,7 +53,10 @@ def podless(
 
 
 def podless_job(cache: SchedulerCache, args: Mapping[str, Any]) -> Job | None:
-    """Return such a job by `args["key"]`, which is its key or "namespace/name"."""
+    """Return a temporary job for the workload without pods that `args["key"]` names, or None.
+
+    The key is a job key or "namespace/name".
+    """
     key = args["key"]
     namespace, _, name = key.partition("/")
     jobs = podless(cache, (PENDING, *STOPPED), namespace, args.get("vcjobs", ()))

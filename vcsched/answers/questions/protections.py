@@ -44,7 +44,10 @@ def protections(scheduler: Scheduler, job: Job, code: str) -> list[Why]:
 
 
 def _outranked(scheduler: Scheduler, demand: JobDemand, *, is_at_limit: bool) -> Iterator[tuple[Job, Task]]:
-    """Yield the pods with the job's main resource that a configured action would take by priority or by share."""
+    """Yield the pods, with their jobs, that a waiting job could preempt by priority or reclaim by share.
+
+    Only pods that hold the waiting job's main resource count, and only if an action that evicts them is configured.
+    """
     job, borrowers = demand.job, scheduler.diagnoser.borrowers
     if job.queue is None or not (names := dearest_first(demand.needs.amounts)):
         return

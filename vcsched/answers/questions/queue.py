@@ -1,4 +1,4 @@
-"""What the scheduler knows about one queue: what it holds and may hold, and what waits in it."""
+"""Answers `explain queue`: a queue's usage, its limits and its waiting jobs."""
 
 import math
 from collections.abc import Collection, Container, Mapping
@@ -29,13 +29,13 @@ if TYPE_CHECKING:
     from vcsched.scheduler import Scheduler
 
 SHOWN = 10
-"""So many of the jobs that wait are listed."""
+"""The most waiting jobs that are listed for a queue."""
 _STOPPED = "queue {}: the scheduler has failed on it with {}, and starts none of its jobs; its events have the details"
 _NOT_INHERITED = "queue {}: its capability does not limit the queues below it; use plugin capacity with enableHierarchy"
 
 
 def queue(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> AboutQueue | None:
-    """The queue named `args["key"]`; None if there is none and no job asks for it."""
+    """Explain the queue named `args["key"]`. Return None if it does not exist and no job refers to it."""
     name: str = args["key"]
     found = cache.cluster_state.queues.get(name)
     jobs = cache.cluster_state.jobs_without_queue.get(name, {}) | ({} if found is None else found.jobs)
@@ -69,8 +69,9 @@ def pause_warnings(cache: SchedulerCache) -> list[str]:
 
 
 def queue_warnings(state: ClusterState, queues: Collection[Queue]) -> list[str]:
-    """Return a sentence for each of these queues that an error has stopped, each unreadable setting, and each
-    capability that misses its children."""
+    """Return warnings about queues: unreadable settings, an error that stops a queue from being scheduled, and a
+    capability that does not apply to child queues.
+    """
     readers = ignored_durations, unreadable_times, unreadable_caps
     found = [f"queue {q.name}: {text}" for q in queues for read in readers for text in read(q.obj.metadata.annotations)]
     found += [_STOPPED.format(q.name, error) for q in queues if (error := state.object_faults.stopped.get(q))]
@@ -81,8 +82,7 @@ def queue_warnings(state: ClusterState, queues: Collection[Queue]) -> list[str]:
 def usage(
     cache: SchedulerCache, scheduler: Scheduler, queue: Queue, hidden: Container[str] = (), namespace: str = ""
 ) -> QueueUsage:
-    """What the queue and those below it hold, what it deserves, and its limits where the Queue has some; amounts as
-    quantities."""
+    """Return the usage of a queue and its descendants, with its deserved share and its capability, as quantities."""
     space = cache.cluster_state.space.names
     held = {name: amount for name, amount in zip(space, scheduler.queue_statuses.held(queue), strict=False) if amount}
     add_into(held, charged_devices(cache.cluster_state, queue))
@@ -102,7 +102,7 @@ def usage(
 
 
 def deserved(scheduler: Scheduler, queue: Queue) -> dict[str, float]:
-    """What the plugin that shares the cluster gives the queue; without one, what its spec says."""
+    """Return a queue's deserved share by resource, as the queue plugin computed it, or else `spec.deserved`."""
     dealt = _dealt(scheduler, queue)
     if dealt is None:
         return resources.readable_amounts(queue.obj.spec.deserved)[0]
@@ -111,7 +111,10 @@ def deserved(scheduler: Scheduler, queue: Queue) -> dict[str, float]:
 
 
 def deserved_of(scheduler: Scheduler, queue: Queue, name: str) -> float | None:
-    """The same of one resource, for those who ask about all queues."""
+    """Return a queue's deserved share of the resource `name`, or None if it has none.
+
+    This is cheap enough to call for every queue.
+    """
     state = scheduler.cache.cluster_state
     dealt, column = _dealt(scheduler, queue), state.space.index[name]
     if dealt is None:
@@ -131,8 +134,10 @@ def offered_types(state: ClusterState, column: int) -> list[int]:
 
 
 def bounds(state: ClusterState, column: int) -> tuple[list[float], list[float]]:
-    """Return the guarantee and the capability of a resource by queue row. Those of its GPU types add up, so
-    capabilities limit the total only if every type has one."""
+    """Return the guarantees and the capabilities of all queues for one resource, each indexed by queue row.
+
+    Amounts for the resource's GPU types add up. Their capabilities limit the total only if every type has one.
+    """
     table, types, total = state.queue_table, offered_types(state, column), state.total("alloc")
     guarantee = np.maximum(table.guarantee[column], table.guarantee[types].sum(axis=0))
     name = state.space.names[column]
@@ -143,7 +148,7 @@ def bounds(state: ClusterState, column: int) -> tuple[list[float], list[float]]:
 
 
 def _dealt(scheduler: Scheduler, queue: Queue) -> FloatArray | None:
-    """float64[C]: what the plugin that shares the cluster gives the queue; None if there is none."""
+    """Return a queue's deserved share as a plugin computed it (float64, by resource column), or None if none did."""
     for _, plugin in scheduler.plugins:
         if plugin.deserved is not None and queue.row < plugin.deserved.shape[1]:
             given: FloatArray = plugin.deserved[:, queue.row]
@@ -152,8 +157,10 @@ def _dealt(scheduler: Scheduler, queue: Queue) -> FloatArray | None:
 
 
 def _within_types(scheduler: Scheduler, queue: Queue, given: FloatArray) -> FloatArray:
-    """Cut a share of all GPUs to the shares of their types, or to the guarantee. `proportion` divides each on its own,
-    so the former includes types that the queue's pods cannot use."""
+    """Cap a queue's share of all GPUs at the sum of its shares by GPU type, or at its guarantee if that is larger.
+
+    `proportion` divides each resource separately, so the share of all GPUs includes types that the queue cannot use.
+    """
     state, cut = scheduler.cache.cluster_state, given.copy()
     for base, types in state.gpu_types.columns.of_base.items():
         if of_types := sum(given[column] for column in types if column < len(given)):

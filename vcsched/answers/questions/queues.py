@@ -28,8 +28,10 @@ if TYPE_CHECKING:
 
 
 def queues(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> Queues | None:
-    """Every queue, below its parent; None if no node has the resource `args["resource"]`. Without one it is the device
-    of which the cluster has most, else cpu."""
+    """Return the tree of queues with their use and shares of `args["resource"]`, or None if no node has the resource.
+
+    The default resource is the cluster's main device, or else cpu.
+    """
     total = dict(zip(cache.cluster_state.space.names, cache.cluster_state.total("alloc").tolist(), strict=False))
     name = args.get("resource") or resources_shown(cache.cluster_state, is_autoscaled=cache.part(Autoscaler).is_on)[0]
     if not (total.get(name) or (cache.part(Autoscaler).is_on and name in total)):
@@ -76,7 +78,7 @@ def _shares(scheduler: Scheduler, name: str, waits: Mapping[str, int], live: Map
 
 
 def _tree(known: Mapping[str, Queue]) -> Iterator[tuple[Queue, int]]:
-    """Each queue after its parent, with how deep it is; those in a loop of parents are left out."""
+    """Yield each queue after its parent, with its depth. Queues whose parents form a cycle are left out."""
     below: dict[str, list[Queue]] = {}
     for queue in sorted(known.values(), key=lambda queue: queue.name):
         if queue.name != ROOT:
@@ -90,7 +92,7 @@ def _tree(known: Mapping[str, Queue]) -> Iterator[tuple[Queue, int]]:
 
 
 def _pods(scheduler: Scheduler, queue: Queue) -> dict[str, str]:
-    """Return a queue's own limit on pods and its use, if it has one."""
+    """Return a queue's number of pods and its own pod limit, or an empty dict if it has no such limit."""
     own = [each for each in scheduler.cache.cluster_state.limits.over(queue.name) if each.queue == queue.name]
     if (limit := min([each.most[PODS] for each in own], default=math.inf)) == math.inf:
         return {}
@@ -101,8 +103,10 @@ def _pods(scheduler: Scheduler, queue: Queue) -> dict[str, str]:
 def _amounts(
     scheduler: Scheduler, queue: Queue, name: str, guarantee: float, limit: float, written: Callable[[float], str]
 ) -> dict[str, str]:
-    """Amounts as people write them, missing where there is none. What is lent is the part of its share that a queue
-    leaves to others, borrowed is what it holds beyond it."""
+    """Return a queue's amounts of one resource as readable text, without those that do not apply.
+
+    `lent` is the unused part of the queue's share, and `borrowed` is what the queue holds beyond its share.
+    """
     sums, column = scheduler.queue_statuses.held(queue), scheduler.cache.cluster_state.space.index[name]
     held = sums[column] if column < len(sums) else 0.0
     due = deserved_of(scheduler, queue, name)

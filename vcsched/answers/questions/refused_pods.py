@@ -28,14 +28,17 @@ if TYPE_CHECKING:
     from vcsched.answers.questions.failure_policy import Read
 
 MOST_JOBS = 50
-"""So many Jobs are read for one list."""
+"""The most Jobs that are read from the API server for one answer."""
 _READ_S = 3.0
 _KEY = re.compile(r"(?P<namespace>[^/]+)/job:(?P<name>[^:]+):(?P<uid>[^:]+)")  # as `podless` writes it
 _ROWS = {"listing": "jobs", "waiting": "first", "jobs": "jobs"}
 
 
 async def with_refused_pods(read: Read, question: str, answer: Any) -> Any:
-    """Return a completed answer to "explain", "waiting", "when", "listing" or "jobs", and any other as it is."""
+    """Add the requests and quota refusals of Jobs without pods to an answer.
+
+    This applies to the questions "explain", "waiting", "when", "listing" and "jobs". Other answers are unchanged.
+    """
     if isinstance(answer, AboutPodGroup) and answer.trouble is not None and answer.trouble.stage == NO_PODS:
         return await asyncio.to_thread(_Reader(read).of_group, answer)
     if isinstance(answer, AboutQueue) and any(map(_waits_for_pods, answer.waiting.first)):
@@ -58,7 +61,10 @@ def _waits_for_pods(job: Waiting) -> bool:
 
 
 class _Reader:
-    """Completes one answer, within `_READ_S` and `MOST_JOBS`. It returns copies, because answers may be shared."""
+    """Reads Jobs and ResourceQuotas to complete one answer, for at most `_READ_S` seconds and `MOST_JOBS` Jobs.
+
+    The methods return copies, because an answer may be shared between requests.
+    """
 
     def __init__(self, read: Read) -> None:
         self._read, self._until, self._jobs_left = read, time.monotonic() + _READ_S, MOST_JOBS
@@ -105,7 +111,10 @@ class _Reader:
             return {}, ""
 
     def _shortfall(self, namespace: str, pod: Pod) -> str:
-        """Name a quota that refuses a pod, also if admission gives it a default priority class or default requests."""
+        """Return a sentence that names a ResourceQuota that refuses a pod, or "".
+
+        A quota counts only if it applies whatever default priority class or default requests the pod gets at admission.
+        """
         if namespace not in self._quotas:
             listed = self._get(f"{KINDS[ResourceQuota].path(namespace)}?resourceVersion=0")
             self._quotas[namespace] = msgspec.convert(items(listed, "items"), list[ResourceQuota])

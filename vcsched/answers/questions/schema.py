@@ -1,8 +1,8 @@
-"""What is answered, field by field: the same for prompt, API and page.
+"""The types of all answers, which the command line, the HTTP API and the web page share.
 
-docs/reference/answers.schema.json is made of these (`make docs`). Amounts are quantities as Kubernetes writes them,
-keys are NAMESPACE/NAME, ages and times are seconds. Whoever may not list a PodGroup reads "another job" instead of
-its key.
+`make docs` generates docs/reference/answers.schema.json from these classes and their docstrings. Amounts are Kubernetes
+quantities, keys are NAMESPACE/NAME, and ages and times are seconds. A caller who may not list a PodGroup reads "another
+job" instead of its key.
 """
 
 import msgspec
@@ -517,4 +517,4 @@ ANSWERS = {
     "plan": Compared,
     "when": Estimate,
 }
-"""By the command that shows it."""
+"""The type of each answer, by the command that shows it."""

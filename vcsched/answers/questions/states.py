@@ -54,7 +54,7 @@ _ENDINGS = {
 
 
 def state_of(cache: SchedulerCache, job: Job) -> str:
-    """Return the state of a job. An array goes on without the tasks that have used up their retries."""
+    """Return the state of a job. An array stays Running when some of its tasks have failed and have no retry left."""
     state = job_states.state_of(cache.cluster_state, job)
     if state == FAILING and (summary := _summary(cache, job)).progress and not _to_be_replaced(job, summary):
         return RUNNING
@@ -72,7 +72,9 @@ def count_live(cache: SchedulerCache, jobs: Iterable[Job]) -> int:
 
 
 def jobs_by_queue(cache: SchedulerCache, waiting: Iterable[Job]) -> Counter[str]:
-    """Count the live jobs of each queue, with those of the waiting jobs that it keeps out or that have no pods."""
+    """Count the jobs of each queue that have not ended, including the `waiting` jobs that the queue has not accepted or
+    that have no pods.
+    """
     counts = Counter(job.queue_name for job in waiting if not job.attached)
     counts.update({name: count_live(cache, queue.jobs.values()) for name, queue in cache.cluster_state.queues.items()})
     return counts
@@ -84,7 +86,7 @@ def progress_of(cache: SchedulerCache, job: Job) -> str:
 
 
 def trouble_of(cache: SchedulerCache, job: Job) -> Trouble | None:
-    """Return why a job does not do its work, if the cause is not the scheduler's."""
+    """Return why a job makes no progress for a cause other than scheduling, such as a failed pod, or None."""
     state, summary = state_of(cache, job), _summary(cache, job)
     name = "/".join(kind_and_name(job)).lower()
     if state == SUSPENDED:
@@ -127,7 +129,9 @@ def trouble_of(cache: SchedulerCache, job: Job) -> Trouble | None:
 
 
 def _quota_deadlock(cache: SchedulerCache, job: Job) -> Trouble | None:
-    """Name another incomplete gang whose next pod is refused by the same entry of a ResourceQuota."""
+    """Detect a deadlock: another incomplete gang's next pod is refused by the same ResourceQuota entry as
+    this job's.
+    """
     quotas = cache.cluster_state.quotas.get(job.namespace)
     if not quotas or job.awaited or (why := incomplete(cache, job)) is None or why.message is not PODS_OVER_QUOTA:
         return None
@@ -183,7 +187,10 @@ def _newest(tasks: list[Task]) -> str:
 
 
 def _after_failure(name: str, failed: list[Task]) -> str:
-    """Return whether failed pods are replaced, and otherwise what to do. The policies of a vcjob are not known here."""
+    """Return a clause that says whether failed pods are replaced, and otherwise what to do.
+
+    A vcjob's policies are not known here.
+    """
     if name.startswith("vcjob/"):
         return (
             "a vcjob replaces failed pods after a disruption or a kubelet's rejection, and otherwise only by a policy; "
@@ -195,7 +202,7 @@ def _after_failure(name: str, failed: list[Task]) -> str:
 
 
 def _summary(cache: SchedulerCache, job: Job) -> Summary:
-    """Return what a job's workload says about itself, if that is watched."""
+    """Return the summary of a job's workload, or an empty summary if the workload is not watched."""
     return summary_for(cache.cluster_state, owner_of(cache.cluster_state, job)) or _UNKNOWN
 
 

@@ -12,8 +12,11 @@ if TYPE_CHECKING:
 
 
 def time_limit(cache: SchedulerCache, job: Job) -> str:
-    """Return how much of its queue's limit a job has used, or of an array the task that has least left; "" if no such
-    limit comes before the job's own."""
+    """Return a sentence on how much of its queue's time limit a job has used.
+
+    For an array, describe the task with the least time left. Return "" unless the queue's limit is shorter than the
+    job's own.
+    """
     now, runs = cache.clock(), cache.part(TimeLimits).runs_of(job)
     if stopped := [run for run in runs if run.is_stopped and len(runs) == 1]:
         return texts.reached(job, stopped[0].allowed_s)

@@ -67,7 +67,7 @@ class Vcjob(Object, frozen=True, kw_only=True):
 
     @property
     def key(self) -> str:
-        """Its key in answers."""
+        """The key by which answers refer to this vcjob."""
         return f"{self.metadata.namespace}/vcjob:{self.metadata.name}:{self.metadata.uid[-8:]}"
 
     @property
@@ -141,7 +141,10 @@ def pending_manifests(read: Read) -> dict[str, bytes]:
 
 
 def _group_and_state(answer: Any) -> tuple[str, str]:
-    """Read an answer to `explain` or `when` that may be about a vcjob. The latter has an end as its reason."""
+    """Return the PodGroup key and the job's state from an answer to `explain` or `when`.
+
+    An answer to `when` has no state field. If the job has ended, the stage of its reason gives the state.
+    """
     if isinstance(answer, AboutPodGroup):
         return answer.pod_group, answer.state if answer.kind == "vcjob" else ""
     return text(answer, "podGroup"), text(answer, "why.stage").title()

@@ -24,14 +24,16 @@ if TYPE_CHECKING:
     from vcsched.scheduler import Scheduler
 
 MOST = 500
-"""So many are listed, those that wait for longest: nobody reads more, and the next session waits for the answer."""
+"""The most waiting jobs that are listed, oldest first. Nobody reads more, and the answer delays the next session."""
 
 _CREATED = attrgetter("created")
 
 
 def waiting(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> AllWaiting:
-    """What waits in the namespace `args["key"]`, or in all of them if that is empty. Those of namespaces that are
-    `hidden` are counted only."""
+    """Return the waiting jobs of the namespace `args["key"]`, or of all namespaces if the key is empty.
+
+    Jobs in the namespaces `args["hidden"]` are counted, but not listed.
+    """
     namespace, hidden = args.get("key", ""), args.get("hidden", ())
     waits = [job for job in all_waiting(cache) if job.namespace == namespace] if namespace else all_waiting(cache)
     answer = listed(cache, scheduler, waits, hidden=hidden)
@@ -51,8 +53,10 @@ def waiting(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]
 
 
 def all_waiting(cache: SchedulerCache) -> list[Job]:
-    """Return the jobs that wait for anything, a missing queue included. Every count of waiting jobs is that of these
-    and of the `unreadable` ones."""
+    """Return the jobs that wait for any reason, including a missing queue.
+
+    Every count of waiting jobs in an answer consists of these jobs and the PodGroups that `unreadable` returns.
+    """
     jobs, pending = cache.cluster_state.jobs, cache.cluster_state.pending_jobs()
     held = [jobs[key] for key in cache.binder.held_binds.jobs() if key in jobs and key not in pending]
     active = [job for job in pending.values() if counts_as_waiting(cache.cluster_state, job)]
@@ -60,8 +64,7 @@ def all_waiting(cache: SchedulerCache) -> list[Job]:
 
 
 def unreadable(cache: SchedulerCache, namespace: str = "") -> list[tuple[str, str]]:
-    """Return the key and the flaw of each PodGroup that cannot be read, unless it is in a job that waits or has
-    pods."""
+    """Return the key and the error of each PodGroup that cannot be decoded, unless its job is pending or has pods."""
     jobs, pending = cache.cluster_state.jobs, cache.cluster_state.pending_jobs()
     return [
         (key, flaw)
@@ -74,7 +77,9 @@ def unreadable(cache: SchedulerCache, namespace: str = "") -> list[tuple[str, st
 
 
 def namespaces(cache: SchedulerCache, _: Scheduler, __: Mapping[str, Any]) -> list[str]:
-    """All that have jobs, workloads of this scheduler, or pods with devices outside any queue."""
+    """Return the namespaces that have jobs, workloads of this scheduler, or pods that hold devices outside
+    any queue.
+    """
     workloads, ours = cache.derived.workloads.by_uid.values(), cache.options.scheduler_names
     found = {each.metadata.namespace for each in workloads if each.summary and each.summary.scheduler in ours}
     holders = {(task.namespace, task.request) for task in pods_without_queue(cache)}
@@ -83,7 +88,7 @@ def namespaces(cache: SchedulerCache, _: Scheduler, __: Mapping[str, Any]) -> li
 
 
 def waiting_of(cache: SchedulerCache, jobs: Iterable[Job]) -> list[Job]:
-    """Those of these jobs that wait for room, for pods or for volumes."""
+    """Return those of `jobs` that wait for resources, for pods or for volumes."""
     held = cache.binder.held_binds
     return [
         job
@@ -99,14 +104,17 @@ def listed(
     most: int = MOST,
     hidden: Container[str] = (),
 ) -> AllWaiting:
-    """How many jobs wait, and the first of them by age that are not in `hidden` namespaces."""
+    """Return the number of waiting jobs, and the `most` oldest ones that are not in `hidden` namespaces."""
     seen = [job for job in waits if job.namespace not in hidden] if hidden else waits
     return AllWaiting(len(waits), [_line(cache, scheduler, job) for job in _oldest(cache, seen, most)])
 
 
 def _oldest(cache: SchedulerCache, jobs: Collection[Job], most: int) -> list[Job]:
-    """The first by age and name. In a branch whatever is read is copied, so owners and names are read only of the
-    jobs that the scheduler has known longest."""
+    """Return the `most` oldest jobs, ordered by submission time and key.
+
+    In a forked process, reading an object copies its memory page. So owners and keys are read only for the jobs that
+    the scheduler has known longest.
+    """
     by_age = sorted(jobs, key=_CREATED)
     if len(by_age) > most:
         last = _CREATED(by_age[most - 1])
@@ -129,8 +137,11 @@ def _line(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> Waiting:
 
 
 def is_under_way(job: Job) -> bool:
-    """Return whether a job has no start to wait for. Finished pods count for the minimum in `Job.has_started`, but a
-    job with further pods to place, such as an array, waits again while none of its pods has a node."""
+    """Return whether a job has started and does not wait for another start.
+
+    `Job.has_started` counts finished pods towards the minimum. But a job with more pods to place, such as an array,
+    waits again while none of its pods has a node.
+    """
     counts = job.counts
     return job.has_started() and (readiness.holding(counts) > 0 or readiness.valid(counts) == readiness.ready(counts))
 
@@ -146,7 +157,7 @@ def obstacle(scheduler: Scheduler, job: Job) -> Diagnosis:
 
 
 def reason(found: Diagnosis) -> Reason | None:
-    """Return a diagnosis as a part of an answer."""
+    """Convert a diagnosis to the `Reason` of an answer, or to None if it has no cause."""
     return Reason(found.code, found.sentence) if found.causes else None
 
 
@@ -165,5 +176,5 @@ def submitted_at(cache: SchedulerCache, job: Job) -> float:
 
 
 def age(cache: SchedulerCache, created: float) -> int | None:
-    """Seconds since an object was made; None if it does not say when."""
+    """Return the seconds since the unix time `created`, or None if that time is unknown (0)."""
     return round(max(0.0, cache.clock() - created)) if created else None

@@ -1,1 +1,1 @@
-"""What would happen if: tried by the scheduler's own sessions, in a copy of the process that writes nothing."""
+"""What-if simulations, which run the scheduler's own sessions in a forked process that writes nothing."""

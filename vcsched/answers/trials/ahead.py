@@ -1,7 +1,7 @@
-"""Whose turn comes before that of a waiting job, and which younger ones have passed it because they found room.
+"""Finds the jobs that are ahead of a waiting job, and the younger jobs that have overtaken it.
 
-Plugins put queues and jobs in order for one session, so a session is begun, in a branch. Queues take turns, but one
-that gets nothing is next again: so all jobs of the queues before the job's queue come before it.
+Plugins order queues and jobs only within a session, so one is opened in a forked process. Queues take turns, but a
+queue that gets nothing is next again. So all jobs of the queues before the job's own queue are ahead of the job.
 """
 
 from collections.abc import Iterable, Mapping
@@ -23,14 +23,19 @@ if TYPE_CHECKING:
 
 
 def ahead(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> Ahead | None:
-    """Counts, and a name for each: of the first that waits before the job `args["key"]`, and of the last that has
-    passed it. None if the job does not wait. To be asked in a branch."""
+    """Return the jobs that are ahead of the job `args["key"]` or have overtaken it, as counts with one name each.
+
+    Return None if the job does not wait. Call this only in a `Branch`.
+    """
     job = cache.cluster_state.jobs.get(args["key"])
     return ahead_of(SimulatedCluster(cache, scheduler), job) if job is not None else None
 
 
 def ahead_of(cluster: SimulatedCluster, job: Job) -> Ahead | None:
-    """The same for a job in a trial. It opens a session, after which the trial cannot go on."""
+    """Return the jobs that are ahead of `job` in a simulated cluster or have overtaken it; None if `job` does not wait.
+
+    This opens a session, after which the simulation cannot continue.
+    """
     if job.queue is None or not in_line(cluster.cache, [job]) or cluster.scheduler.diagnoser.outage is not None:
         return None
     ssn, home = cluster.scheduler.open_session(), job.queue
@@ -54,7 +59,7 @@ def ahead_of(cluster: SimulatedCluster, job: Job) -> Ahead | None:
 
 
 def is_in_line(job: Job) -> bool:
-    """Whether a job waits and is not under way, so that it has a position in its queue."""
+    """Return whether a job waits for its start, and so has a position in its queue."""
     return job.is_waiting() and not is_under_way(job)
 
 
@@ -64,11 +69,11 @@ def in_line(cache: SchedulerCache, jobs: Iterable[Job]) -> list[Job]:
 
 
 def _may_grow(ssn: Session, job: Job) -> bool:
-    """Whether its queue may hold one more of its pods; else the job is in nobody's way."""
+    """Return whether a job's queue may hold one more of the job's pods. If not, the job delays no other job."""
     return bool(job.pending) and ssn.allocatable(job.queue, next(iter(job.pending.values())))
 
 
 def _has_passed(other: Job, job: Job) -> bool:
-    """Whether it is younger, no more important, and runs."""
+    """Return whether `other` has overtaken `job`: it runs, although it is younger and has no higher priority."""
     is_later = other.created > job.created and other.priority <= job.priority
     return is_later and other.is_ready() and readiness.holding(other.counts) > 0

@@ -84,7 +84,7 @@ def _is_vcjob(entry: Entry) -> bool:
 
 
 def _in_queue(cache: SchedulerCache, entry: Entry) -> list[Object]:
-    """Return the objects of a new workload. The PodGroup of a vcjob gets its queue, as from its controller."""
+    """Return the objects of a new workload, with the queue set in a vcjob's PodGroup as the controller would set it."""
     if not _is_vcjob(entry):
         return entry.objects
     queue = _queue(cache, entry)
@@ -115,7 +115,9 @@ def _queue(cache: SchedulerCache, entry: Entry) -> str:
 
 
 def _existing_pods(state: ClusterState, namespaces: set[str]) -> dict[tuple[str, str, str, str], list[Task]]:
-    """Return the pods of these namespaces by API version, kind, namespace and name, of the pod and of its owner."""
+    """Index the pods of some namespaces by (API version, kind, namespace, name), under each pod and under
+    its owners.
+    """
     found: dict[tuple[str, str, str, str], list[Task]] = defaultdict(list)
     for key, job in state.jobs.items():
         if (namespace := key.partition("/")[0]) not in namespaces:
@@ -204,7 +206,10 @@ def _missing(entry: Entry, tasks: list[Task]) -> list[Object]:
 
 
 def _alike(wanted: Pod, found: Pod) -> bool:
-    """Whether a pod can have come from this spec. Admission may have added containers, requests and selectors."""
+    """Return whether the pod `found` can have been created from the spec of `wanted`.
+
+    Admission may have added containers, requests and selectors.
+    """
     containers = {container.name: container.resources.requests for container in found.spec.containers}
     try:
         return wanted.spec.node_selector.items() <= found.spec.node_selector.items() and all(
@@ -249,7 +254,7 @@ def _check_topology(entry: Entry, *, reads_owners: bool) -> None:
 
 
 def _check_claims(state: ClusterState, entry: Entry, objects: list[Object], in_manifest: set[str]) -> None:
-    """Raise `ManifestError` for a claim that would be created: where its volume will be cannot be predicted."""
+    """Raise `ManifestError` if a pod needs a new PersistentVolumeClaim, whose volume's location cannot be predicted."""
     spec = entry.given["spec"]
     creates = "volumeClaimTemplates" in spec or any("volumeClaim" in each for each in spec.get("volumes", ()))
     for volume in (volume for obj in objects if isinstance(obj, Pod) for volume in obj.spec.volumes):

@@ -49,7 +49,7 @@ _ANY = "new"  # the value of a label that the autoscaler is free to choose
 
 
 class _Order(NamedTuple):
-    """Pods of one form need nodes that meet these conditions. The autoscaler chooses the value of `label`."""
+    """A request for nodes that meet `conditions`, for pods of one form. The autoscaler chooses the value of `label`."""
 
     form: Form
     conditions: tuple[Requirement, ...]
@@ -85,7 +85,10 @@ class _Offer(NamedTuple):
 
 
 class SimulatedAutoscaler:
-    """The last action of a trial's sessions. `objects` are those to create."""
+    """A stand-in for the node autoscaler, which runs as the last action of each simulated session.
+
+    After a session, `objects` holds the new nodes and their DaemonSet pods, for the caller to create.
+    """
 
     name = "autoscaler"
 
@@ -112,7 +115,9 @@ class SimulatedAutoscaler:
                 self._headroom[pool] = max(self._headroom.get(pool, 0.0), amount)
 
     def is_busy(self) -> bool:
-        """Return whether another session must follow at the same moment."""
+        """Return whether the autoscaler has work left, so that another session must run before simulated
+        time advances.
+        """
         return bool(self.objects) or self._has_news or any(self._asks(job, s) for job, s, _ in self._pending())
 
     def execute(self, ssn: Session) -> None:
@@ -137,7 +142,7 @@ class SimulatedAutoscaler:
         return state.is_open and self._turns[_attempt(job, state)] <= _PURCHASES
 
     def _answer(self, ssn: Session, job: Job, state: ScaleUp, orders: dict[_Order, list[Task]]) -> None:
-        """Add the pods that a job has no nodes for to the orders, or refuse it."""
+        """Add a job's pods that lack nodes to `orders`, or refuse the job's request if no nodes can be expected."""
         self._turns[_attempt(job, state)] += 1
         shortfall = Shortfall(ssn, job)
         main, room = shortfall.task, self._rooms.of(ssn, job, shortfall.task, state.label)
@@ -168,7 +173,10 @@ class SimulatedAutoscaler:
         ssn.committed()
 
     def _grants(self, ssn: Session, state: ScaleUp, order: _Order, task: Task, lacking: list[Task]) -> bool:
-        """Return whether nodes can be expected, and count those that have not been ordered yet against a full pool."""
+        """Return whether an order would get its nodes.
+
+        Nodes that were not ordered before are deducted from the headroom of their pools.
+        """
         if lacking and not self._has_room(ssn, order, task):
             return False
         if state.is_ordered or any(offer.pool not in self._pools for offer in self._offers_for(ssn, order, task)):
@@ -183,7 +191,10 @@ class SimulatedAutoscaler:
         return bool(pools) or state not in self._refused
 
     def _is_plausible(self, ssn: Session, order: _Order, task: Task) -> bool:
-        """Return whether a pod's resource scales, and the bought nodes do not speak against the pod."""
+        """Return whether the autoscaler adds nodes for a pod's main resource, and such nodes would fit the pod.
+
+        The nodes that were added before serve as evidence. Without any, new nodes are assumed to fit.
+        """
         has_model = any(offer.like is not None for offer in self._offers_for(ssn, order, task))
         return ssn.part(Autoscaler).adds_nodes_for(task) and (has_model or not len(self._models(ssn, order, task)))
 
@@ -195,7 +206,7 @@ class SimulatedAutoscaler:
         return times_within(left, offer.size)
 
     def _offers_for(self, ssn: Session, order: _Order, task: Task) -> list[_Offer]:
-        """Return the offers of the pools, those with known nodes first."""
+        """Return what each node pool can add for an order, beginning with the pools whose node size is known."""
         if order not in self._offers:
             offers, models = [], self._models(ssn, order, task)
             for pool in pools_for(ssn.cluster_state, task):

@@ -1,14 +1,13 @@
-"""A branch: a copy of this process in which anything may be tried, and which then ends.
+"""Runs work in a branch: a short-lived fork of this process, in which anything may be tried.
 
-The kernel copies a page only when somebody changes it, so a branch of a large cluster is there in some milliseconds,
-and nothing that it does can reach the cluster state, the API server or a later decision. It runs beside the sessions,
-not instead of them. Its memory and CPU time are limited, and its priority is below that of the sessions, as it shares a
-container with the scheduler.
+Memory is copied on write, so forking takes a few milliseconds even in a large cluster. Nothing that a branch does can
+reach the cluster state, the API server or a later decision. A branch runs in parallel with the sessions. Since it
+shares the scheduler's container, its memory and CPU time are limited and its priority is lower.
 
-Only the thread that made it goes on in the branch, so a lock that another thread held at the fork stays locked there.
-A branch therefore takes no lock that existed before: it logs nothing, calls no extender, and gets a link and metrics of
-its own (`SimulatedCluster`). A test asks every such question with all locks of the process held. If a custom plugin
-blocks on a lock of its own, only that question fails, when `Branch.answer` ends the branch at its time limit.
+Only the forking thread exists in the branch, so a lock that another thread held at the fork stays locked there. A
+branch therefore takes no lock that existed before: it logs nothing, calls no extender, and gets a link and metrics of
+its own (`SimulatedCluster`). A test asks every question that forks with all locks of the process held. If a custom
+plugin blocks on a lock of its own, only that question fails, when `Branch.answer` reaches its time limit.
 """
 
 import ctypes
@@ -31,8 +30,11 @@ MEMORY_BYTES = 512 << 20
 """What a branch may allocate beyond what it inherits."""
 CPU_S = 30
 NICENESS = 5
-"""Added to that of the thread that forks. A session gets three quarters of a core that it shares with a branch, and
-nine tenths beside a branch of a branch, where the long simulations of `when` and `helps` run."""
+"""What a branch adds to the nice value that it inherits.
+
+On a shared core, a session then gets three quarters of the time beside a branch. It gets nine tenths beside a nested
+branch, where the long simulations of `when` and `helps` run.
+"""
 
 _END_WITH_PARENT = 1  # PR_SET_PDEATHSIG
 _PIPE = 3
@@ -46,18 +48,18 @@ class TookTooLongError(TimeoutError):
 
 
 class UnusableError(Exception):
-    """What was asked cannot be tried, and why, in one line."""
+    """The input of a question cannot be simulated. The message says why, in one line."""
 
 
 class ForbiddenError(UnusableError):
-    """The caller may not ask this, and why, in one line."""
+    """The caller is not allowed to ask a question. The message says why, in one line."""
 
 
 _ERRORS: dict[str, type[Exception]] = {"unusable": UnusableError, "forbidden": ForbiddenError, "failed": RuntimeError}
 
 
 class Branch:
-    """A copy of this process that runs `work`, and says what that returns or raises."""
+    """A forked copy of this process that runs `work` and sends back the result or the exception."""
 
     def __init__(self, work: Callable[[], Any]) -> None:
         self._pipe, theirs = os.pipe()
@@ -67,8 +69,11 @@ class Branch:
         os.close(theirs)
 
     def answer(self, limit_s: float, on_progress: Callable[[Any], None] | None = None) -> Any:
-        """Wait for the answer, a plain value, and pass on what the work gives to `report`. TookTooLongError after the
-        time; UnusableError as the work raised it, RuntimeError if it failed in another way."""
+        """Wait for the result of the work and return it. Pass partial results from `report` to `on_progress`.
+
+        Raises `TookTooLongError` after `limit_s` seconds, `UnusableError` if the work raised one, and `RuntimeError`
+        for any other failure.
+        """
         until = time.monotonic() + limit_s
 
         def read(length: int) -> bytearray:
@@ -109,14 +114,16 @@ def report(so_far: Any) -> None:
 
 
 def stop_after(work_s: float, so_far: Callable[[], Any]) -> None:
-    """In a branch: once it has worked for so long, what is known then is its answer, wherever it is. Its own work
-    counts and not the time that passes, so that a busy machine finds out as much as an idle one."""
+    """Make this branch answer with `so_far()` and exit once it has used `work_s` seconds of CPU time.
+
+    The limit is on CPU time rather than real time, so that a busy machine gets as far as an idle one.
+    """
     signal.signal(signal.SIGPROF, lambda *_: _answer((so_far(), "", "")))
     signal.setitimer(signal.ITIMER_PROF, work_s)
 
 
 def _run(work: Callable[[], Any], pipe: int) -> NoReturn:
-    """The life of a branch."""
+    """Run `work` in the forked child under resource limits, send the result or the error through `pipe`, and exit."""
     global _is_branch
     try:
         with suppress(OSError):
@@ -160,7 +167,7 @@ def _lower(kind: int, limit: int) -> None:
 
 
 def _answer(answer: tuple[Any, str, str]) -> NoReturn:
-    """Say it, and end."""
+    """Send the final answer to the parent process, and exit."""
     for number in (signal.SIGPROF, signal.SIGXCPU):  # one answer is enough
         signal.signal(number, signal.SIG_IGN)
     _send(answer)

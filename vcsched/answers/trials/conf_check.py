@@ -13,7 +13,7 @@ from vcsched.framework.registry import Registry
 
 @dataclass(frozen=True, slots=True)
 class Report:
-    """Findings of one text, and the configuration if it can be put in force."""
+    """The findings about one configuration text, and the parsed configuration if it can be used."""
 
     findings: tuple[Finding, ...]
     configuration: Configuration | None
@@ -25,7 +25,7 @@ class Report:
 
 
 def check(text: str, registry: Registry) -> Report:
-    """Everything that can be checked about a configuration text without a cluster."""
+    """Run all checks of a configuration text that need no cluster."""
     try:
         configuration = parse(text, registry.action_names(), registry.plugin_names())
     except ConfigurationError as error:
@@ -63,8 +63,11 @@ def arguments_of(plugin: str, registry: Registry) -> tuple[Argument, ...]:
 
 
 def as_meant(text: str, registry: Registry) -> Configuration:
-    """Return a configuration to try. Raises `ValueError` if the daemon would refuse it or ignore a part of it, since
-    the trial would then answer for another configuration. Mere advice is no obstacle."""
+    """Parse a configuration for a trial.
+
+    Raises `ValueError` if the daemon would refuse the text or ignore a part of it, since the trial would then answer
+    for another configuration. Findings that are only advice are accepted.
+    """
     report = check(text, registry)
     advice: set[Finding] = set()
     if report.configuration is not None:

@@ -28,7 +28,10 @@ if TYPE_CHECKING:
 
 
 def add_deferred_pods(cache: SchedulerCache, scheduler: Scheduler, namespace: str) -> None:
-    """Create up to `MOST_PODS`, first those of a namespace. They wait for their dependencies like any others."""
+    """Create the pods of the deferred Jobs in a simulation: at most `MOST_PODS`, beginning with those of `namespace`.
+
+    The pods still wait for their Jobs' dependencies.
+    """
     waiting, objects = cache.part(Dependencies).waiting, list[Object]()
     for job in [job for each in sorted(waiting, key=lambda each: each != namespace) for job in waiting[each]]:
         owner = None if job.tasks else owner_of(cache.cluster_state, job)
@@ -41,8 +44,11 @@ def add_deferred_pods(cache: SchedulerCache, scheduler: Scheduler, namespace: st
 
 
 def vcjob_pods(cache: SchedulerCache, args: Mapping[str, Any], first: str = "") -> list[Inbound]:
-    """Return the creation of up to `MOST_PODS` for those of `args["vcjob_manifests"]` that await only admission,
-    beginning with the PodGroup `first`. A job that a quota refuses gets none: existing pods count as having passed."""
+    """Return events that create the pods of the vcjobs in `args["vcjob_manifests"]` that wait only for admission.
+
+    At most `MOST_PODS` are created, beginning with those of the PodGroup `first`. A job that a ResourceQuota refuses
+    gets none, because existing pods are assumed to have passed the quota.
+    """
     manifests, pods = args.get("vcjob_manifests", {}), list[Object]()
     for key in sorted(manifests, key=lambda key: key != first):
         job = cache.cluster_state.jobs.get(key)

@@ -30,7 +30,10 @@ MOST_JOBS = 4
 
 
 class DomainIdeas:
-    """Ideas about the domains that have most free slots for the pods of a part with a hard constraint."""
+    """Suggests changes that let a gang, or a part of it, meet a hard topology constraint.
+
+    It considers the domains with the most free slots.
+    """
 
     def __init__(self, state: ClusterState, job: Job, part: GangPart, needed: list[Task]) -> None:
         assert part.constraint is not None
@@ -44,7 +47,7 @@ class DomainIdeas:
         self._domains = sorted(domains.values(), key=lambda each: (-self._free[each.index], each.index))
 
     def more_nodes(self) -> Iterator[Idea]:
-        """Yield further nodes for the domain that lacks the fewest."""
+        """Yield ideas that add nodes to the domain that lacks the fewest."""
         for domain in self._domains[: ALTERNATIVES**2]:
             like, holds = kind_for(self._state, self._needed[0], domain.rows)
             if like is not None:
@@ -54,7 +57,9 @@ class DomainIdeas:
                 return
 
     def others_gone(self, hidden: Container[str]) -> Iterator[Idea]:
-        """Yield, for the domains where they are fewest, the jobs of the queue whose end frees enough slots."""
+        """Yield ideas that end other jobs of the queue to free enough slots in one domain, those with the fewest jobs
+        first.
+        """
         found = [(jobs, each) for each in self._domains[: ALTERNATIVES**2] if (jobs := self._in_the_way(each))]
         for jobs, domain in sorted(found, key=lambda pair: len(pair[0]))[:ALTERNATIVES]:
             idea = ended(jobs, hidden)
@@ -68,7 +73,7 @@ class DomainIdeas:
         return slots
 
     def _copies(self, like: Node, count: int) -> list[Object]:
-        """Return copies of a node, and its HyperNode with them as members."""
+        """Return copies of a node and, if HyperNodes define the domains, its HyperNode with the copies as members."""
         copies = copies_of(like, count)
         if self._constraint.key != HYPERNODES:
             return copies
@@ -99,7 +104,9 @@ class DomainIdeas:
             return freed
 
         def worth(job: Job) -> tuple[float, float, int]:
-            """Slots first; then how near a node of the job comes to another slot; then the smaller job."""
+            """Rank a job by the slots that its end frees, then by how near one of its nodes is to a slot; smaller jobs
+            win ties.
+            """
             freed, places = without(job), [place for place, _ in held[job]]
             nearest = np.min([freed[column, places] / amount for column, amount in columns], axis=0).max()
             return min(float(self._slots(freed).sum()), len(self._needed)), min(float(nearest), 1.0), -len(job.tasks)

@@ -1,4 +1,4 @@
-"""Estimates of when jobs start are kept, and compared with what came, whenever somebody asks for the next one."""
+"""Tracks the accuracy of start-time estimates. Each new `when` question compares earlier ones with the real starts."""
 
 from collections import deque
 from collections.abc import Mapping
@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 REMEMBERED = 100
 ENOUGH, WELL = 5, 0.8
-"""After so many comparisons, estimates are only given while this part of them held."""
+"""Once `ENOUGH` estimates were checked, new ones count as reliable only while the fraction `WELL` was right."""
 SLACK_S = 60.0
 
 
@@ -32,20 +32,20 @@ class _Estimate(NamedTuple):
 
 
 class Estimates:
-    """The session thread's side of the question "when"."""
+    """Answers the question `when` in the session thread, and tracks how many earlier estimates were right."""
 
     def __init__(self) -> None:
         self._open: dict[str, _Estimate] = {}  # by job key
         self._held: deque[bool] = deque(maxlen=REMEMBERED)
 
     def ask(self, cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> Branch:
-        """Begin to estimate; the answer also says how earlier estimates held."""
+        """Start an estimate in a forked process. Its answer also says how many earlier estimates were right."""
         self._compare(cache)
         held = sum(self._held), len(self._held)
         return Branch(partial(_with_record, held, cache, scheduler, args))
 
     def note(self, cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> None:
-        """Remember an answer."""
+        """Store the estimate in `args`, to compare it later with the job's real start."""
         cluster_state, between = cache.cluster_state, args.get("between")
         job = cluster_state.jobs.get(args["podGroup"])
         if job is not None and between is not None and None not in between:
@@ -55,7 +55,7 @@ class Estimates:
             self._open[job.key] = _Estimate(job.uid, earliest, latest, max(_start_times(job), default=0.0), missing)
 
     def _compare(self, cache: SchedulerCache) -> None:
-        """Take note of jobs that have started since, and of those that should have."""
+        """Count each open estimate as right or wrong once its job has started or its latest start has passed."""
         now = cache.clock()
         for key, estimate in list(self._open.items()):
             job = cache.cluster_state.jobs.get(key)
@@ -68,7 +68,10 @@ class Estimates:
 
 
 def _started(job: Job, estimate: _Estimate) -> float:
-    """Return when the last of the pods began that a job lacked at the time of an estimate; 0.0 if that is unknown."""
+    """Return the unix time at which a job started, or 0.0 if that is unknown.
+
+    This is the start of the last pod that the job lacked when the estimate was made.
+    """
     if not job.has_started():
         return 0.0
     later = sorted(time for time in _start_times(job) if time > estimate.last_start)

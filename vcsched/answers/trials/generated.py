@@ -19,12 +19,15 @@ if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
 
 _BUILT_IN = ("v1", "apps/v1", "batch/v1")
-"""For other kinds, a trial leaves out the Jobs and StatefulSets by which the controller would group the pods."""
+"""The API versions for which the PodGroup is generated.
+
+For other kinds, a trial leaves out the intermediate Jobs and StatefulSets by which the controller would group the pods.
+"""
 _INHERITED_FROM = ("Deployment", "ReplicaSet", "StatefulSet", "Job")
 
 
 def with_generated_group(cache: SchedulerCache, entry: Entry, objects: list[Object]) -> list[Object]:
-    """Return the objects of a new pod or workload as they are once the controller has seen them."""
+    """Return the objects of a new pod or workload, with the PodGroup that the PodGroup controller would add."""
     pod = entry.sample_pod
     if (
         pod is None

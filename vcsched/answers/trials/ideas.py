@@ -1,7 +1,7 @@
-"""Ideas: small changes that might let a waiting job start. `outcome` tries them; here nothing is decided.
+"""Ideas: small changes that might let a waiting job start. This module proposes them, and `outcome` tests them.
 
-They come in the order in which somebody would like to hear them: what its user can do, what costs nobody anything, what
-takes from others.
+They are ordered as a user would want to hear them: first what the user can change, then what costs nobody anything, and
+last what takes resources from others.
 """
 
 import math
@@ -41,21 +41,21 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 MOST_NODES = 64
-"""More further nodes than this are no small change."""
+"""The most nodes that an idea may add."""
 SPARE_NODES = 2
-"""Nor are more than twice the nodes that a job needs itself, plus this many."""
+"""An idea adds at most twice the nodes that the job itself needs, plus this many."""
 ALTERNATIVES = 3
 """How many jobs or domains are tried for one idea."""
 FAR = 2.0
-"""Raising a share by more than so many times what is asked is no small change either."""
+"""An idea raises a queue's share by at most this multiple of what the job requests."""
 ENOUGH = 500
-"""Nodes that are asked for their taints."""
+"""The most nodes that are sampled for taints."""
 _FIELDS = {"capability": "the capability", "deserved": "spec.deserved"}
 """The fields of a queue that an idea may raise, and what the advice calls them."""
 
 
 class Idea(NamedTuple):
-    """What to change, as a person would be told, and what the scheduler would see then."""
+    """A suggested change: `text` describes it to the user, and `news` are the events that apply it in a simulation."""
 
     text: str
     news: list[Inbound]
@@ -66,14 +66,17 @@ class Idea(NamedTuple):
     lowered: Callable[[str, int], Idea] | None = None  # the same idea with one resource so many steps lower
 
     def along_with(self, other: Idea) -> Idea:
-        """Both at once."""
+        """Return an idea that makes both this change and `other`."""
         both = other._replace(text=f"{self.text}, and {other.text}", news=[*self.news, *other.news])
         resized = other.resized
         return both if resized is None else both._replace(resized=lambda count: self.along_with(resized(count)))
 
 
 def ideas(cluster_state: ClusterState, job: Job) -> Iterator[Iterable[Idea]]:
-    """Yield the alternatives of each idea about the job and its queue; the first that works is the advice."""
+    """Yield a group of alternatives for each way to change the job, its queue or cordoned nodes.
+
+    The first alternative of a group that works becomes the advice.
+    """
     if needed := needed_by(job):
         yield from ([idea] for idea in _other_nodes(cluster_state, job, needed[0]))
         yield _uncordoned(cluster_state)
@@ -82,7 +85,10 @@ def ideas(cluster_state: ClusterState, job: Job) -> Iterator[Iterable[Idea]]:
 
 
 def ideas_of_capacity(cluster_state: ClusterState, job: Job, hidden: Container[str]) -> Iterator[Iterable[Idea]]:
-    """The same for more nodes and for the end of another job, whose name is not told if its namespace is `hidden`."""
+    """Yield two groups of alternative ideas: adding nodes, and waiting for another job to end.
+
+    Jobs in `hidden` namespaces are not named.
+    """
     if needed := needed_by(job):
         without_room = [task for task in needed if task.attempt is None] or needed
         yield _more_nodes(cluster_state, without_room)
@@ -90,7 +96,7 @@ def ideas_of_capacity(cluster_state: ClusterState, job: Job, hidden: Container[s
 
 
 def needed_by(job: Job) -> list[Task]:
-    """The pods that still lack a node and that the job cannot start without."""
+    """Return the pods that a job needs for its start and that still lack a node, except gated ones."""
     return [task for task in needed_tasks(job) if not task.gated]
 
 
@@ -98,8 +104,10 @@ def needed_by(job: Job) -> list[Task]:
 
 
 def any_number(job: Job) -> list[Inbound]:
-    """Let the job start with whichever of its pods find room, which shows how many do; nothing if its user said more
-    about them than a number, or if they are ranks that need each other."""
+    """Return events that lower a job's minimum to 1, so that a simulation shows how many of its pods fit.
+
+    Return none if the minimum is more than a plain `minMember`, or if the pods are ranks that need each other.
+    """
     if job.obj is None or job.derived is not None or job.role_minimum or job.min_available < 2:
         return []
     if job.whole_with or any(COMPLETION_INDEX in task.pod.metadata.annotations for task in job.tasks.values()):
@@ -109,7 +117,7 @@ def any_number(job: Job) -> list[Inbound]:
 
 
 def fewer_pods(job: Job, fits: int) -> Iterator[Idea]:
-    """Lower the minimum of a job for which `any_number` has shown that so many pods fit."""
+    """Yield ideas that lower a job's `minMember` to `fits`, the number of its pods that are known to fit."""
     assert job.obj is not None
     text, spec = f"minMember {fits:,} instead of {job.min_available:,}", replace(job.obj.spec, min_member=fits)
     yield Idea(text, upserts([replace(job.obj, spec=spec)]))
@@ -119,8 +127,11 @@ def fewer_pods(job: Job, fits: int) -> Iterator[Idea]:
 
 
 def _shorter(cluster_state: ClusterState, job: Job, task: Task) -> Iterator[Idea]:
-    """End before a maintenance, with a minute to spare for submitting the job again. A service or a session is not
-    meant to end, and the API server refuses a deadline in the template of a Deployment or StatefulSet."""
+    """Yield the idea of a time limit that ends the job before a maintenance, with a minute to spare for resubmitting.
+
+    Services and interactive sessions get no such idea. They are not meant to end, and the API server refuses a deadline
+    in the template of a Deployment or StatefulSet.
+    """
     minutes = int(cluster_state.part(NodeHealth).allowed_s(task) // 60) - 1
     if minutes > 0 and task.work_kind not in (SERVICE, INTERACTIVE):
         text = f"submit it with a time limit of {minutes}m, which ends before the maintenance"
@@ -128,7 +139,7 @@ def _shorter(cluster_state: ClusterState, job: Job, task: Task) -> Iterator[Idea
 
 
 def _other_nodes(cluster_state: ClusterState, job: Job, task: Task) -> Iterator[Idea]:
-    """Let the pods run on nodes that they leave out themselves."""
+    """Yield ideas that let a job's pods use more nodes: remove the node selector or affinity, or tolerate a taint."""
     spec = task.pod.spec
     if spec.node_selector:
         wanted = ", ".join(f"{key}={value}" for key, value in sorted(spec.node_selector.items()))
@@ -161,7 +172,7 @@ def _pods(job: Job, **changes: object) -> list[Inbound]:
 
 
 def _uncordoned(cluster_state: ClusterState) -> Iterator[Idea]:
-    """Uncordon one of the first cordoned nodes, or all of them."""
+    """Yield ideas that uncordon one of the first few cordoned nodes, and then all of them."""
     nodes = []
     for node in cluster_state.nodes_by_name.values():
         if node.obj.spec.unschedulable:
@@ -174,8 +185,11 @@ def _uncordoned(cluster_state: ClusterState) -> Iterator[Idea]:
 
 
 def _more_share(cluster_state: ClusterState, job: Job, needed: list[Task], field: str) -> Iterable[Idea]:
-    """Raise the capability or the deserved amount for one of the GPU types that the pods accept, or else for all. The
-    minima of other admitted jobs count only at admission, so a raise without them comes first."""
+    """Return ideas that raise `field` (capability or deserved) of the job's queue and its ancestors.
+
+    Each raises one of the GPU types that the pods accept, or else all of them. The minimum resources of other admitted
+    jobs count only at admission, so the raises that ignore them come first.
+    """
     names, typed = cluster_state.space.names, cluster_state.gpu_types.columns.typed
     confined = {names[c]: n for c, n in total_of([task.request for task in needed]).items() if c in typed}
     accepted = {names[c]: n for c, n in total_of([task.request.as_demand() for task in needed]).items() if c in typed}
@@ -193,7 +207,10 @@ def _more_share(cluster_state: ClusterState, job: Job, needed: list[Task], field
 def _short(
     cluster_state: ClusterState, job: Job, wanted: dict[str, float], field: str, *, with_admitted: bool
 ) -> dict[Queue, dict[str, float]]:
-    """Return what a field of the job's queue, and of each one above it, lacks; nothing if that is no small change."""
+    """Return by how much `field` of the job's queue and of each ancestor must rise to allow `wanted`.
+
+    Return nothing if a raise would exceed `FAR` times the request.
+    """
     assert job.queue is not None
     found = {}
     for queue in _with_parents(cluster_state, job.queue):
@@ -217,8 +234,11 @@ def _limits(queue: Queue, field: str) -> dict[str, float]:
 
 
 def _raised(job: Job, short: dict[Queue, dict[str, float]], field: str, steps: dict[str, float]) -> Idea:
-    """Raise a field of these queues by these amounts. `steps` has one pod's part of the GPU types that the pods of a
-    gang choose from. Each type may have to take only some of the pods, so the idea can be `lowered` by these steps."""
+    """Return the idea that raises `field` of the queues in `short` by the given amounts.
+
+    `steps` has one pod's request for each GPU type that the gang's pods can choose from. A type may have to take only
+    some of the pods, so `Idea.lowered` can reduce the raise by these steps.
+    """
     raised: list[Object] = []
     said = []
     for queue, amounts in short.items():
@@ -250,7 +270,10 @@ def _with_parents(cluster_state: ClusterState, queue: Queue) -> list[Queue]:
 
 
 def _held(cluster_state: ClusterState, queue: Queue, job: Job, *, with_admitted: bool) -> dict[str, float]:
-    """Return what a queue and those below it hold, and perhaps the minima of their admitted jobs but this one."""
+    """Return what a queue and its descendants hold.
+
+    With `with_admitted`, add the minimum resources of their admitted jobs other than `job`.
+    """
     table, queues = cluster_state.queue_table, cluster_state.queues
     rows = [other.row for other in queues.values() if queue in _with_parents(cluster_state, other)]
     total = (table.charged[:, rows] + table.inqueue[:, rows] * with_admitted).sum(axis=1)
@@ -262,7 +285,7 @@ def _held(cluster_state: ClusterState, queue: Queue, job: Job, *, with_admitted:
 
 
 def _more_nodes(cluster_state: ClusterState, needed: list[Task]) -> Iterator[Idea]:
-    """Add nodes like the smallest on which such a pod has room when it is empty."""
+    """Yield ideas that add copies of the smallest node that, when empty, fits the first of the `needed` pods."""
     like, holds = kind_for(cluster_state, needed[0], np.arange(cluster_state.nodes.n))
     if like is not None:
         yield from more_nodes_like(like, math.ceil(len(needed) / holds), partial(copies_of, like))
@@ -284,7 +307,7 @@ def more_nodes_like(like: Node, estimate: int, added: Callable[[int], list[Objec
 
 
 def _others_gone(cluster_state: ClusterState, job: Job, needed: list[Task], hidden: Container[str]) -> Iterator[Idea]:
-    """End another job of the queue: the smallest ones that hold what is missing."""
+    """Yield ideas that end one other job of the queue, choosing the smallest jobs that hold what `needed` requests."""
     assert job.queue is not None
     plain = total_by_name([task.request.without_types() for task in needed])
     wanted = {name: amount for name, amount in plain.items() if amount > 0}
@@ -300,8 +323,10 @@ def _others_gone(cluster_state: ClusterState, job: Job, needed: list[Task], hidd
 
 
 def can_end(job: Job) -> bool:
-    """Return whether a job's end can be awaited. That of a service or a notebook cannot, and a node that is not ready
-    reports the end of no pod."""
+    """Return whether a job can be expected to end.
+
+    Services and notebooks cannot, nor can jobs on a node that is not ready, since it reports no pod's end.
+    """
     placed = [(task, task.node) for task in job.tasks.values() if task.node is not None]
     return not any(never_ends(task) or outage_of(node) == NOT_READY for task, node in placed)
 

@@ -1,4 +1,4 @@
-"""Running and pending jobs, with their place in the queue and their expected start: the answer to `vcsched jobs`.
+"""Running and pending jobs, with their position in the queue and their expected start: the answer to `vcsched jobs`.
 
 The order comes from the plugins of a session and the starts from simulated courses, so this runs in a branch.
 """
@@ -53,9 +53,12 @@ if TYPE_CHECKING:
 MOST = 2_000
 MOST_NODES = 20
 ESTIMATE_S = 3.0
-"""CPU time for one course; jobs that have not started by then get none. For `when`, it takes up to `COURSE_S`."""
+"""The CPU time for one simulation.
+
+Jobs that have not started by then get no estimate. For `when`, the simulation may take up to `COURSE_S`.
+"""
 CONFIRM_S = 0.5
-"""CPU time for the course with stated ends only, where all that it can do is to show that a start is no guess."""
+"""The CPU time for the simulation with stated run times only, when it merely confirms that a start is not a guess."""
 
 
 class Start(NamedTuple):
@@ -75,7 +78,7 @@ class Forecast(NamedTuple):
 
 
 def forecast(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> Forecast:
-    """Return the expected starts of the pending jobs of all namespaces. The CPU time is that of this branch."""
+    """Simulate the future, and return the expected starts of all pending jobs with the CPU time that this took."""
     began = time.monotonic()
     add_deferred_pods(cache, scheduler, "")
     cluster = SimulatedCluster(cache, scheduler)
@@ -86,8 +89,11 @@ def forecast(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any
 
 
 def listing(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> JobList | None:
-    """The jobs that match `namespace`, `queue`, `selector` and `state`: pending ones first, by queue and position.
-    None if there are none and the queue does not exist. With `waiting`, they are the jobs that `explain` lists."""
+    """Return the jobs that match `namespace`, `queue`, `selector` and `state` in `args`.
+
+    Pending jobs come first, by queue and position. With `args["waiting"]`, choose from the jobs that `explain` lists.
+    Return None if no job matches and the queue does not exist.
+    """
     until = time.monotonic() + COURSE_S
     namespace, queue, state = (args.get(name, "") for name in ("namespace", "queue", "state"))
     rule = compile_label_selector(parse_selector(args["selector"])) if args.get("selector") else None
@@ -132,7 +138,7 @@ def _all(cache: SchedulerCache, args: Mapping[str, Any]) -> list[Job]:
 
 
 def _is_listed(cache: SchedulerCache, job: Job, wanted: str) -> bool:
-    """Whether a job is not over and in the wanted state. `Running` stands for all states after the start."""
+    """Return whether a job has not ended and is in the `wanted` state. `Running` covers all states after the start."""
     state = state_of(cache, job)
     if not readiness.holding(job.counts) and (
         state in ENDED or (state == PENDING and job.tasks and not job.is_waiting())
@@ -220,7 +226,10 @@ def _add_from_workload(cache: SchedulerCache, job: Job, vcjob: Vcjob | None, row
 
 
 def _seconds_left(cache: SchedulerCache, tasks: list[Task]) -> int | None:
-    """Return when the last of some pods is stopped by a limit of it, its owner or its queue; None if one has none."""
+    """Return the seconds until time limits have stopped all of `tasks`, or None if a task has no limit.
+
+    A limit may come from the pod, its owner or its queue.
+    """
     now, last = cache.clock(), 0.0
     for task in tasks:
         owners = (
@@ -238,7 +247,7 @@ def _seconds_left(cache: SchedulerCache, tasks: list[Task]) -> int | None:
 def _estimate(
     cluster: SimulatedCluster, pending: Iterable[Job], deadlines: Mapping[str, float], until: float
 ) -> dict[Job, Start]:
-    """Return the expected starts, as long as they rest on known or learned run times."""
+    """Simulate the future and return the jobs' expected starts, as far as known or learned run times support them."""
     if cluster.scheduler.diagnoser.outage is not None:
         return {}
     in_queues = [job for job in pending if job.tasks and (job.attached or job.awaited)]

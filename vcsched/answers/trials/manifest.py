@@ -57,14 +57,14 @@ _UNKNOWN_PODS = {
     "Revision": "Knative's autoscaler decides on their number; plan them as a Deployment",
     "DevWorkspace": "its operator builds them from a devfile; plan them as a Pod",
 }
-"""The kinds of workloads that the scheduler knows and `plan` refuses, with the cause and the way out."""
+"""The workload kinds that the scheduler knows but `plan` refuses, each with the reason and a workaround."""
 _WORKLOAD_KIND = re.compile(r".*(Job|Set|Cluster|Application|[Ff]low|Run|Deployment)|Pod|PodGroup|Queue|PriorityClass")
 _WORKLOAD_FIELDS = frozenset(("containers", "container", "image", "replicas", "schedulerName"))
 MOST_PODS = 10_000
 MOST_VALUES = 200_000
-"""In all documents, with every alias written out."""
+"""The most YAML values in all documents of a manifest, with aliases expanded."""
 MOST_BYTES = 64 << 20
-"""Of all pods that the templates would give, as JSON."""
+"""The size limit of the JSON of all pods that a manifest's templates produce."""
 
 
 @dataclass(slots=True)
@@ -90,7 +90,7 @@ class Entry:
 
     @property
     def is_workload(self) -> bool:
-        """Whether a controller creates pods for it."""
+        """Whether this object is a workload for which a controller creates predictable pods."""
         return is_predictable(_kind(self.given))
 
 
@@ -120,7 +120,7 @@ def read_manifest(
 
 
 def _documents(text: str) -> Iterator[Any]:
-    """The YAML documents of a text, each counted before it is built."""
+    """Yield the YAML documents of a text. Each is checked against `MOST_VALUES` before it is built."""
     loader, values = yaml_text.Loader(text), 0
     while loader.check_node() and (node := loader.get_node()) is not None:
         values += go_yaml.weigh(node)
@@ -146,7 +146,7 @@ def _kind(obj: Obj) -> tuple[str, str]:
 
 
 def _matters(obj: Obj) -> bool:
-    """Whether scheduling depends on an object. Raises `ManifestError` if it does in a way that cannot be tried."""
+    """Return whether an object affects scheduling. Raises `ManifestError` if its effect cannot be simulated."""
     version, kind = _kind(obj)
     if (version, kind) in _GROUPS:
         return True
@@ -204,7 +204,7 @@ def _entries(
 
 
 def _expanded(entries: list[Entry], classes: Mapping[str, PriorityClass]) -> list[list[bytes]]:
-    """Return the objects of each entry as JSON, within the limits."""
+    """Return the objects of each entry as JSON. Raises `ManifestError` beyond `MOST_PODS` or `MOST_BYTES`."""
     found: list[list[bytes]] = []
     count = size = 0
     for entry in entries:

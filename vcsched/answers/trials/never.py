@@ -1,7 +1,7 @@
-"""Why a job could not start even if all other jobs had ended. `submit` refuses such a job.
+"""Finds why a job could not start even if all other jobs had ended. `submit` refuses such a job.
 
-Taints, cordons and affinities are not considered, so a job without such an obstacle may still wait for ever. Nor are
-the nodes where an autoscaler may add others.
+Taints, cordons and affinities are not checked, so a job that passes may still wait for ever. Node sizes are not checked
+if an autoscaler may add other nodes.
 """
 
 from collections import Counter
@@ -22,7 +22,10 @@ if TYPE_CHECKING:
 
 
 def never(scheduler: Scheduler, job: Job) -> str:
-    """Return the lasting obstacle of a job, or "". Amounts are checked only if all its pods are pending and equal."""
+    """Return why a job could not start even in an empty cluster, or "".
+
+    Amounts are checked only if all its pods are pending and identical.
+    """
     if job.awaited is not None and job.queue_name in scheduler.cache.cluster_state.queues:
         return job.denial
     if job.denial or job.queue is None:
@@ -50,7 +53,10 @@ def never(scheduler: Scheduler, job: Job) -> str:
 
 
 def _over_all_types(state: ClusterState, capability: Capability, task: Task, pods: int) -> str:
-    """Return the limits on the GPU types that some equal pods accept, if together they are too low, or else ""."""
+    """Return a description of a queue's limits by GPU type if, together, they cannot hold `pods` copies of `task`.
+
+    Otherwise return "".
+    """
     names, scope = state.space.names, () if task.request.types is None else task.request.types.scope
     for base, types in state.gpu_types.columns.of_base.items():
         limits = {names[column]: capability.most[column] for column in types.intersection(scope)}

@@ -22,7 +22,10 @@ if TYPE_CHECKING:
 
 
 def kind_for(cluster_state: ClusterState, task: Task, rows: IntArray) -> tuple[Node | None, int]:
-    """Of these nodes, one of the smallest kind that the pod may run on, and how many such pods it takes when empty."""
+    """Return the smallest node in `rows` that a pod can run on, and how many such pods it holds when empty.
+
+    Return (None, 0) if there is none.
+    """
     table, spec = cluster_state.nodes, task.pod.spec
     holds = np.full(len(rows), float(1 << 20))
     for column, amount in task.request.items:
@@ -38,8 +41,11 @@ def kind_for(cluster_state: ClusterState, task: Task, rows: IntArray) -> tuple[N
 
 
 def unused_limits(state: ClusterState, pool: NodePool, task: Task) -> dict[str, float]:
-    """Return what a pool can add for a pod. Empty nodes that do not suit the pod would be removed, and a trial buys the
-    booting ones again."""
+    """Return how much of each limit of a node pool is still available for a pod's nodes.
+
+    Empty nodes that do not suit the pod are not counted, as the autoscaler would remove them. Nor are booting nodes,
+    which a trial adds again.
+    """
     unused = limits_of(pool)
     for row in rows_of(state, pool).tolist() if unused else ():
         node = state.node_at[row]

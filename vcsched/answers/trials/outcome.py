@@ -1,4 +1,4 @@
-"""What becomes of a waiting job, as things are and if something were different."""
+"""Simulates whether a waiting job starts, both as things are and after each suggested change."""
 
 import time
 from collections import Counter
@@ -36,15 +36,18 @@ if TYPE_CHECKING:
     from vcsched.scheduler import Scheduler
 
 SESSIONS = 4
-"""A job that is admitted, for which others leave and which is then placed needs three."""
+"""The most sessions that a trial runs. A job needs three to be admitted, to evict others and to be placed."""
 TRIAL_S = 10.0
 """How long one idea is tried, so that a slow one leaves time for the others."""
 ALL_S = 30.0
-"""How long all ideas are tried. Both are real time, because a client waits."""
+"""How long all ideas are tried together. This and `TRIAL_S` are real time, because a client waits."""
 
 
 def outcome(cluster: SimulatedCluster, key: str, least_placed: int = 0) -> Prediction:
-    """Let the cluster go on until a job has started with `least_placed` pods, or some sessions have not helped."""
+    """Simulate sessions until the job `key` has started with at least `least_placed` pods, and return the outcome.
+
+    Give up after `SESSIONS` sessions.
+    """
     for _ in range(SESSIONS):
         cluster.session()
         job = cluster.cache.cluster_state.jobs[key]
@@ -65,7 +68,7 @@ def outcome(cluster: SimulatedCluster, key: str, least_placed: int = 0) -> Predi
 
 
 def unfinished(cluster: SimulatedCluster, key: str) -> Prediction:
-    """The same in the middle of a session, when there is no more time."""
+    """Return the partial outcome for the job `key` when a trial runs out of time in the middle of a session."""
     job = cluster.cache.cluster_state.jobs[key]
     nodes, gone = _places(job), cluster.evicted.total()
     placed = f"{sum(pods for _, pods in nodes):,} of {len(job.tasks):,} pods have a place"
@@ -78,10 +81,12 @@ def _places(job: Job) -> list[tuple[str, int]]:
 
 
 def what_helps(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> Helps:
-    """The ideas that let the job `args["key"]` start, each with its outcome. To be asked in a branch; each idea gets
-    its own. All waiting jobs compete in it, so an idea that only helps another job is left out. A job that starts
-    without any change, once terminating pods are gone, gets no advice. For a job that runs, such as a Deployment that
-    scales up, an idea must place one more pod."""
+    """Return the changes that would let the job `args["key"]` start, each with its outcome.
+
+    Call this only in a `Branch`; each idea is tried in a further one. All waiting jobs compete in a trial, so an idea
+    that only helps another job is left out. A job that starts without any change, once terminating pods are gone, gets
+    no advice. For a running job, such as a Deployment that scales up, an idea must place one more pod.
+    """
     key: str = args["key"]
     cluster, state = SimulatedCluster(cache, scheduler, args.get("hidden", ())), cache.cluster_state
     if (job := state.jobs.get(key)) is None:  # it was deleted while the question waited
@@ -106,14 +111,14 @@ def what_helps(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, A
 
 
 def _terminated(state: ClusterState) -> list[Inbound]:
-    """The deletion of the pods that terminate and are expected to end."""
+    """Return deletion events for the terminating pods that are expected to go away."""
     nodes = (state.node_at[row] for row in state.nodes.releasing[PODS, : state.nodes.n].nonzero()[0].tolist())
     tasks = (task for node in nodes if node is not None for task in node.tasks.values())
     return [Deleted(Pod, task.key, task.uid) for task in tasks if task.status == RELEASING and not task.lingers]
 
 
 def _of_capacity(cluster: SimulatedCluster, job: Job) -> Iterable[Iterable[Idea]]:
-    """The ideas that free or add nodes. For a job with a hard topology, each is about one domain."""
+    """Return the ideas that free or add nodes. For a job with a hard topology constraint, each is about one domain."""
     state = cluster.cache.cluster_state
     if asks_for_topology(job):
         ssn = cluster.scheduler.open_session()
@@ -132,7 +137,7 @@ def _of_capacity(cluster: SimulatedCluster, job: Job) -> Iterable[Iterable[Idea]
 
 
 class _Tries:
-    """Ideas for one job, tried one after the other."""
+    """Tries ideas for one job, each in a forked process, and collects those that let the job start."""
 
     def __init__(self, cluster: SimulatedCluster, key: str) -> None:
         self._cluster = cluster
@@ -160,7 +165,11 @@ class _Tries:
             too_few = idea.nodes
 
     def _with_least_raise(self, idea: Idea, seen: dict[str, Any]) -> tuple[Idea, dict[str, Any]]:
-        """Bisect each amount by which a working idea raises a queue. It is often right, so one step is tried first."""
+        """Find by bisection the smallest raise of a queue with which an idea still works; return that idea and its
+        outcome.
+
+        The original amount is often the smallest, so one step less is tried first.
+        """
         for name, steps in idea.steps:
             lowered, works, count, fails = idea.lowered, 0, 1, steps + 1
             while lowered is not None and works < count < fails:
@@ -173,7 +182,10 @@ class _Tries:
         return idea, seen
 
     def _with_fewest_nodes(self, idea: Idea, seen: dict[str, Any], too_few: int) -> Help:
-        """Bisect the number of nodes that a working idea adds. It is often right, so one less is tried first."""
+        """Find by bisection the fewest added nodes with which an idea still works.
+
+        The original number is often the smallest, so one node less is tried first.
+        """
         count = idea.nodes - 1
         while idea.resized is not None and count > too_few:
             fewer = idea.resized(count)
@@ -187,7 +199,9 @@ class _Tries:
         return msgspec.convert({**seen, "change": idea.text + self._remark(idea, seen)}, Help)
 
     def _remark(self, idea: Idea, seen: dict[str, Any]) -> str:
-        """Return which of a working idea's nodes go to other jobs, and what it needs of the autoscaler, or ""."""
+        """Return a remark for an idea's text, or "": how many of the added nodes other jobs would take, and what the
+        autoscaler must do.
+        """
         cache = self._cluster.cache
         if idea.nodes and not any(isinstance(message, Autoscalers) for message in idea.news):
             job = cache.cluster_state.jobs[self._key]
@@ -198,7 +212,10 @@ class _Tries:
         return " (if the autoscaler then adds nodes)" if is_on_new_nodes else ""
 
     def seen(self, news: list[Inbound]) -> dict[str, Any] | None:
-        """The outcome after these events; None if that exceeds the limits of a trial."""
+        """Simulate the events `news` in a forked process, and return the job's outcome.
+
+        Return None if the trial exceeds its time or memory limit.
+        """
         report(self.helps(running=True))
         if (left_s := min(TRIAL_S, self._until - time.monotonic())) > 0:
             with suppress(TookTooLongError, UnusableError):

@@ -1,4 +1,4 @@
-"""Plans: where a job would go now, and what the next sessions would do under other rules."""
+"""Answers `plan`: where a job would go now, and what the next sessions would do with other settings."""
 
 import time
 from collections import Counter
@@ -44,7 +44,7 @@ if TYPE_CHECKING:
     from vcsched.scheduler import Scheduler
 
 SESSIONS = 3
-"""What other rules change shows in the first sessions: one admits and evicts, the next ones use the room."""
+"""How many sessions are compared. The first admits and evicts, and the next ones use the freed resources."""
 LIMIT_S = 30.0
 TRIAL_S = 5.0
 """CPU time for the jobs of a manifest, after which the answer says how far they got."""
@@ -58,7 +58,7 @@ READERS = {
 
 
 def plan(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> Any:
-    """What would happen with a manifest, another configuration, or other shares. To be asked in a branch."""
+    """Simulate a manifest, another configuration or a changed queue, as `args` asks. Call this only in a `Branch`."""
     cluster = SimulatedCluster(cache, scheduler, args.get("hidden", ()))
     if "manifest" in args:
         return _of_manifest(cluster, args)
@@ -69,7 +69,9 @@ def plan(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -
 
 
 def _of_manifest(cluster: SimulatedCluster, args: Mapping[str, Any]) -> list[Planned]:
-    """The outcome of each job in a manifest, one after the other, as far as there is time."""
+    """Simulate the jobs of a manifest one after the other and return their outcomes, which are partial if time runs
+    out.
+    """
     cluster_state, schedulers = cluster.cache.cluster_state, cluster.cache.options.scheduler_names
     namespace = args.get("namespace", "default")
     try:
@@ -122,7 +124,10 @@ def _of_manifest(cluster: SimulatedCluster, args: Mapping[str, Any]) -> list[Pla
 
 
 def _over_quota(cluster: SimulatedCluster, key: str, created: set[str]) -> Prediction | None:
-    """The outcome of a job if a quota refuses pods that it needs. `created` are the uids of the manifest's new pods."""
+    """Return a job's outcome if a ResourceQuota refuses pods that it needs, or else None.
+
+    `created` has the uids of the manifest's new pods.
+    """
     job = cluster.cache.cluster_state.jobs[key]
     if job.has_started() or not (quotas := cluster.cache.cluster_state.quotas.get(job.namespace)):
         return None
@@ -137,7 +142,10 @@ def _over_quota(cluster: SimulatedCluster, key: str, created: set[str]) -> Predi
 
 
 def _outcome(cluster: SimulatedCluster, key: str) -> Prediction:
-    """The outcome of one job. It starts only if a pod has a node, also where its minimum is 0 or unknown."""
+    """Simulate one job and return its outcome.
+
+    The job counts as started only if a pod has a node, even if its minimum is 0 or unknown.
+    """
     job = cluster.cache.cluster_state.jobs[key]
     runs = bool(job.tasks) and not job.pending and not any(task.assumed for task in job.tasks.values())
     found = outcome(cluster, key)
@@ -152,7 +160,7 @@ def _outcome(cluster: SimulatedCluster, key: str) -> Prediction:
 
 
 def _without_new_nodes(cluster: SimulatedCluster, job: Job, state: ScaleUp) -> Prediction:
-    """The outcome of a job that would wait for nodes, with what it would evict if the autoscaler refused them."""
+    """Return the outcome of a job that would wait for new nodes, with what it would evict if the autoscaler refused."""
     state.fail("a trial buys no nodes", cluster.cache.steady())
     cluster.cache.accounting.touch(job)
     cluster.cache.cluster_state.changes += 1
@@ -170,7 +178,10 @@ def _without_new_nodes(cluster: SimulatedCluster, job: Job, state: ScaleUp) -> P
 def _other_rules(
     cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]
 ) -> Callable[[SimulatedCluster], None]:
-    """What puts the other rules into force. UnusableError if they cannot be."""
+    """Return a function that applies the configuration or the queue change in `args` to a simulated cluster.
+
+    Raises `UnusableError` if the change is invalid.
+    """
     if "configuration" in args:
         try:
             configuration = as_meant(args["configuration"], scheduler.registry)
@@ -221,7 +232,7 @@ def ignored_fields(scheduler: Scheduler) -> dict[str, str]:
 
 
 def _compared(cluster: SimulatedCluster, change: Callable[[SimulatedCluster], None]) -> Compared:
-    """The next sessions under the rules of today and under the others, each in a branch of its own."""
+    """Simulate the next sessions with and without `change`, each in a forked process, and return the differences."""
     until = time.monotonic() + LIMIT_S
     found = []
     for make in (_nothing, change):
@@ -246,7 +257,7 @@ def _compared(cluster: SimulatedCluster, change: Callable[[SimulatedCluster], No
 
 
 def _nothing(_: SimulatedCluster) -> None:
-    """The rules of today."""
+    """Change nothing, as the baseline of a comparison."""
 
 
 def _course(cluster: SimulatedCluster, change: Callable[[SimulatedCluster], None]) -> dict[str, Any]:
@@ -276,7 +287,7 @@ def _course(cluster: SimulatedCluster, change: Callable[[SimulatedCluster], None
 
 
 def _held(cluster_state: ClusterState) -> dict[str, dict[str, str]]:
-    """What the jobs of each queue hold."""
+    """Return the resources that the jobs of each queue hold, as quantities."""
     return {
         name: {r: resources.human(r, a) for r, a in held.items() if r != "pods"}
         for name, queue in cluster_state.queues.items()

@@ -26,7 +26,10 @@ _AT_MAXIMUM = re.compile("exceed limits|node limits|max node group size")  # in 
 
 
 def higher_maximum(cache: SchedulerCache, job: Job) -> Iterator[Idea]:
-    """Raise the limits of one of the job's pools. The idea has no number if only a refusal shows that they count."""
+    """Yield ideas that raise the limits of one of the job's node pools.
+
+    An idea states no amount if only the autoscaler's refusal shows that a limit was reached.
+    """
     state = job.scale_up
     if state is None or (task := state.task) is None or not cache.part(Autoscaler).adds_nodes_for(task):
         return
@@ -39,7 +42,9 @@ def higher_maximum(cache: SchedulerCache, job: Job) -> Iterator[Idea]:
 
 
 def _higher_limits(cache: SchedulerCache, pool: NodePool, task: Task, pods: int) -> list[Idea]:
-    """Return ever higher limits, because jobs that are ahead may take the first nodes."""
+    """Return ideas with increasingly high limits for a pool, because jobs that are ahead may take the first
+    new nodes.
+    """
     like, holds = kind_for(cache.cluster_state, task, rows_of(cache.cluster_state, pool))
     size, unused = (
         task.request.by_name if like is None else size_of(like),

@@ -33,7 +33,7 @@ class RunTimes:
 
     @classmethod
     def of(cls, state: ClusterState, now: float) -> RunTimes:
-        """Return the distribution of a cluster's jobs."""
+        """Return the distribution of run times for the finished and running jobs of a cluster."""
         running = (next((t for t in job.tasks.values() if t.status == RUNNING), None) for job in state.jobs.values())
         ages = [age_s(task, now) for task in running if task is not None and not never_ends(task)]
         return cls(state.lengths.recorded(), ages)

@@ -1,8 +1,9 @@
-"""When a waiting job will start: the cluster lives on in a branch, on a clock that jumps from end to end of its pods.
+"""Estimates when a waiting job will start, by simulating the future in a forked process.
 
-A pod ends at its stated run time or at the deadline of its Job, or after the time that equal pods regularly took.
-Other run times are assumed (`run_times`). Shorter and longer assumed times give the
-range. Jobs that are submitted later are not simulated; the factors of the range account for them.
+The simulated clock jumps from one pod's end to the next. A pod ends after its stated run time, at the deadline of its
+Job, or after the time that identical pods regularly took. Other run times are assumed (`run_times`), and shorter and
+longer assumptions give the range of the estimate. Jobs that are submitted later are not simulated; the factors of the
+range account for them.
 """
 
 import heapq
@@ -57,25 +58,30 @@ PACES = (0.07, 1.0, 5.0)
 """The factors on assumed run times for the earliest, the expected and the latest start.
 `benchmarks/replay/estimates.py` measures how many starts are within the range."""
 NEVER = math.inf
-"""The pace at which only pods with known ends end. A job that starts at the same time then waits for no other pod."""
+"""The pace at which only pods with known ends finish. A start that is the same at this pace depends on no guess."""
 COURSE_S, RANGE_S = 25.0, 15.0
-"""How long one course may take, and how much longer all courses of an estimate may take together."""
+"""The seconds that one simulation may take, and the extra seconds for all simulations of an estimate together."""
 HORIZON_S = 30 * 86400.0
 GRACE_S = 30.0
-"""Pods that are being deleted are gone by then."""
+"""The seconds after which terminating pods are assumed to be gone."""
 STEP_S, STEP = 15.0, 0.1
-"""A step of the clock is so many seconds or this part of the time that has passed, whichever is more. A step in which
-no pod ends has a session too: plugins also act on time alone, as when a gang has waited long enough for a
-reservation."""
+"""The simulated clock advances by `STEP_S` seconds or by the fraction `STEP` of the elapsed time, whichever is more.
+
+A session runs even if no pod ends in a step, because plugins also act on time alone, as when a gang has waited long
+enough for a reservation.
+"""
 MANY_PODS = 1_000
-"""With so many pods on nodes, those that end within a step share a session, or the sessions would be too many. It
-runs at the mean of their ends: at the last one, each job in a row on a node would add half a step to the estimate."""
+"""From this many pods on nodes, all pods that end within one step share a session, to limit the number of sessions.
+
+The session runs at the mean of their end times. At the last end, each consecutive job on a node would add half a step
+to the estimate.
+"""
 ENOUGH_JOBS = 5
-"""So many jobs must have ended before an estimate may rest on assumed run times."""
+"""How many jobs must have ended before an estimate may rely on assumed run times."""
 EVICTING_SESSIONS = 10
-"""The most sessions at one moment."""
+"""The most sessions that run at one simulated instant."""
 GRAIN = 0.05
-"""With fewer than `MANY_PODS`, those that end within this part of the time that has passed end together."""
+"""With fewer than `MANY_PODS`, pods end together if their ends differ by at most this fraction of the elapsed time."""
 ON_NODES = frozenset((ALLOCATED, BINDING, BOUND, RUNNING, RELEASING))
 _UNKNOWN: dict[str, Any] = {"seconds": None, "why": None, "ended": 0, "known": 0, "ahead": 0, "domain": ""}
 _UNKNOWN |= {"assumes": False, "states": False, "stopped_at": None, "timer": False, "too_early": False}
@@ -83,7 +89,7 @@ _UNKNOWN |= {"needs_autoscaler": False}
 
 
 def when(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> Estimate | None:
-    """In how many seconds the PodGroup or job `args["key"]` starts; None if there is none. To be asked in a branch.
+    """Estimate when the PodGroup or job `args["key"]` starts; None if it is unknown. Call this only in a `Branch`.
 
     `args["deadlines"]` may have the unix time at which each batch/v1 Job is stopped, by `scoped_uid`, and
     `args["vcjob_manifests"]` the JSON of the vcjobs that have no pods yet, by the key of their PodGroup.
@@ -202,13 +208,13 @@ def _deferral_ends_in_s(cache: SchedulerCache) -> float:
 
 
 def _latest(course: Mapping[str, Any]) -> int | None:
-    """Return the start in a course as the upper end of a range; None if the job may start later."""
+    """Return a simulation's start time as the upper end of a range, or None if the job may really start later."""
     seconds: int | None = None if course["too_early"] else course["seconds"]
     return seconds
 
 
 def is_same_start(certain_s: float | None, expected_s: float) -> bool:
-    """Return whether a start at the pace `NEVER` is the expected one, within the steps of the simulated clock."""
+    """Return whether the start that uses only known run times equals the expected start, within one clock step."""
     return certain_s is not None and math.isclose(certain_s, expected_s, rel_tol=STEP, abs_tol=STEP_S)
 
 
@@ -217,7 +223,10 @@ def _step_after(passed_s: float) -> float:
 
 
 def _course(cluster: SimulatedCluster, key: str, future: Future, horizon_s: float) -> dict[str, Any]:
-    """Let pods end and sessions run until the job has started, and report how far the clock has got."""
+    """Simulate until the job `key` starts or `horizon_s` has passed, and return the result.
+
+    Report the simulated time as progress.
+    """
     job = cluster.cache.cluster_state.jobs[key]
     in_queue = job.queue.jobs.values() if job.queue is not None else ()
     before = {each: readiness.ready(each.counts) for each in in_queue if each is not job and not is_under_way(each)}
@@ -240,12 +249,14 @@ def _course(cluster: SimulatedCluster, key: str, future: Future, horizon_s: floa
 
 
 class Future:
-    """One simulation. `ended` counts the pods that have ended, and `known` those of them whose end was not assumed.
-    `has_guessed` says that one of them ended at an assumed or a learned time. `expired` has the jobs that reached their
-    deadline while they waited.
+    """One simulation of the cluster's future, in which pods end and sessions run on a simulated clock.
+
+    `ended` counts the pods that have ended, and `known` those whose end was not assumed. `has_guessed` says that a pod
+    ended at an assumed or a learned time. `expired` has the jobs that reached their deadline while they waited.
 
     The tasks of arrays end one at a time, so that a gang does not find all their nodes free. With `merges_tasks` and
-    `MANY_PODS` they share sessions like other pods, and `has_merged` says that several ended in the current step."""
+    `MANY_PODS` they share sessions like other pods, and `has_merged` says that several ended in the current step.
+    """
 
     def __init__(
         self,
@@ -277,7 +288,7 @@ class Future:
         cluster.simulate_autoscaler()
 
     def basis(self) -> dict[str, Any]:
-        """Return what the simulation so far depends on."""
+        """Return how many pods have ended, how many at a known time, and whether any end is assumed or stated."""
         return {"ended": self.ended, "known": self.known, "assumes": self._assumes, "states": self._states}
 
     def has_stated_ends(self) -> bool:
@@ -313,8 +324,10 @@ class Future:
                 yield from self._decide()
 
     def _next_timer(self) -> float:
-        """Return the seconds passed when a node next reopens, a broken gang is due, or a hold or deferral ends; else
-        infinity."""
+        """Return the simulated time of the next timer in seconds, or infinity if there is none.
+
+        A timer fires when a node reopens, a broken gang's recovery time is up, or a hold or a deferred eviction ends.
+        """
         cache = self._cluster.cache
         reopens_s = cache.part(NodeHealth).reopens_in_s(cache.clock(), cache.steady())
         # A hold ends with one session, and the next one admits.
@@ -425,8 +438,10 @@ class Future:
                 heapq.heappush(self._ends, (self._passed + self._pace * left_s, task.uid, False))
 
     def _guess_before_limit(self, task: Task, ran_s: float) -> float | None:
-        """Return in how many seconds a job is likely to end, if it states no run time and that is before the limit of
-        its queue. Most jobs end long before a limit that their users have not chosen."""
+        """Return the assumed remaining run time of a pod that states none, if it ends before its queue's time limit.
+
+        Otherwise return None. Most jobs end long before a limit that their users have not chosen.
+        """
         lengths = self._cluster.cache.cluster_state.lengths
         if not task.limit_s or self._pace == NEVER or lengths.seen < ENOUGH_JOBS or task.work_kind == INTERACTIVE:
             return None

@@ -92,7 +92,10 @@ def _stateful_set(obj: Obj, _: Classes) -> Iterator[Obj]:
 
 
 def _vcjob(obj: Obj, classes: Classes) -> Iterator[Obj]:
-    """The job controller's own pure functions build these. They are loaded in the trial, not in the daemon."""
+    """Yield the PodGroup and the first pods of a vcjob, built by the job controller's own functions.
+
+    Those functions are imported here, so that only a trial loads them and not the daemon.
+    """
     from vcsched.controllers.job import manifests, spec, validation
 
     try:
@@ -111,8 +114,10 @@ def _vcjob(obj: Obj, classes: Classes) -> Iterator[Obj]:
 
 
 def _operated(obj: Obj, _: Classes) -> Iterator[Obj]:
-    """The pods of an operator's kind, from the rule that gives the scheduler its gang. Those that the operator creates
-    late are marked, and the Jobs or StatefulSets in between are left out."""
+    """Yield the pods that an operator creates for a workload, using the rule from which the scheduler derives its gang.
+
+    Pods that the operator creates late are marked with `LATE`. Intermediate Jobs and StatefulSets are left out.
+    """
     source = kinds.BY_KIND[obj["apiVersion"], obj["kind"]]
     outline, numbers, meta = source.rule(obj), itertools.count(), obj["metadata"]
     for gang in range(outline.gangs):
@@ -125,7 +130,7 @@ def _operated(obj: Obj, _: Classes) -> Iterator[Obj]:
 
 
 def _wrapper(path: str, kind: str) -> Callable[[Obj, Classes], Iterator[Obj]]:
-    """The controller of a kind that creates an object of another kind, whose spec is at a path."""
+    """Return a stand-in for a controller that creates an object of `kind` from the spec at `path`, as for a CronJob."""
 
     def created(obj: Obj, classes: Classes) -> Iterator[Obj]:
         meta = obj["metadata"]
@@ -143,7 +148,7 @@ def _wrapper(path: str, kind: str) -> Callable[[Obj, Classes], Iterator[Obj]]:
 
 
 def is_predictable(kind: tuple[str, str]) -> bool:
-    """Return whether the pods of a kind follow from its object."""
+    """Return whether the pods of a workload kind can be predicted from the workload object alone."""
     rule = kinds.BY_KIND[kind].rule if kind in kinds.BY_KIND else None
     return kind in CONTROLLERS or (isinstance(rule, KindDescription) and all(role.template for role in rule.roles))
 

@@ -1,4 +1,7 @@
-"""Guards around routes: who may use the plain ports, and who the TLS port. `sight` decides what a caller sees."""
+"""Access checks for routes: who may use the plain HTTP ports, and who the TLS port.
+
+The module `sight` decides which namespaces an admitted caller sees.
+"""
 
 from collections.abc import Awaitable, Callable, Mapping
 from functools import partial
@@ -17,7 +20,10 @@ _NO_LOGIN = f"give a token for vcsched, not a login token: kubectl create token 
 
 
 def only_local(routes: Routes) -> Routes:
-    """Refuse requests from other machines, whatever token they have. A port-forward arrives from this one."""
+    """Wrap routes so that they refuse requests from other machines, even with a token.
+
+    A port-forward counts as local.
+    """
 
     async def guard(route: Route, asked: Asked) -> Reply:
         return await route(asked) if asked.is_local else Refused(_ONLY_LOCAL, 403).reply_to(asked)
@@ -26,8 +32,10 @@ def only_local(routes: Routes) -> Routes:
 
 
 def for_callers(routes: Routes) -> Routes:
-    """Require a token for vcsched's audience, also from this machine. Login tokens are refused, so that nobody gets
-    used to sending them."""
+    """Wrap routes so that they require a token for vcsched's audience, even from this machine.
+
+    Login tokens are refused, so that nobody gets used to sending them.
+    """
 
     async def guard(route: Route, asked: Asked) -> Reply:
         if asked.token and not is_for_vcsched(asked.token):
@@ -38,7 +46,7 @@ def for_callers(routes: Routes) -> Routes:
 
 
 def for_scrapers(routes: Routes, scrapers: Scrapers) -> Routes:
-    """Admit only tokens that may get /metrics."""
+    """Wrap routes so that they admit only tokens that are authorized to get /metrics."""
 
     async def guard(route: Route, asked: Asked) -> Reply:
         refusal = await scrapers.refusal(asked.token)

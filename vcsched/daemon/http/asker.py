@@ -1,4 +1,4 @@
-"""The asking side of what is served: questions go to the session thread, those about rights to the API server."""
+"""Passes questions from the HTTP servers to the session thread, and permission checks to the API server."""
 
 import asyncio
 from collections.abc import Collection, Mapping
@@ -22,12 +22,15 @@ ANSWER_S = 20.0
 """How long a question waits for the end of a session."""
 
 TRIAL_S = 60.0
-"""How long something may be tried out."""
+"""How long a question may take that runs a simulation."""
 
 
 class Asker:
-    """One for all servers of the daemon. With `read`, it completes answers about Jobs without pods before it caches
-    them, so that open pages share the requests to the API server."""
+    """Sends questions to the session thread on behalf of all HTTP servers of the daemon.
+
+    With `read`, answers about Jobs without pods are completed from the API server before they are cached, so that all
+    open web pages share those requests.
+    """
 
     def __init__(self, scheduling: SchedulingThread, read: Read | None = None, caller_namespace: str = "") -> None:
         self._caller_namespace = caller_namespace
@@ -39,7 +42,11 @@ class Asker:
         self.see = Sights(self.listable, partial(self.ask, "namespaces", {})).of
 
     async def ask(self, question: str, args: Mapping[str, Any]) -> Any:
-        """The answer; TimeoutError if none comes: a standby says who leads, a new leader what it waits for."""
+        """Return the answer to a question.
+
+        Raises TimeoutError if none comes. On a standby its message names the leader, and on a new leader it says what
+        that still waits for.
+        """
         if not self._scheduling.runs_sessions:
             if missing := self._scheduling.lacking():
                 raise TimeoutError(f"no answer yet: {'; '.join(missing)}")

@@ -1,9 +1,9 @@
-"""Connections of a small HTTP server: bounded in number, and closed when they send no request.
+"""Limits the connections of the daemon's HTTP servers, and closes those that send no request.
 
-The HTTP library waits for ever for the rest of a request's head. A thousand connections that send half a request would
-take every file descriptor, and the kubelet's probes would find nobody. Here a connection has five seconds for its first
-head, and when there are too many, the one that has been idle for longest makes room. Requests other
-than probes may occupy only half of the connections, so there always is an idle one to close.
+The HTTP library waits for ever for the rest of a request's headers. A thousand connections that send half a request
+would take every file descriptor, and the kubelet's probes would fail. So a connection has five seconds for the headers
+of its first request, and at the limit, the connection that has been idle longest is closed. Requests other than probes
+may occupy only half of the connections, so there always is an idle one to close.
 """
 
 import asyncio
@@ -20,7 +20,7 @@ SAY_S = 60.0
 
 
 class Seldom(logging.Filter):
-    """Lets a record through once a minute: anybody can send as much nonsense as they like."""
+    """A log filter that passes at most one record a minute, so that bad requests cannot flood the log."""
 
     _said_at = -SAY_S
 
@@ -34,7 +34,10 @@ class Seldom(logging.Filter):
 
 
 class Connections:
-    """Makes the protocols of a listening socket. `make` gives the HTTP library's own, which does the work."""
+    """An asyncio protocol factory that limits the number of connections and closes silent ones.
+
+    `make` creates the HTTP library's own protocol, which handles the requests.
+    """
 
     def __init__(self, make: Callable[[], asyncio.Protocol], most: int = MOST, head_s: float = HEAD_S) -> None:
         self._make = make
@@ -54,25 +57,28 @@ class Connections:
         return len(self._busy) >= self._most // 2
 
     def begins(self, transport: asyncio.BaseTransport) -> None:
-        """The head of a request has come, and the request is worked on."""
+        """Mark a connection as busy, once the headers of a request have arrived."""
         self.forget(transport)
         self._busy.add(transport)
 
     def ends(self, transport: asyncio.BaseTransport) -> None:
-        """The request is answered; another one may follow on the same connection."""
+        """Mark a connection as idle again, once its request is answered."""
         if transport in self._busy:
             self._busy.remove(transport)
             self._idle[transport] = None
 
     def opened(self, transport: asyncio.Transport) -> None:
-        """A client has connected."""
+        """Register a new connection and start its timeout.
+
+        At the limit, close the connection that has been idle longest.
+        """
         if len(self._idle) + len(self._busy) >= self._most:
             self._close(next(iter(self._idle), transport))
         if not transport.is_closing():
             self._idle[transport] = asyncio.get_running_loop().call_later(self._head_s, self._close, transport)
 
     def forget(self, transport: asyncio.BaseTransport) -> None:
-        """The connection has ended."""
+        """Stop tracking a connection, and cancel its timeout."""
         timer = self._idle.pop(transport, None)
         if timer is not None:
             timer.cancel()
@@ -93,7 +99,7 @@ class Connections:
 
 
 class _Connection(asyncio.Protocol):
-    """Hands everything on to the HTTP library's protocol, and says when a connection begins and ends."""
+    """Wraps the HTTP library's protocol to tell `Connections` when a connection opens and closes."""
 
     def __init__(self, inner: asyncio.Protocol, connections: Connections) -> None:
         self._inner = inner

@@ -17,12 +17,18 @@ from vcsched.daemon.http.sight import Listable, Sights
 TIMEOUT = aiohttp.ClientTimeout(total=45.0, connect=3.0)
 _ADDITION_TIMEOUT = aiohttp.ClientTimeout(total=2.0)  # `jobs` and `explain` go on without the load of GPUs
 MOST_WAITING = 16
-"""More requests are refused, so that a stalled history cannot use up the scheduler's connections."""
+"""The most requests that may wait for the history.
+
+Further ones are refused, so that a stalled history cannot use up the scheduler's connections.
+"""
 _OFF = "job history is off: the scheduler has no --history-url, which the chart sets with custom.history_enable"
 
 
 class HistoryProxy:
-    """`token_file` is read for each request, because the kubelet renews it."""
+    """Forwards `/history` requests to the history process.
+
+    `token_file` is read for each request, because the kubelet renews the token.
+    """
 
     def __init__(self, url: str, token_file: str, listable: Listable, verifies: bool = True) -> None:
         self._verifies = verifies

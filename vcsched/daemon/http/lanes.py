@@ -17,7 +17,7 @@ WAIT_S = 45.0
 
 
 class Lane:
-    """Trials that run one after the other, in the order of their arrival."""
+    """A queue of trials (forked simulations) that run one at a time, in the order of their arrival."""
 
     def __init__(self) -> None:
         self._running = asyncio.Lock()

@@ -19,7 +19,10 @@ _USAGE = "usage: /setlevel?level=N&duration=D with a whole number N > 0 and D li
 
 
 class LogLevelSocket:
-    """Listens in `directory`, by default where DEBUG_SOCKET_DIR says."""
+    """A Unix socket for changing the log level at run time.
+
+    It is created in `directory`, by default $DEBUG_SOCKET_DIR.
+    """
 
     def __init__(self, verbosity: Verbosity, directory: str = "") -> None:
         self._verbosity = verbosity
@@ -37,7 +40,7 @@ class LogLevelSocket:
             log.warning("the log level cannot be changed at run time, %s: %s", self._directory / SOCKET, error)
 
     async def stop(self) -> None:
-        """Stop listening; the level goes back to the one of the start."""
+        """Stop listening, and restore the log level that the daemon started with."""
         self._cancel()
         self._verbosity.set(self._verbosity.start)
         if self._server is not None:

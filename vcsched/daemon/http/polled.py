@@ -1,6 +1,6 @@
-"""Trials that go on between requests, while their client polls for the progress.
+"""Trials that keep running between requests, while their client polls for progress.
 
-Polling works through every way to the scheduler, also through proxies that buffer a streamed answer.
+Unlike a streamed answer, polling also works through proxies that buffer responses.
 """
 
 import asyncio
@@ -15,14 +15,17 @@ POLL_S = 1.0
 """How long a poll waits for the end of its trial."""
 
 ABANDONED_S = 15.0
-"""A trial that nobody has polled for so long is not started, and its result is dropped."""
+"""After this many seconds without a poll, a queued trial is skipped and the result of a finished one is dropped."""
 
 Work = Callable[[Callable[[Any], None]], Awaitable[Any]]
 """Runs a trial, and calls its argument with each partial answer."""
 
 
 class PolledTrials:
-    """The polled trials of one lane, by a key that includes the client's name for the trial and its rights."""
+    """Tracks the trials of one `Lane` whose clients poll for the result.
+
+    A trial's key includes the name that its client gave it and the client's permissions.
+    """
 
     def __init__(self, lane: Lane) -> None:
         self._lane = lane

@@ -1,8 +1,10 @@
-"""Questions about the cluster over HTTP: `/explain` says why something waits, `/queues` who holds what,
-`/plan` what would happen if, `/when` how long a job will wait; `/record` has the daemon write a recording.
+"""The HTTP routes for questions about the cluster.
 
-From this machine or pod, where `kubectl port-forward` arrives, anybody may ask. Others need a token, and are told of
-the jobs whose PodGroups it may list; those of others count in sums (`sight`).
+`/explain` says why something waits, `/queues` what each queue holds, `/plan` what a change would do, and `/when` how
+long a job will wait. `/record` starts a recording.
+
+Anybody may ask from this machine or pod, where `kubectl port-forward` arrives. Other callers need a token. They see the
+jobs whose PodGroups the token may list, and other jobs only in totals (`sight`).
 """
 
 from collections.abc import Awaitable, Callable, Mapping
@@ -27,7 +29,10 @@ from vcsched.kube.workloads.kinds import CREATORS
 from vcsched.model.rules.selectors import problem
 
 Ask = Callable[[str, Mapping[str, Any]], Awaitable[Any]]
-"""Asks the session thread something; TimeoutError if no answer comes, None for what is unknown."""
+"""Sends a question to the session thread and returns the answer, which is None for an unknown object.
+
+Raises TimeoutError if no answer comes.
+"""
 
 _EXPLAIN = """\
 give kind=podgroup, job or pod and key=NAMESPACE/NAME, kind=queue or node and key=NAME,
@@ -41,7 +46,7 @@ _NO_ANSWER = "no answer in time: this replica does not lead, has just started, o
 
 
 class Refused(Exception):
-    """A question gets no answer: why, and the status that says so."""
+    """A question cannot be answered. The exception carries the message and the HTTP status for the client."""
 
     def __init__(self, text: str, status: int) -> None:
         super().__init__(text)
@@ -50,7 +55,10 @@ class Refused(Exception):
             self.reply = self.reply._replace(headers=RETRY_AFTER)
 
     def reply_to(self, asked: Asked) -> Reply:
-        """Return the reply. A client of the API server's proxy reads errors as the API server writes them, in JSON."""
+        """Return the error reply for a request.
+
+        Requests through the API server's proxy get JSON, as their clients expect.
+        """
         if not asked.is_proxied:
             return self.reply
         body = msgspec.json.encode({"message": str(self).strip()})
@@ -58,7 +66,7 @@ class Refused(Exception):
 
 
 def in_json(work: Callable[[Asked], Awaitable[Any]]) -> Route:
-    """The route that gives what `work` returns, or why it was refused."""
+    """Return a route that sends the result of `work` as JSON, or an error reply if `work` raises `Refused`."""
 
     async def route(asked: Asked) -> Reply:
         try:
@@ -70,7 +78,10 @@ def in_json(work: Callable[[Asked], Awaitable[Any]]) -> Route:
 
 
 async def told(ask: Ask, question: str, args: Mapping[str, Any], unknown: str = "") -> Any:
-    """The answer to a question. `unknown`: what to say if it is None."""
+    """Return the answer to a question, and turn every failure into `Refused` with a fitting HTTP status.
+
+    If the answer is None and `unknown` is given, refuse with 404 and that message.
+    """
     try:
         answer = await ask(question, args)
     except TimeoutError as error:
@@ -89,8 +100,11 @@ async def told(ask: Ask, question: str, args: Mapping[str, Any], unknown: str = 
 
 
 def question_routes(ask: Ask, see: See) -> Mapping[str, Route]:
-    """`/explain?kind=…&key=…`, `/helps?key=…`, `/plan`, `/queues?resource=…`, `/when?key=…`, `/jobs`, `/nodes?by=…`,
-    `/maintenance?start=…` and `/record?seconds=…`."""
+    """Return the routes of all questions.
+
+    They are `/explain?kind=…&key=…`, `/helps?key=…`, `/plan`, `/queues?resource=…`, `/when?key=…`, `/jobs`,
+    `/nodes?by=…`, `/maintenance?start=…` and `/record?seconds=…`.
+    """
 
     async def explain(asked: Asked) -> Any:
         kind, key = asked.query.get("kind", ""), asked.query.get("key", "")
@@ -174,7 +188,10 @@ def question_routes(ask: Ask, see: See) -> Mapping[str, Route]:
 
 
 def dump_route(ask: Ask) -> Route:
-    """`/dump`: the cluster state, compressed. Only for this machine, as no token's rights cover all that it shows."""
+    """Return the route `/dump`, which sends the compressed cluster state.
+
+    It serves only this machine, as no token's rights cover all of that.
+    """
 
     async def dump(asked: Asked) -> Reply:
         try:
@@ -188,7 +205,9 @@ def dump_route(ask: Ask) -> Route:
 
 
 def _hint(kind: str, asked: Asked) -> str:
-    """Return the end of the error for a pod or job that is unknown here, but may exist."""
+    """Return a hint to append to the "not found" error for a pod or job that the scheduler does not know, but may
+    exist.
+    """
     if kind == "pod":
         return ", or another scheduler places it: see its spec.schedulerName"
     if kind != "job":
@@ -202,7 +221,7 @@ def _hint(kind: str, asked: Asked) -> str:
 
 
 def _selector(asked: Asked) -> str:
-    """The label selector of a question, which is refused if it is none."""
+    """Return the label selector in a request's query. Raises `Refused` if it is invalid."""
     text = asked.query.get("selector", "")
     try:
         flaw = problem(parse_selector(text))
@@ -214,7 +233,10 @@ def _selector(asked: Asked) -> str:
 
 
 async def _tried_out(ask: Ask, group: AboutPodGroup, sight: Sight, asked: Asked) -> AboutPodGroup:
-    """A group that waits, with who is ahead and perhaps with what helps, or with what of it could be found out."""
+    """Add to the explanation of a waiting PodGroup which jobs are ahead and, if requested, which changes would help.
+
+    If one of these trials fails, return what was found before.
+    """
     if group.why is not None and (group.trouble is None or group.gang.statuses.get("pending")):
         with suppress(Refused):
             found = await told(ask, "ahead", {"key": group.pod_group})
@@ -225,13 +247,16 @@ async def _tried_out(ask: Ask, group: AboutPodGroup, sight: Sight, asked: Asked)
 
 
 async def _helps(ask: Ask, key: str, sight: Sight, asked: Asked) -> Helps:
-    """Return what helps a PodGroup. A client that gives the `trial` a name gets what is known so far, and polls."""
+    """Return the changes that would let a PodGroup start.
+
+    If the query names the `trial`, return what is known so far; the client then polls.
+    """
     args = {"key": key, "hidden": sight.hidden, "trial": asked.query.get("trial", "")}
     return msgspec.convert(await told(ask, "helps", args), Helps)
 
 
 def _planned(asked: Asked) -> dict[str, str] | None:
-    """What is to be planned; None if that cannot be told from what is asked."""
+    """Return the arguments of the question `plan` from a request, or None if the request is incomplete."""
     query = asked.query
     match query.get("what", "manifest"):
         case "manifest" if asked.body:
@@ -248,7 +273,7 @@ def _planned(asked: Asked) -> dict[str, str] | None:
 
 
 def _namespace(kind: str, key: str) -> str | None:
-    """The namespace that the answer tells of, "" for all; None for a question that makes no sense."""
+    """Return the namespace that a question is about, "" for all namespaces, or None if `kind` or `key` is invalid."""
     name = key.partition("/")[2]
     match kind:
         case "podgroup" | "job" | "pod" if name and "/" not in name:
@@ -261,8 +286,11 @@ def _namespace(kind: str, key: str) -> str | None:
 
 
 async def sight_of(asked: Asked, namespace: str, see: See) -> Sight:
-    """What whoever asks may see. Somebody on another machine is refused who may not list the PodGroups of the namespace
-    that they ask about, or of any at all. Only namespaces with jobs are known, so a client adds its `own`."""
+    """Return which namespaces the caller of a request may see, or raise `Refused`.
+
+    A remote caller must be allowed to list PodGroups in `namespace`, or in any namespace if that is "". Only namespaces
+    with jobs are reviewed, so a client adds its own in the query parameter `own`.
+    """
     if asked.is_cross_origin:
         raise Refused("requests from pages of another origin are refused", 403)
     if asked.is_local:

@@ -29,8 +29,10 @@ symbol and trace exist for Go programs only
 
 
 def metrics_routes(exposition: Callable[[], bytes] | None, command: Sequence[str] | None = None) -> Mapping[str, Route]:
-    """Routes of `--listen-address`: `/metrics` if there is an exposition, which may take a while, profiles if a command
-    line."""
+    """Return the routes of `--listen-address`: `/metrics` if `exposition` is given, and `/debug/pprof` if `command` is.
+
+    `exposition` may be slow, so it runs in a thread.
+    """
     routes: dict[str, Route] = {}
     if exposition is not None:
 
@@ -56,14 +58,17 @@ def metrics_routes(exposition: Callable[[], bytes] | None, command: Sequence[str
 
 
 def _metrics_type(accept: str) -> str:
-    """The exposition is valid in both versions of the text format. 0.0.4 is the one that every scraper reads, so 1.0.0
-    is named only to a scraper that accepts nothing else."""
+    """Return the content type of the metrics for an Accept header.
+
+    The output is valid in both versions of the text format. Every scraper reads 0.0.4, so 1.0.0 is named only to a
+    scraper that accepts nothing else.
+    """
     version = "1.0.0" if re.search(r"text/plain; *version=1\.0\.0", accept) and "0.0.4" not in accept else "0.0.4"
     return f"text/plain; version={version}; charset=utf-8"
 
 
 def health_routes(lacking: Callable[[], Sequence[str]]) -> Mapping[str, Route]:
-    """Routes of `--healthz-address`; `lacking` names what is missing for readiness, nothing when ready."""
+    """Return the routes of `--healthz-address`. `lacking` returns the reasons why the daemon is not ready, if any."""
 
     async def healthz(asked: Asked) -> Reply:
         return Reply("[+]ping ok\nhealthz check passed\n" if "verbose" in asked.query else "ok")
@@ -107,7 +112,10 @@ async def _profile(asked: Asked) -> Reply:
 
 
 def _sample(seconds: float) -> Counter[str]:
-    """How often each stack was seen, outermost call first; once at least, however busy the machine is."""
+    """Sample the stacks of all other threads, and return how often each was seen, with its outermost call first.
+
+    At least one sample is taken, however busy the machine is.
+    """
     counts: Counter[str] = Counter()
     own = threading.get_ident()
     end = time.monotonic() + seconds

@@ -31,7 +31,7 @@ _MAX_HEADER_BYTES = 32 << 10  # a token lists all groups of its user
 _MOST_HEADERS = 48
 
 LONG = 16 << 10
-"""Answers of more bytes are compressed for whoever takes that, in a thread beside the loop."""
+"""Replies above this many bytes are compressed, in a separate thread, if the client accepts gzip."""
 
 
 class BusyError(Exception):
@@ -39,7 +39,7 @@ class BusyError(Exception):
 
 
 class Reply(NamedTuple):
-    """What a route answers."""
+    """The HTTP response of a route."""
 
     body: str | bytes
     status: int = 200
@@ -48,9 +48,12 @@ class Reply(NamedTuple):
 
 
 class Asked(NamedTuple):
-    """What a route is asked; `is_local`: from this machine or pod, `token`: the client's bearer token, "" without;
-    `body`: what was posted; `accept`: the Accept header; `is_cross_origin`: sent by a page of another origin;
-    `is_browser_get`: a browser's request with a safe method, which must change nothing."""
+    """An HTTP request, as a route sees it.
+
+    `is_local` says that it comes from this machine or pod. `token` is the client's bearer token, or "". `accept` is the
+    Accept header. `is_cross_origin` says that a web page of another origin sent it. `is_browser_get` marks a browser's
+    request with a safe method, which must change nothing.
+    """
 
     query: Mapping[str, str]
     is_local: bool = True
@@ -63,11 +66,11 @@ class Asked(NamedTuple):
 
 
 Route = Callable[[Asked], Awaitable[Reply]]
-"""Answers any method."""
+"""The handler of a path, for all HTTP methods."""
 
 
 class Server:
-    """A listening server; `address` is where, with the port that was given for port 0."""
+    """A listening HTTP server. `address` has its real port, also if port 0 was requested."""
 
     def __init__(self, runner: web.AppRunner, listener: asyncio.Server, address: str) -> None:
         self._runner = runner
@@ -112,7 +115,10 @@ async def serve_unix(routes: Mapping[str, Route], path: Path) -> Server:
 
 
 def split_address(address: str) -> tuple[str | None, int]:
-    """Host (None: all) and port of `:8080`, `127.0.0.1:8080` or `[::1]:8080`; ValueError otherwise."""
+    """Split `:8080`, `127.0.0.1:8080` or `[::1]:8080` into host (None for all) and port.
+
+    Raises ValueError otherwise.
+    """
     host, colon, port = address.rpartition(":")
     if not colon or not port.isdigit() or int(port) > 65535:
         raise ValueError(f'"{address}" is not an address; write host:port or :port')
@@ -120,9 +126,9 @@ def split_address(address: str) -> tuple[str | None, int]:
 
 
 def server_tls(ca: str, certificate: str, key: str) -> ssl.SSLContext:
-    """TLS 1.2 or newer with this certificate; a client certificate is checked against the CA if one is sent.
+    """Return a server context for TLS 1.2 or newer, which checks a client certificate against `ca` if one is sent.
 
-    OSError or ssl.SSLError where a file cannot be used; its text names the file.
+    Raises OSError or ssl.SSLError, with the file's name, if a file cannot be used.
     """
     for path in (ca, certificate, key):
         with open(path, "rb"):
@@ -139,7 +145,7 @@ def server_tls(ca: str, certificate: str, key: str) -> ssl.SSLContext:
 
 
 async def _prepare(routes: Mapping[str, Route]) -> tuple[web.AppRunner, Connections]:
-    """An HTTP server that does not listen yet, and what makes its protocols."""
+    """Set up an HTTP server that does not listen yet. Return its runner and its protocol factory."""
     app = web.Application(client_max_size=MAX_BODY_BYTES)
     errors = logging.getLogger(f"{__name__}.errors")
     errors.filters = [Seldom()]
@@ -210,8 +216,10 @@ def _asked(request: web.Request, transport: asyncio.Transport, body: str) -> Ask
 
 
 def _is_cross_origin(request: web.Request) -> bool:
-    """Whether `Origin` names another host or port than the one asked. A proxy may have rewritten `Host`, so the
-    browser's own verdict comes first."""
+    """Return whether a request's `Origin` names another host or port than its `Host`.
+
+    A proxy may have rewritten `Host`, so the browser's `Sec-Fetch-Site: same-origin` takes precedence.
+    """
     origin = request.headers.get("Origin")
     if origin is None or request.headers.get("Sec-Fetch-Site") == "same-origin":
         return False
@@ -219,7 +227,10 @@ def _is_cross_origin(request: web.Request) -> bool:
 
 
 def _is_from_a_website(request: web.Request) -> bool:
-    """Whether a page of somebody else asks through the browser of a user whose port-forward is open. It names another
-    host than this one, or the browser says so."""
+    """Return whether a request may come from a foreign website, through the browser of a user with an open
+    port-forward.
+
+    Such a request has a `Host` other than localhost, or the browser marks it in `Sec-Fetch-Site`.
+    """
     host = request.host.rpartition(":")[0] if request.host.rpartition(":")[2].isdigit() else request.host
     return host not in LOOPBACK or request.headers.get("Sec-Fetch-Site") in ("cross-site", "same-site")

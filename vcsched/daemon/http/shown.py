@@ -19,16 +19,16 @@ if TYPE_CHECKING:
     from vcsched.daemon.http.questions import Ask
 
 RARELY, FRESH_S, OLDEST_S = 5.0, 1.0, 30.0
-"""Answers are cached for so many times as long as they took together, within these bounds."""
+"""Answers are cached for `RARELY` times as long as they took to compute, but between `FRESH_S` and `OLDEST_S`."""
 
 _PAGES = "pages"
 
 Complete = Callable[[str, Any], Awaitable[Any]]
-"""Adds to the answer to a question what only the API server knows."""
+"""Completes the answer to a question with data from the API server."""
 
 
 async def unchanged(_question: str, answer: Any) -> Any:
-    """The `Complete` that adds nothing."""
+    """Return the answer as it is. This is the default `Complete` function."""
     return answer
 
 
@@ -46,7 +46,10 @@ class _Batch:
 
 
 class Shown:
-    """Answers by question and arguments: one batch for all pages, and one for each question of a command."""
+    """A short-lived cache of answers about the whole cluster, by question and arguments.
+
+    All answers for the web page expire together. Each answer for a command expires on its own.
+    """
 
     def __init__(
         self, ask: Ask, news: News, clock: Callable[[], float] = time.monotonic, complete: Complete = unchanged
@@ -57,7 +60,10 @@ class Shown:
         self._batches: dict[Hashable, _Batch] = {}
 
     async def answer(self, question: str, args: Mapping[str, Any]) -> Any:
-        """Return the cached answer, or else ask. No other question waits while an answer is completed."""
+        """Return the cached answer to a question, or else ask and cache it.
+
+        Completing an answer from the API server blocks no other question.
+        """
         key, is_of_page = (question, tuple(sorted(args.items()))), question in OF_PAGES
         async with self._one_page if is_of_page else nullcontext(), self._one_question:
             began = self._clock()
@@ -76,7 +82,10 @@ class Shown:
         return answer
 
     def news(self) -> tuple[int, float]:
-        """Return the `News` for pages, without the changes that cached views lack. A page asks once for each change
-        that it hears of, so it would otherwise keep an outdated view."""
+        """Return the change counter and the last session's duration for the web page.
+
+        While the page's answers are cached, the counter stays at the value they were computed for. A page reloads once
+        for each change that it hears of, so it would otherwise keep an outdated view.
+        """
         (changes, ms), batch = self._news(), self._batches.get(_PAGES)
         return batch.changes if batch is not None and batch.is_fresh(self._clock()) else changes, ms

@@ -1,6 +1,7 @@
-"""What somebody may see: the jobs whose PodGroups they may list. Others count in sums, and have no name.
+"""Decides which jobs a caller may see: those whose PodGroups the caller may list.
 
-The permission is passed to whoever makes the answer (`questions.names.shown`); no finished text is rewritten.
+Other jobs count in totals, but are not named. The hidden namespaces are passed to the code that builds the answer
+(`answers.questions.names.shown`); no finished text is rewritten.
 """
 
 import time
@@ -9,12 +10,12 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 KEPT_S = 60.0
-"""So long the API server is not asked again what somebody may."""
+"""How long the result of a token's access review is cached."""
 
 
 @dataclass(frozen=True)
 class AllBut:
-    """Every namespace but those that are allowed, so that one which was not reviewed is hidden, too."""
+    """The set of all namespaces except the `allowed` ones. A namespace that was never reviewed is thus hidden, too."""
 
     allowed: frozenset[str]
 
@@ -23,20 +24,20 @@ class AllBut:
 
 
 class Sight(NamedTuple):
-    """`hidden`: namespaces whose jobs are not named; empty for a caller who may list all."""
+    """What a caller may see. Jobs in the `hidden` namespaces are not named; it is empty if the caller may list all."""
 
     hidden: AllBut | tuple[()] = ()
 
 
 See = Callable[[str, str], Awaitable[Sight | None]]
-"""What the owner of a token may see, if they ask about this namespace; None if that is nothing."""
+"""Takes a token and the namespace of a question, and returns what the token may see, or None if that is nothing."""
 
 Listable = Callable[[str, Collection[str]], Awaitable[Collection[str] | None]]
-"""In which of these namespaces the owner of a token may list the PodGroups; None: in all that there are."""
+"""Takes a token and namespaces, and returns those in which the token may list PodGroups, or None for all namespaces."""
 
 
 class Sights:
-    """`of` is a `See`. `known` gives the namespaces that have jobs."""
+    """Finds and caches the namespaces that each token may see. `known` returns the namespaces that have jobs."""
 
     def __init__(self, listable: Listable, known: Callable[[], Awaitable[Collection[str]]]) -> None:
         self._listable = listable
@@ -44,7 +45,10 @@ class Sights:
         self._kept: dict[str, tuple[float, dict[str, bool] | None]] = {}  # by token: since when, and what they may
 
     async def of(self, token: str, namespace: str) -> Sight | None:
-        """What is known about the token is asked again after a minute."""
+        """Return which of the known namespaces and `namespace` a token may see, or None if it may see none.
+
+        Reviews are cached for a minute.
+        """
         known = {*await self._known(), *([namespace] if namespace else [])}
         now = time.monotonic()
         self._kept = {key: kept for key, kept in self._kept.items() if now - kept[0] < KEPT_S}

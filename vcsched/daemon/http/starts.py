@@ -1,7 +1,7 @@
-"""The expected starts in lists of jobs. One simulation serves all callers and the page, and none runs unasked.
+"""Adds expected start times to job lists. All callers and the web page share one simulation, which runs on demand.
 
-A simulation of a large cluster takes seconds. A list does not wait for it, and has the starts of the last one.
-With `start=own`, a list gets a simulation of its own, as `submit` needs for a job that no earlier one has.
+A simulation of a large cluster takes seconds, so a list does not wait for it and uses the previous result. With
+`start=own`, a list gets a simulation of its own, which `submit` needs for a job that no earlier one knows.
 """
 
 import asyncio
@@ -22,19 +22,22 @@ if TYPE_CHECKING:
 log = logging.getLogger(__name__)
 
 RARELY = 10.0
-"""A simulation is repeated only after so many times the CPU time that it took."""
+"""A simulation is repeated only after this multiple of the CPU time that it took."""
 OLDEST_S = 300.0
-"""The starts of an older simulation are not shown."""
+"""The age in seconds after which the result of a simulation is no longer shown."""
 WAIT_S = 0.3
 """How long a list waits for a new simulation, unless the last one took longer."""
 FEW_PODS, QUICK_S = 300, 1.0
-"""With so few pods, and while a simulation takes so little CPU time, each list waits for a new one."""
+"""With at most `FEW_PODS` pods, and while a simulation takes under `QUICK_S` of CPU time, each list gets a new one."""
 OVERDUE_S = 60.0
-"""A start that was expected so long ago is not shown."""
+"""An expected start that is overdue by more than this many seconds is not shown."""
 
 
 class SharedStarts:
-    """Wraps `ask`, which answers the question `starts` with a `Forecast`. `pods` counts those of the cluster."""
+    """Wraps `ask` to add expected start times to job lists, from one simulation that all callers share.
+
+    `pods` returns the number of pods in the cluster.
+    """
 
     def __init__(self, ask: Ask, pods: Callable[[], int], clock: Callable[[], float] = time.monotonic) -> None:
         self._ask, self._pods, self._clock = ask, pods, clock
@@ -42,7 +45,10 @@ class SharedStarts:
         self._running: asyncio.Task[None] | None = None
 
     async def ask(self, question: str, args: Mapping[str, Any], *more: Any, **named: Any) -> Any:
-        """Return an answer, with the starts if it is the list of `jobs` or of the page."""
+        """Return the answer to a question.
+
+        Job lists of `vcsched jobs` and of the web page get their expected starts added.
+        """
         if question == "listing" and args.get("start", "") not in ("", "own") and not args.get("waiting"):
             answer = await self._ask(question, {**args, "start": ""}, *more, **named)
             return await self._with_starts(answer, is_page=False)
@@ -50,7 +56,7 @@ class SharedStarts:
         return await self._with_starts(answer, is_page=True) if question == "jobs" else answer
 
     async def _with_starts(self, answer: Any, *, is_page: bool) -> Any:
-        """Return a copy of a list whose waiting jobs have their starts."""
+        """Return a copy of a job list with the expected start of each waiting job."""
 
         def waits(row: Mapping[str, Any]) -> bool:
             return bool(row["stage"] if is_page else row["state"] == PENDING)
@@ -70,7 +76,11 @@ class SharedStarts:
         return answer | {"jobs": rows, "isEstimating": is_estimating}
 
     async def _refresh(self, *, is_page: bool) -> None:
-        """Begin a simulation if one is due, and wait for it if that is brief. A page asks again at every change."""
+        """Start a simulation if one is due, and wait for it if it is likely to be quick.
+
+        The web page asks again at every change, so it never gets the extra simulations that commands get in a small
+        cluster.
+        """
         last, wait_s = self._last, 0.0
         is_quick = not is_page and self._pods() <= FEW_PODS and last.took_s < QUICK_S
         if self._running is None and (is_quick or self._clock() - last.began >= min(RARELY * last.took_s, OLDEST_S)):

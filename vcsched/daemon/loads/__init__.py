@@ -1,1 +1,1 @@
-"""The measured load of nodes: `sources` asks a monitoring system, `poller` does so beside the sessions."""
+"""The measured load of nodes. `sources` queries a monitoring system, and `poller` does that in the background."""

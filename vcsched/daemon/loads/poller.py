@@ -16,7 +16,10 @@ log = logging.getLogger(__name__)
 
 
 class LoadPoller:
-    """Runs a thread while the configuration names a source. `read` gets a path from the API server."""
+    """Polls node loads in a thread, as long as the configuration names a source.
+
+    `read` GETs a path of the API server.
+    """
 
     def __init__(self, link: Link, read: Callable[[str, float], bytes]) -> None:
         self._link = link
@@ -25,7 +28,7 @@ class LoadPoller:
         self._stopped = threading.Event()
 
     def configure(self, section: Mapping[str, str]) -> None:
-        """Follow the `metrics` section of a configuration. A changed source is asked at once."""
+        """Apply the `metrics` section of a configuration. If it has changed, restart the polling at once."""
         if section == self._section:
             return
         self._stopped.set()

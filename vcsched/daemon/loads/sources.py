@@ -19,7 +19,7 @@ from vcsched.model.amounts.quantity import QuantityError, exact
 from vcsched.model.load import NodeLoad
 
 Read = Callable[[str, float], bytes]
-"""GET a path of the API server, within so many seconds."""
+"""GETs a path of the API server, with a timeout in seconds."""
 
 TIMEOUT_S = 60.0
 _MOST_BYTES = 64 << 20
@@ -69,14 +69,17 @@ class _QueryAnswer(msgspec.Struct):
 
 
 def _host(instance: str) -> str:
-    """Return a target without its port. An IPv6 address has one only behind brackets."""
+    """Return a Prometheus `instance` without its port. An IPv6 address can have a port only if it is in brackets."""
     if instance.startswith("["):
         return instance[1:].partition("]")[0]
     return instance.partition(":")[0] if instance.count(":") == 1 else instance
 
 
 def _from_prometheus(section: Mapping[str, str], verifies: bool, now: float) -> dict[str, NodeLoad]:
-    """The label `instance` is the node's name or address, with or without a port."""
+    """Query the node loads from Prometheus.
+
+    The label `instance` must be the node's name or address, with or without a port.
+    """
     client = PlainClient(TIMEOUT_S, _MOST_BYTES, verifies=verifies)
     answer = prometheus.query(client, section["address"], {"query": _QUERY})
     try:
@@ -169,7 +172,7 @@ def _from_adaptor(read: Read) -> dict[str, NodeLoad]:
 
 
 def _metric(read: Read, name: str) -> dict[str, tuple[float, float]]:
-    """Return percent and unix time by node. Older adapters serve only v1beta1."""
+    """Return a custom metric of all nodes as (percent, unix time) by node. Fall back to v1beta1 for older adapters."""
     path = "/apis/custom.metrics.k8s.io/{}/nodes/*/" + name
     try:
         try:

@@ -100,7 +100,7 @@ class Options:
     seed: int
     session_timeout: float
     silent: tuple[str, ...] = field(compare=False)
-    """Flags that were given something and have no effect here."""
+    """The flags that were set to other than their defaults, but have no effect in vcsched."""
 
     @property
     def serves_tls(self) -> bool:
@@ -114,7 +114,7 @@ class Options:
 
     @property
     def lease_namespace(self) -> str:
-        """Where the leader lease lies; the deprecated flag wins."""
+        """The namespace of the leader lease. The deprecated `--lock-object-namespace` takes precedence."""
         return self.lock_object_namespace or self.leader_elect_resource_namespace
 
 
@@ -212,11 +212,11 @@ FLAGS: tuple[Flag, ...] = (
 _FIELDS = frozenset(Options.__slots__)
 
 SILENT_VARIABLES = frozenset({"BATCH_BIND_NUM", "PANIC_ON_ERROR"})
-"""Variables of the environment that Volcano reads and we do not: binds leave one by one, and sums never panic."""
+"""Environment variables that Volcano reads and vcsched ignores: binds are not batched, and accounting never panics."""
 
 
 def parse_options(arguments: Sequence[str]) -> tuple[Options, tuple[str, ...]]:
-    """The options, and every flag as the log shows it. FlagError or HelpWanted where there are none."""
+    """Parse a command line. Return the options and a log line for each flag. Raises `FlagError` or `HelpWanted`."""
     values = pflag.parse(FLAGS, arguments)
     chosen: dict[str, Any] = {name.replace("-", "_"): value for name, value in values.items()}
     shown = tuple(f'FLAG: --{f.name}="{f.kind.show(values[f.name])}"' for f in sorted(FLAGS, key=_by_name))
@@ -225,7 +225,10 @@ def parse_options(arguments: Sequence[str]) -> tuple[Options, tuple[str, ...]]:
 
 
 def read_options(command: str, arguments: Sequence[str]) -> tuple[Options, tuple[str, ...]]:
-    """As `parse_options`, for a command: prints and exits on help, version, flag and election errors."""
+    """Parse and validate a command line, and return the options and a log line for each flag.
+
+    For `--help`, `--version` or an invalid flag, print a message and exit.
+    """
     try:
         options, shown = parse_options(arguments)
     except HelpWanted:
@@ -267,13 +270,13 @@ def read_options(command: str, arguments: Sequence[str]) -> tuple[Options, tuple
 
 
 def log_flags(shown: Sequence[str]) -> None:
-    """Every flag at verbosity 2, once logging is set up."""
+    """Log every flag at verbosity 2. Call this once logging is set up."""
     for line in shown:
         log.log(_V2, "%s", line)
 
 
 def election_problem(options: Options) -> str:
-    """What makes leader election impossible with these options, or nothing."""
+    """Return why the leader election flags are invalid, or "" if they are valid."""
     if not options.leader_elect:
         return ""
     lease, renew, retry = (
@@ -298,8 +301,10 @@ def election_problem(options: Options) -> str:
 
 
 def doubts(options: Options, environment: Iterable[str] = ()) -> list[str]:
-    """Warnings about options that are valid but probably not intended, and about what has no effect, one sentence each.
-    `environment` has the names of the variables that are set."""
+    """Return warnings about options that are valid but probably not intended, or that have no effect.
+
+    `environment` has the names of the environment variables that are set.
+    """
     found = gates.unknown(name for name, _ in options.feature_gates)
     silent = [*options.silent, *sorted(SILENT_VARIABLES.intersection(environment))]
     silent += [f"feature gate {name}" for name in gates.silent(options.feature_gates)]

@@ -41,16 +41,16 @@ READ = frozenset(
         "WorkLoadSupport",
     }
 )
-"""The gates that change something here; `tests/docs` holds this to what is asked with `is_on`."""
+"""The gates that affect vcsched. A test in `tests/docs` checks this set against the calls of `is_on`."""
 
 
 def silent(gates: Iterable[tuple[str, bool]]) -> list[str]:
-    """Known gates that were switched on and change nothing."""
+    """Return the known feature gates that were switched on but have no effect in vcsched."""
     return [name for name, value in gates if value and name not in READ and (name in OWN or name in ON_FROM_MINOR)]
 
 
 def unknown(names: Iterable[str]) -> list[str]:
-    """A sentence about each gate that is not known: it is misspelt, or Kubernetes got it after the table was made."""
+    """Return a warning for each unknown feature gate, which is either misspelt or newer than vcsched's table."""
     known = [*OWN, *ON_FROM_MINOR]
     return [
         f"feature gate {name} is not known here and has no effect{did_you_mean(name, known)}"

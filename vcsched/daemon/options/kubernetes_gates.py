@@ -156,4 +156,4 @@ _OFF = """
 ON_FROM_MINOR: Mapping[str, int | None] = MappingProxyType(
     {name: minor for minor, names in _ON_FROM.items() for name in names.split()} | dict.fromkeys(_OFF.split())
 )
-"""Gate -> first minor version of 1.x from which on it is on by default; None: in none."""
+"""For each gate, the first Kubernetes minor version in which it is on by default, or None if it never is."""

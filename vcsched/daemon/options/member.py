@@ -6,7 +6,10 @@ from vcsched.kube.settings import Member
 
 
 def member_of(environment: Mapping[str, str]) -> Member | None:
-    """None unless several schedulers are to divide nodes and jobs by a hash. ValueError if it is not said how."""
+    """Return this scheduler's place among several that divide nodes and jobs by a hash, or None if that is not enabled.
+
+    Raises ValueError if `SCHEDULER_POD_NAME` or `SCHEDULER_NUM` is invalid.
+    """
     if environment.get("MULTI_SCHEDULER_ENABLE") != "true":
         return None
     pod, number = environment.get("SCHEDULER_POD_NAME", ""), environment.get("SCHEDULER_NUM", "1")

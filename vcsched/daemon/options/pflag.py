@@ -110,12 +110,12 @@ class Flag:
 
     @property
     def is_silent(self) -> bool:
-        """Whether it is there only so that an existing command line works."""
+        """Whether the flag has no effect, and is accepted only so that existing command lines work."""
         return self.help.startswith("accepted, ")
 
 
 def parse(flags: Sequence[Flag], arguments: Sequence[str]) -> Mapping[str, Any]:
-    """The value of every flag by name. FlagError or HelpWanted, as the texts say."""
+    """Return the value of every flag by name. Raises `FlagError` for a bad argument, and `HelpWanted` for `--help`."""
     by_name = {flag.name: flag for flag in flags}
     by_letter = {flag.shorthand: flag for flag in flags if flag.shorthand}
     values: dict[str, Any] = {}
@@ -179,7 +179,7 @@ def _set(flag: Flag, text: str, word: str, values: dict[str, Any]) -> None:
 
 
 def usage(command: str, flags: Sequence[Flag]) -> str:
-    """What `--help` prints and what follows a flag error."""
+    """Return the usage text, which is printed for `--help` and with a flag error."""
     lines = [f"Usage of {command}:"]
     width = max(len(_head(flag)) for flag in flags) + 3
     for flag in sorted(flags, key=lambda flag: flag.name):

@@ -40,7 +40,7 @@ from vcsched.search.sampling import SamplingFlags
 
 _ALWAYS: tuple[type[Object], ...] = (Node, Pod, PodGroup, Queue, Namespace, Service, ResourceQuota)
 _OPTIONAL: tuple[type[Object], ...] = (CSIDriver, CSIStorageCapacity, Numatopology)
-"""The objects of held resources that a flag or a plugin has to ask for."""
+"""The kinds for volumes and NUMA that are watched only if a flag or a plugin asks for them."""
 _WORKLOADS: tuple[type[Object], ...] = (ReplicationController, ReplicaSet, StatefulSet)
 
 
@@ -52,7 +52,7 @@ def gates_of(options: Options, git_version: str) -> FeatureGates:
 
 
 def kinds_of(options: Options, gates: FeatureGates) -> tuple[type[Object], ...]:
-    """The kinds to follow."""
+    """Return the kinds of objects that the scheduler watches with these options and feature gates."""
     held = [each for each in RESOURCES if each is not HeldDevices or gates.is_on("DynamicResourceAllocation")]
     kinds = [*_ALWAYS, *[kind for each in held for kind in each.handlers if kind not in _OPTIONAL]]
     if options.priority_class and gates.is_on("PriorityClass"):
@@ -73,18 +73,22 @@ def kinds_of(options: Options, gates: FeatureGates) -> tuple[type[Object], ...]:
 
 
 def allowed(kinds: Iterable[type[Object]], gates: FeatureGates) -> tuple[type[Object], ...]:
-    """These kinds, each once, without those that a gate excludes although a plugin reads them."""
+    """Return `kinds` without duplicates, and without those that a feature gate turns off although a plugin
+    reads them.
+    """
     return tuple(kind for kind in dict.fromkeys(kinds) if kind is not Numatopology or gates.is_on("ResourceTopology"))
 
 
 def gangs_from(options: Options, member: Member | None = None) -> tuple[str, ...]:
-    """The sources of derived gangs. Schedulers that divide a cluster have none: they divide pods by their direct
-    owners, which would split the gang of a JobSet."""
+    """Return the sources of derived gangs (`--gangs-from`), or none under hash sharding.
+
+    Sharded schedulers divide pods by their direct owners, which would split the gang of a JobSet.
+    """
     return options.gangs_from if member is None else ()
 
 
 def cache_options_of(options: Options, member: Member | None = None) -> CacheOptions:
-    """What the cache is told before the server's version is known."""
+    """Return the cache's options, except those that depend on the server's version, which `for_server` adds."""
     gates = FeatureGates(dict(options.feature_gates), 0)
     workers = options.gate_removal_worker_num if options.gate_removal_worker_num > 0 else 5
     return CacheOptions(
@@ -108,7 +112,7 @@ def cache_options_of(options: Options, member: Member | None = None) -> CacheOpt
 
 
 def _request_scheduler(options: Options, member: Member | None) -> str:
-    """Return the scheduler name of request pods, which tells those of several schedulers apart."""
+    """Return the scheduler name of the pods that request nodes from an autoscaler. It differs for each shard."""
     shard = [options.scheduler_sharding_name] if options.is_sharded else []
     return "-".join([*options.scheduler_name[:1], *shard, *([str(member.ordinal)] if member else []), "node-request"])
 
@@ -123,14 +127,14 @@ def for_server(options: CacheOptions, gates: FeatureGates) -> CacheOptions:
 
 
 def sampling_of(options: Options) -> SamplingFlags:
-    """How many nodes a search is to find."""
+    """Return the flags that say after how many feasible nodes a search stops."""
     return SamplingFlags(
         options.minimum_feasible_nodes, options.minimum_percentage_nodes_to_find, options.percentage_nodes_to_find
     )
 
 
 def io_settings_of(options: Options, member: Member | None = None) -> IOSettings:
-    """What the I/O side is told."""
+    """Return the settings of the I/O process."""
     return IOSettings(
         kubeconfig=options.kubeconfig,
         master=options.master,
@@ -148,10 +152,10 @@ def io_settings_of(options: Options, member: Member | None = None) -> IOSettings
 
 
 def lease_of(options: Options, member: Member | None = None) -> LeaseSettings | None:
-    """The lease to lead by; None without leader election.
+    """Return the settings of the leader lease, or None if no lease is needed.
 
-    Each of several schedulers that divide the cluster leads its own part, so it has a lease of its own. It needs one
-    even without leader election: where a node is cut off, a second pod of the same name may begin beside the first.
+    Under hash sharding, each scheduler has a lease of its own. It needs one even without leader election: if its node
+    is cut off, a second pod of the same name may start while the first still runs.
     """
     if not options.leader_elect and member is None:
         return None
@@ -165,7 +169,7 @@ def lease_of(options: Options, member: Member | None = None) -> LeaseSettings | 
 
 
 def _pairs(items: Iterable[str]) -> Iterable[tuple[str, str]]:
-    """`key:value` items; one without a value selects nothing (`flags.doubts` says so)."""
+    """Yield the key and value of each `key:value` item. Skip items that lack one; `flags.doubts` warns about them."""
     for item in items:
         key, _, value = item.partition(":")
         if key.strip() and value.strip():

@@ -1,1 +1,1 @@
-"""The page: what people see of the scheduler in a browser. `files` is served as it lies there."""
+"""The scheduler's web page. The folder `files` is served unchanged."""

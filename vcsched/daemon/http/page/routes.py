@@ -15,7 +15,7 @@ from vcsched.daemon.http.sight import See
 from vcsched.formats import ANSWER
 
 PATIENCE_S = 20.0
-"""So long a question for changes waits where nothing changes."""
+"""How long a long poll for changes waits if nothing changes."""
 LOOK_S = 0.5
 
 _TYPES = {
@@ -32,7 +32,7 @@ _HEADERS = {
 }
 
 News = Callable[[], tuple[int, float]]
-"""A number that grows with everything that changes, and how many ms the last session took."""
+"""Returns a counter of changes to the cluster state, and the duration of the last session in ms."""
 
 
 def file_routes() -> Mapping[str, Route]:
@@ -64,7 +64,7 @@ def _answer(ask: Ask, see: See, question: str) -> Route:
 
 
 async def _changes(see: See, news: News, asked: Asked) -> Reply:
-    """Answers as soon as something has changed since the number that is given."""
+    """Answer a long poll as soon as the change counter differs from the query's `since`, or after `PATIENCE_S`."""
     try:
         await sight_of(asked, "", see)
     except Refused as refused:

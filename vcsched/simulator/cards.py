@@ -13,7 +13,10 @@ from vcsched.simulator.fragments import Obj
 
 
 class CardObjects(DeviceObjects):
-    """A cluster with shared devices. Each method changes a node that has been built, and returns it."""
+    """The part of the `World` builder that adds shared GPUs and NPUs.
+
+    Each method changes an existing node and returns it.
+    """
 
     def vgpus(
         self,

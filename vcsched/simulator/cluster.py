@@ -1,11 +1,9 @@
-"""The running simulator: store, API, kubelet, controllers and garbage collection on one event loop.
+"""Runs the simulator: store, API, kubelet, controllers and garbage collection on one event loop.
 
-    with ApiServer() as server:            # in a thread of this process
-        server.load(world.objects())
-        server.write_kubeconfig(path)
+`ApiServer` runs it in a thread of this process: use it in a `with` block, `load` the objects of a World, and call
+`write_kubeconfig`. Tests reach the registry and the faults through `call`, which runs a function on the server's loop.
 
-`ApiServer` gives tests the registry and the faults in hand (`call` runs a function on the server's loop).
-`process.ApiServerProcess` is the same in a process of its own. `serve` is what that and `vcsched simulate` run.
+`process.ApiServerProcess` runs the simulator in a separate process. That class and `vcsched simulate` use `serve`.
 """
 
 import asyncio
@@ -40,7 +38,10 @@ _LARGEST_BODY = 3 * 1024 * 1024  # the real server's limit
 
 @dataclass(frozen=True, slots=True)
 class Settings:
-    """How to run a simulator. Port 0 is any free one; `history` is a kind's watch history, in changes."""
+    """The settings of a simulator.
+
+    Port 0 picks a free port. `history` is how many changes of each kind watches can replay.
+    """
 
     host: str = "127.0.0.1"
     port: int = 0
@@ -73,7 +74,7 @@ class Simulation:
         self.load([*seed.objects(), *objects])
 
     def load(self, objects: Iterable[Obj]) -> None:
-        """Put objects as they are, uid and status included."""
+        """Store objects as they are, including their uid and status."""
         for obj in objects:
             self.registry.load(obj)
 
@@ -99,7 +100,7 @@ class Simulation:
             await self._web.shutdown(0.1)
 
     async def restart(self, down_s: float) -> None:
-        """Be gone for so long. What was stored stays; what watches could have been told of the past does not."""
+        """Simulate a restart with `down_s` seconds of downtime. Objects survive, but the watch history is lost."""
         await self.stop()
         await asyncio.sleep(down_s)
         self.api.compact()
@@ -113,7 +114,7 @@ class Simulation:
 async def serve(
     settings: Settings, objects: Iterable[Obj], ready: Callable[[Simulation], None], until: asyncio.Event
 ) -> None:
-    """Run a simulator until the event; `ready` is called when it listens."""
+    """Run a simulator until the event `until` is set. `ready` is called once it listens."""
     simulation = Simulation(settings, objects)
     await simulation.start()
     gc.collect()
@@ -150,11 +151,11 @@ class Address:
 
     @property
     def url(self) -> str:
-        """ "http://127.0.0.1:12345"."""
+        """The server's URL, such as `http://127.0.0.1:12345`."""
         return f"http://{self.settings.host}:{self.port}"
 
     def write_kubeconfig(self, path: Path) -> Path:
-        """Write a kubeconfig that points here."""
+        """Write a kubeconfig for this server to `path`, and return the path."""
         path.write_text(kubeconfig(self.url))
         return path
 
@@ -171,7 +172,7 @@ class ApiServer(Address):
         self._until: asyncio.Event
 
     def start(self) -> Self:
-        """Return when the server listens. OSError if its address is taken."""
+        """Start the server and wait until it listens. Raises OSError if its address is taken."""
         self._thread.start()
         self.port = self._started.result(START_TIMEOUT_S).port
         return self
@@ -190,7 +191,7 @@ class ApiServer(Address):
         self.stop()
 
     def call[T](self, function: Callable[[Simulation], T]) -> T:
-        """Run a function of the simulation on the server's loop and return its result."""
+        """Call `function` with the `Simulation` on the server's event loop, and return its result."""
 
         async def run() -> T:
             return function(self._started.result())
@@ -198,17 +199,20 @@ class ApiServer(Address):
         return asyncio.run_coroutine_threadsafe(run(), self._loop).result()
 
     def load(self, objects: Iterable[Obj]) -> None:
-        """Put objects as they are, uid and status included; watches see them."""
+        """Store objects as they are, including their uid and status. Watches get an event for each."""
         listed = list(objects)
         self.call(lambda simulation: simulation.load(listed))
 
     def fault(self, **rule: Any) -> Fault:
-        """Put a fault in force (fields of `faults.Fault`); its `hits` counts on."""
+        """Inject a fault with the given fields of `faults.Fault`, and return it.
+
+        Its `hits` counts the affected requests.
+        """
         fault = Fault(**rule)
         return self.call(lambda simulation: simulation.faults.add(fault))
 
     def objects(self, kind: str, api_version: str = "v1", namespace: str = "") -> list[Obj]:
-        """The present objects of a kind, in order of their keys; not to be changed."""
+        """Return the current objects of a kind, sorted by key. The caller must not change them."""
         table = self.call(lambda simulation: simulation.registry.by_kind[api_version, kind].table)
 
         def read(simulation: Simulation) -> list[Obj]:
@@ -230,11 +234,11 @@ class ApiServer(Address):
         self.call(lambda simulation: simulation.registry.delete(resource, home, name, {}))
 
     def restart(self, down_s: float) -> None:
-        """End all connections, be gone for so long and come back with everything that was stored."""
+        """Close all connections, stay down for `down_s` seconds, and come back with all stored objects."""
         asyncio.run_coroutine_threadsafe(self._started.result().restart(down_s), self._loop).result()
 
     def requests(self) -> dict[str, int]:
-        """How many requests came so far, by "verb resource"."""
+        """Return the number of requests so far, by "verb resource"."""
         return self.call(lambda simulation: dict(simulation.api.requests))
 
     def _run(self) -> None:

@@ -22,7 +22,10 @@ DRIVER = "gpu.example.com"
 
 
 class RequestOptions(TypedDict, total=False):
-    """What a claim asks for: one request named `gpu`, or raw `requests`."""
+    """The options of a ResourceClaim in a World.
+
+    They describe one request named `gpu`, unless raw `requests` are given.
+    """
 
     device_class: str  # default: DRIVER
     count: int | None  # default 1; None: all devices of a node
@@ -35,7 +38,7 @@ class RequestOptions(TypedDict, total=False):
 
 
 class DeviceObjects(StorageObjects):
-    """A cluster with devices."""
+    """The part of the `World` builder that adds DRA objects: device classes, slices, claims and templates."""
 
     def device_class(self, name: str = DRIVER, *, selector: str = "", extended_resource: str = "") -> Obj:
         """Add a DeviceClass. Without a `selector` it has the devices of the driver with the same name."""

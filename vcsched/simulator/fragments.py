@@ -25,7 +25,7 @@ EXIT_CODE = "simulator.vcsched.io/exit-code"
 
 
 class NodeOptions(TypedDict, total=False):
-    """What may be said about a node."""
+    """The keyword options of a node in a World."""
 
     cpu: Amount  # default 8
     memory: Amount  # default "32Gi"
@@ -39,7 +39,7 @@ class NodeOptions(TypedDict, total=False):
 
 
 class ClaimOptions(TypedDict, total=False):
-    """What may be said about a claim for storage."""
+    """The keyword options of a PersistentVolumeClaim in a World."""
 
     size: Amount  # default "1Gi"
     storage_class: str  # default "standard"
@@ -51,7 +51,7 @@ class ClaimOptions(TypedDict, total=False):
 
 
 class PodOptions(TypedDict, total=False):
-    """What may be said about a pod; every builder that makes pods takes these as keywords."""
+    """The keyword options of a pod in a World. Every builder method that makes pods takes them."""
 
     cpu: Amount | None  # cores: 1, 0.5 or "500m"
     memory: Amount | None  # bytes, or text such as "4Gi"
@@ -114,7 +114,7 @@ def amounts(
 
 
 def taint(text: str | Obj) -> Obj:
-    """`key=value:Effect` or `key:Effect` as a taint."""
+    """Parse `key=value:Effect` or `key:Effect` into a taint. A raw dict is copied."""
     if not isinstance(text, str):
         return dict(text)
     rest, _, effect = text.rpartition(":")
@@ -123,7 +123,7 @@ def taint(text: str | Obj) -> Obj:
 
 
 def toleration(text: str | Obj) -> Obj:
-    """`key=value:Effect`, `key:Effect` or `key` as a toleration; without a value any value is tolerated."""
+    """Parse `key=value:Effect`, `key:Effect` or `key` into a toleration. Without a value, any value is tolerated."""
     if not isinstance(text, str):
         return dict(text)
     rest, colon, effect = text.partition(":")
@@ -133,14 +133,14 @@ def toleration(text: str | Obj) -> Obj:
 
 
 def deal(labels: Mapping[str, str | Sequence[str]] | None, index: int) -> dict[str, str]:
-    """The labels of the index-th object; a value that is a list is dealt out in turn."""
+    """Return the labels of object number `index`. Where a value is a list, objects take its items round-robin."""
     return {
         key: value if isinstance(value, str) else value[index % len(value)] for key, value in (labels or {}).items()
     }
 
 
 def node_parts(options: NodeOptions, stamp: str) -> tuple[Obj, Obj]:
-    """A fresh `spec` and `status` of a node; `stamp` is the transition time of its Ready condition."""
+    """Return a new `spec` and `status` for a node. `stamp` is the transition time of its Ready condition."""
     spec: Obj = {}
     if taints := options.get("taints"):
         spec["taints"] = [taint(each) for each in taints]
@@ -159,7 +159,7 @@ def node_parts(options: NodeOptions, stamp: str) -> tuple[Obj, Obj]:
 
 
 def pod_spec(options: PodOptions, scheduler: str, own_labels: Mapping[str, str]) -> Obj:
-    """A fresh `spec` of a pod with one container; `own_labels` select the set's pods for spreading."""
+    """Return a new `spec` for a pod with one container. `own_labels` is the selector of its spread constraint."""
     requests = amounts(options.get("cpu"), options.get("memory"), options.get("requests"))
     container: Obj = {"name": "main", "image": "registry.k8s.io/pause:3.10"}
     if requests:
@@ -216,7 +216,7 @@ def claim_spec(options: ClaimOptions) -> Obj:
 
 
 def _volumes(claims: Sequence[str] | Mapping[str, ClaimOptions]) -> list[Obj]:
-    """The `volumes` of a pod. Where claims are only described, each pod of a template gets its own with it."""
+    """Return the `volumes` of a pod: named claims, or ephemeral volumes if `claims` maps names to options."""
     if isinstance(claims, Mapping):
         templates = {name: {"volumeClaimTemplate": {"spec": claim_spec(own)}} for name, own in claims.items()}
         return [{"name": name, "ephemeral": template} for name, template in templates.items()]

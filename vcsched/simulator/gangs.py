@@ -1,4 +1,4 @@
-"""What may be said about a gang in a World: its roles, and the PodGroup that follows from them."""
+"""The gangs of a World: their roles, and the spec of their PodGroup."""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
@@ -10,7 +10,7 @@ from vcsched.simulator.fragments import Amount, Obj, PodOptions
 
 @dataclass(frozen=True, slots=True)
 class Gang:
-    """What `World.gang` made: the PodGroup and its pods, the World's own objects, not copies."""
+    """The result of `World.gang`: the PodGroup and its pods. These are the World's own objects, not copies."""
 
     group: Obj
     pods: list[Obj]
@@ -18,7 +18,7 @@ class Gang:
 
 @dataclass(frozen=True, slots=True)
 class Role:
-    """A part of a gang with its own size and its own pod options, which are laid over the gang's."""
+    """A role in a gang, with its number of pods and with pod options that override the gang's."""
 
     pods: int
     min_member: int | None = None  # minTaskMember of the role; None: not written
@@ -26,7 +26,7 @@ class Role:
 
 
 def role(pods: int, *, min_member: int | None = None, **options: Unpack[PodOptions]) -> Role:
-    """`world.gang("tf", roles={"ps": role(1, cpu=2), "worker": role(8, cpu=4, min_member=6)})`."""
+    """Describe a role for `World.gang`, as in `roles={"ps": role(1, cpu=2), "worker": role(8, min_member=6)}`."""
     return Role(pods, min_member, options)
 
 
@@ -36,7 +36,7 @@ def group_spec(
     min_resources: Literal["auto"] | Mapping[str, Amount] | None,
     roles: Mapping[str, int | Role],
 ) -> Obj:
-    """`spec` of the PodGroup of these pods, as `World.gang` explains it."""
+    """Return the `spec` of a PodGroup for pods with these options. `World.gang` describes the other arguments."""
     least = len(members) if min_member is None else min_member
     spec: Obj = {"minMember": least}
     minima = {name: part.min_member for name, part in roles.items() if isinstance(part, Role)}

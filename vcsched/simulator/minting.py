@@ -14,7 +14,7 @@ _START = datetime.datetime(2026, 1, 1, tzinfo=datetime.UTC)
 
 
 class Mint:
-    """Hands out uids and times; `stamp` is the present time as Kubernetes writes it."""
+    """Generates deterministic uids and creation times. `stamp` is its clock's current time, in Kubernetes' format."""
 
     def __init__(self, start: datetime.datetime | None = None) -> None:
         self._now = start or _START

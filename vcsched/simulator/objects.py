@@ -15,7 +15,10 @@ _BUILT_IN_CLASSES = {"system-cluster-critical": 2_000_000_000, "system-node-crit
 
 
 class ClusterObjects:
-    """A growing list of Kubernetes objects. A namespace is made when it is first used."""
+    """The base of the `World` builder: a growing list of Kubernetes objects.
+
+    A namespace is added when it is first used.
+    """
 
     def __init__(self, namespace: str, start: datetime.datetime | None) -> None:
         self.default_namespace = namespace
@@ -28,7 +31,7 @@ class ClusterObjects:
     # ---------------------------------------------------------------- reading
 
     def objects(self, since: int = 0) -> list[Obj]:
-        """The objects in order of arrival, from the given position on."""
+        """Return the objects in the order in which they were added, from the index `since` on."""
         return self._objects[since:]
 
     def __len__(self) -> int:
@@ -39,7 +42,7 @@ class ClusterObjects:
         return (obj for obj in self._objects if obj["kind"] == kind)
 
     def get(self, kind: str, name: str, namespace: str | None = None) -> Obj:
-        """One object; KeyError names it if there is none. `namespace` is ignored for cluster-scoped kinds."""
+        """Return one object, or raise KeyError. `namespace` is ignored for cluster-scoped kinds."""
         home = namespace or self.default_namespace
         for obj in self.of(kind):
             meta = obj["metadata"]
@@ -48,13 +51,13 @@ class ClusterObjects:
         raise KeyError(f"the World has no {kind} {home}/{name}")
 
     def yaml(self) -> str:
-        """The situation as a YAML stream, for `vcsched simulate --load` or `kubectl create -f`."""
+        """Return all objects as a YAML stream, for `vcsched simulate --load` or `kubectl create -f`."""
         return yaml.dump_all(self._objects, Dumper=_Plain, sort_keys=False, explicit_start=True)
 
     # ---------------------------------------------------------------- anything
 
     def add(self, obj: Obj) -> Obj:
-        """A raw object of any kind; uid and creation time are filled in if missing."""
+        """Add a raw object of any kind. Its uid and creation time are filled in if they are missing."""
         meta = obj["metadata"]
         if home := meta.get("namespace"):
             self._in(home)
@@ -78,13 +81,16 @@ class ClusterObjects:
     # ---------------------------------------------------------------- the cluster
 
     def nodes(self, count: int, *, prefix: str = "n", **options: Unpack[NodeOptions]) -> list[Obj]:
-        """Equal nodes `<prefix>-0`, `<prefix>-1`, …; a second call with the same prefix goes on counting."""
+        """Add identical nodes `<prefix>-0`, `<prefix>-1` and so on.
+
+        A second call with the same prefix continues the numbers.
+        """
         first = self._node_count.get(prefix, 0)
         self._node_count[prefix] = first + count
         return self._nodes([f"{prefix}-{index}" for index in range(first, first + count)], options)
 
     def node(self, name: str, **options: Unpack[NodeOptions]) -> Obj:
-        """One node of this very name."""
+        """Add one node with exactly this name."""
         return self._nodes([name], options)[0]
 
     def _nodes(self, names: Sequence[str], options: NodeOptions) -> list[Obj]:
@@ -105,7 +111,7 @@ class ClusterObjects:
         labels: Mapping[str, str] | None = None,
         annotations: Mapping[str, str] | None = None,
     ) -> Obj:
-        """A namespace."""
+        """Add a Namespace."""
         self._namespaces.add(name)
         self._mint.tick()
         labels = {"kubernetes.io/metadata.name": name, **(labels or {})}
@@ -127,7 +133,7 @@ class ClusterObjects:
         state: str | None = "Open",
         annotations: Mapping[str, str] | None = None,
     ) -> Obj:
-        """A Queue; amounts as `{"cpu": 4, "memory": "8Gi"}`; `state=None` leaves the status empty."""
+        """Add a Queue. Amounts look like `{"cpu": 4, "memory": "8Gi"}`, and `state=None` leaves the status empty."""
         spec: Obj = {"weight": weight}
         for key, amounts in (("capability", capability), ("deserved", deserved)):
             if amounts is not None:
@@ -144,7 +150,7 @@ class ClusterObjects:
     def priority_class(
         self, name: str, value: int, *, default: bool = False, preemption_policy: str = "PreemptLowerPriority"
     ) -> Obj:
-        """A PriorityClass; pods and gangs made later with `priority_class=name` get its value."""
+        """Add a PriorityClass. Pods and gangs that are added later with `priority_class=name` get its value."""
         self._classes[name] = value
         self._mint.tick()
         made = self._object("scheduling.k8s.io/v1", "PriorityClass", name, None)
@@ -152,7 +158,7 @@ class ClusterObjects:
         return made
 
     def quota(self, name: str, hard: Mapping[str, Amount], *, namespace: str | None = None) -> Obj:
-        """A ResourceQuota, `hard={"requests.cpu": 4, "pods": 10}`."""
+        """Add a ResourceQuota, such as `hard={"requests.cpu": 4, "pods": 10}`."""
         self._mint.tick()
         spec = {"hard": fragments.amounts(requests=hard)}
         return self._object("v1", "ResourceQuota", name, self._in(namespace), spec=spec)
@@ -160,7 +166,9 @@ class ClusterObjects:
     def disruption_budget(
         self, name: str, selector: Mapping[str, str], *, allowed: int, namespace: str | None = None
     ) -> Obj:
-        """A PodDisruptionBudget over the pods with these labels that permits `allowed` disruptions now."""
+        """Add a PodDisruptionBudget for the pods that match `selector`, which currently permits
+        `allowed` disruptions.
+        """
         self._mint.tick()
         spec = {"maxUnavailable": allowed, "selector": {"matchLabels": dict(selector)}}
         status = {"disruptionsAllowed": allowed}
@@ -177,8 +185,10 @@ class ClusterObjects:
         free: str | None = None,
         pods: Sequence[Obj] = (),
     ) -> Obj:
-        """What the agent of a node says: its CPUs, two a core, over sockets of one NUMA node each. `free` is a text
-        such as "0,2-4" (default: all), `pods` are the raw `spec.podAllocations`."""
+        """Add the Numatopology of a node, with two CPUs for each core and one NUMA node for each socket.
+
+        `free` lists the free CPUs, such as "0,2-4" (default: all). `pods` is the raw `spec.podAllocations`.
+        """
         self._mint.tick()
         width = max(1, cpus // numa_nodes)
         spec = {
@@ -200,7 +210,7 @@ class ClusterObjects:
         match_labels: Mapping[str, str] | None = None,
         tier_name: str = "",
     ) -> Obj:
-        """A HyperNode. Its members are other HyperNodes, and nodes by name, by a pattern or by their labels."""
+        """Add a HyperNode. Its members are other HyperNodes, and nodes by name, by a pattern or by their labels."""
         selectors: list[tuple[str, Obj]] = [("HyperNode", {"exactMatch": {"name": child}}) for child in children]
         selectors += [("Node", {"exactMatch": {"name": node}}) for node in nodes]
         if pattern:
@@ -214,7 +224,7 @@ class ClusterObjects:
         return self._object(f"{keys.TOPOLOGY_GROUP}/v1alpha1", "HyperNode", name, None, spec=spec)
 
     def service(self, name: str, selector: Mapping[str, str], *, namespace: str | None = None) -> Obj:
-        """A Service over the pods with these labels (default spreading reads its selector)."""
+        """Add a Service for the pods that match `selector`. Default topology spreading reads that selector."""
         self._mint.tick()
         spec = {"selector": dict(selector), "ports": [{"port": 80, "protocol": "TCP"}]}
         return self._object("v1", "Service", name, self._in(namespace), spec=spec)

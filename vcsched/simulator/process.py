@@ -14,7 +14,7 @@ from vcsched.simulator.cluster import START_TIMEOUT_S, Address, Settings, serve
 from vcsched.simulator.storage.store import Obj
 
 OBJECTS_PER_S = 2_000
-"""So many are taken in on a busy machine."""
+"""How many objects the simulator loads each second on a busy machine. This sets the startup timeout."""
 
 
 class ApiServerProcess(Address):
@@ -31,7 +31,7 @@ class ApiServerProcess(Address):
         )
 
     def start(self) -> Self:
-        """Return when the server listens. OSError if it does not come up."""
+        """Start the process and wait until the server listens. Raises OSError if it does not come up."""
         self._process.start()
         if not self._pipe.poll(self._patience_s):
             self._process.kill()

@@ -18,7 +18,7 @@ PROVISIONER = "volumes.simulator.vcsched.io"
 
 
 class StorageObjects(ClusterObjects):
-    """A cluster with storage."""
+    """The part of the `World` builder that adds storage classes, volumes and claims."""
 
     def storage_class(
         self,
@@ -29,7 +29,10 @@ class StorageObjects(ClusterObjects):
         zones: Sequence[str] = (),
         parameters: Mapping[str, str] | None = None,
     ) -> Obj:
-        """A StorageClass. `binding="Immediate"` does not wait for a pod; `zones` are those where volumes may be."""
+        """Add a StorageClass.
+
+        `binding="Immediate"` does not wait for a pod, and `zones` limits where its volumes may be.
+        """
         self._mint.tick()
         made = self._object("storage.k8s.io/v1", "StorageClass", name, None)
         made |= {"provisioner": provisioner, "volumeBindingMode": binding, "reclaimPolicy": "Delete"}
@@ -50,13 +53,13 @@ class StorageObjects(ClusterObjects):
         node: str = "",
         labels: Mapping[str, str] | None = None,
     ) -> Obj:
-        """A PersistentVolume that is free. Everybody reaches it, or only one `zone` or one `node`."""
+        """Add an unbound PersistentVolume. All nodes can reach it, unless `zone` or `node` is given."""
         self._mint.tick()
         spec = volume_spec(name, quantity(size), storage_class, modes, _reach(zone, node))
         return self._volume(name, spec, labels)
 
     def claim(self, name: str, *, namespace: str | None = None, **options: Unpack[ClaimOptions]) -> Obj:
-        """A PersistentVolumeClaim; bound if a `volume`, a `zone` or a `node` is given."""
+        """Add a PersistentVolumeClaim. It is bound if a `volume`, a `zone` or a `node` is given."""
         home = self._in(namespace)
         self._mint.tick()
         return self._claim(name, home, options)
@@ -83,7 +86,7 @@ def _reach(zone: str, node: str) -> dict[str, str]:
 
 
 def volume_spec(name: str, size: str, storage_class: str, modes: Sequence[str], reach: Mapping[str, str]) -> Obj:
-    """A fresh `spec` of a volume; nodes reach it that have all labels of `reach`."""
+    """Return a new `spec` for a PersistentVolume whose node affinity requires all labels in `reach`."""
     spec: Obj = {
         "accessModes": list(modes),
         "capacity": {"storage": size},
@@ -98,7 +101,7 @@ def volume_spec(name: str, size: str, storage_class: str, modes: Sequence[str], 
 
 
 def join(claim: Obj, volume: Obj) -> None:
-    """Write into both that they are bound to each other, as the volume controller does."""
+    """Bind a claim and a volume to each other in place, as the volume controller does."""
     mine, its = claim["metadata"], volume["metadata"]
     mine["annotations"] = {**mine.get("annotations", {}), keys.BIND_COMPLETED: "yes", keys.BOUND_BY_CONTROLLER: "yes"}
     claim["spec"] = {**claim["spec"], "volumeName": its["name"]}

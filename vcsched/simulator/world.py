@@ -31,7 +31,10 @@ __all__ = ["Gang", "Mint", "NodeOptions", "PodOptions", "Role", "StorageObjects"
 
 
 class World(CardObjects):
-    """A cluster and its work. Every method returns the dicts it added, to read or to change."""
+    """A builder for the Kubernetes objects of a cluster and its workloads.
+
+    Each method returns the dicts that it added.
+    """
 
     def __init__(
         self,
@@ -59,11 +62,13 @@ class World(CardObjects):
         namespace: str | None = None,
         **options: Unpack[PodOptions],
     ) -> Gang:
-        """A PodGroup and its pods `<name>-0` … (with roles `<name>-<role>-0` …, and `pods` is their sum).
+        """Add a PodGroup and its pods `<name>-0` and so on.
 
-        `min_member` is all pods unless given; `min_resources="auto"` is what the first `min_member` pods ask.
-        `phase` is the PodGroup's. Pods run already on the nodes `on`: one name for all, or one a pod from the
-        first on.
+        With `roles`, they are `<name>-<role>-0`, and `pods` is ignored.
+
+        `min_member` defaults to all pods. `min_resources="auto"` is the sum of the first `min_member` pods' requests.
+        `phase` is the PodGroup's. `on` makes pods run already: it is one node for all pods, or a node for each of the
+        first pods.
         """
         home = self._in(namespace)
         self._mint.tick()
@@ -107,9 +112,9 @@ class World(CardObjects):
         namespace: str | None = None,
         **options: Unpack[PodOptions],
     ) -> Gang:
-        """A gang that runs already: its pods are dealt out over the nodes `on`, its phase is Running.
+        """Add a running gang, whose pods are spread round-robin over the nodes `on`.
 
-        Without `pods` there is one on each node.
+        By default each node gets one pod.
         """
         nodes = [on] if isinstance(on, str) else list(on)
         count = len(nodes) if pods is None else pods
@@ -134,7 +139,10 @@ class World(CardObjects):
         namespace: str | None = None,
         **options: Unpack[PodOptions],
     ) -> Obj:
-        """One pod: bare or a later member of `gang`, running if `node` is given; `owner` is an object."""
+        """Add one pod, alone or as another member of `gang`.
+
+        It runs if `node` is given, and `owner` becomes its controller.
+        """
         self._mint.tick()
         mark = {keys.GROUP_NAME: gang} if gang else {}
         made = self._pod(name, self._in(namespace), options, mark, {keys.JOB_NAME: gang} if gang else {}, node)
@@ -151,7 +159,10 @@ class World(CardObjects):
         namespace: str | None = None,
         **options: Unpack[PodOptions],
     ) -> Obj:
-        """A ReplicaSet and, unless the simulator's stand-in is to make them, its pods `<name>-0` …"""
+        """Add a ReplicaSet and its pods `<name>-0` and so on.
+
+        With `make_pods=False`, the simulated controller creates them.
+        """
         home = self._in(namespace)
         self._mint.tick()
         labels = {"app": name} | dict(options.get("labels", {}))
@@ -205,7 +216,7 @@ class World(CardObjects):
         return made
 
     def _add_priority(self, spec: Obj, options: PodOptions) -> None:
-        """What the API server's priority admission writes; an unknown class leaves the priority open."""
+        """Set a pod's priority as the API server's admission does. An unknown class leaves the priority unset."""
         name = options.get("priority_class", "")
         if name:
             spec["priorityClassName"] = name

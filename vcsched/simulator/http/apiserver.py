@@ -34,7 +34,7 @@ _JSON = {"Content-Type": "application/json"}
 
 
 class Api:
-    """Answers requests from one store. `requests` counts them by "verb resource"."""
+    """The HTTP handler of the simulated API server. `requests` counts the requests by "verb resource"."""
 
     def __init__(self, store: Store, registry: Registry, faults: Faults) -> None:
         self._store = store
@@ -44,7 +44,7 @@ class Api:
         self.requests: Counter[str] = Counter()
 
     async def handle(self, request: web.BaseRequest) -> web.StreamResponse:
-        """The one request handler."""
+        """Answer an HTTP request for any path, and turn errors into Kubernetes `Status` responses."""
         try:
             path, query = split(request.raw_path)
             if path.startswith(("/api/v1/", "/apis/")) and path.count("/") > 2 + path.startswith("/apis/"):
@@ -89,7 +89,7 @@ class Api:
             raise ApiError(fault.code, f"injected fault: answer {fault.code}")
 
     def _answer(self, request: web.BaseRequest, way: Route, verb: str, body: bytes) -> web.Response:
-        """Everything but watches; it does not await anything, so requests do not interleave."""
+        """Answer any request on a resource except a watch. This never awaits, so requests do not interleave."""
         registry, resource = self._registry, way.resource
         if verb == "create":
             if way.subresource == "binding":
@@ -193,7 +193,9 @@ class Api:
         return web.Response(body=body, headers={"Content-Type": content_type})
 
     async def _control(self, request: web.BaseRequest, path: str) -> web.StreamResponse:
-        """`/simulator/faults`, `/simulator/requests`, `/simulator/compact`: for tests, not of Kubernetes."""
+        """Serve the simulator's own endpoints for tests: `/simulator/faults`, `/simulator/requests` and
+        `/simulator/compact`.
+        """
         if path == "/simulator/faults":
             if request.method == "POST":
                 try:
@@ -239,7 +241,10 @@ def _dry_run(way: Route) -> bool:
 
 
 def _patch(content_type: str, resource: Resource, read: Any) -> Any:
-    """The change a PATCH asks for."""
+    """Return a function that applies the PATCH body `read` to an object.
+
+    Raises ApiError 415 for an unsupported type.
+    """
     match content_type:
         case "application/merge-patch+json":
             return lambda old: patch.merge_patch(old, read)

@@ -68,7 +68,7 @@ _CHOICE = re.compile(r"(?P<name>\w+)\[\?\(@\.(?P<key>\w+)==\"(?P<value>\w+)\"\)\
 
 
 def _at(path: str, missing: Any = "<none>") -> Callable[[Obj], Any]:
-    """What stands at a path: `status.phase`, or `status.conditions[?(@.type=="Ready")].message`."""
+    """Return a function that reads a path such as `status.phase` or `status.conditions[?(@.type=="Ready")].message`."""
     steps = [step.replace("\\.", ".") for step in re.split(r"(?<!\\)\.(?![^\[]*\])", path)]
     chosen = [_CHOICE.fullmatch(step) for step in steps]
 
@@ -84,13 +84,16 @@ def _at(path: str, missing: Any = "<none>") -> Callable[[Obj], Any]:
 
 
 def _since_at(path: str) -> Callable[[Obj], str | None]:
-    """The time since the moment that stands at a path; the cell is empty if there is none."""
+    """Return a function that formats the age of an object's timestamp at `path`, or returns None if there is none."""
     moment = _at(path, missing=None)
     return lambda obj: since(stamp) if (stamp := moment(obj)) else None
 
 
 def _ready(obj: Obj) -> str:
-    """Objects that were loaded running have no container statuses; then the Ready condition counts."""
+    """Return a pod's READY cell, such as "1/1".
+
+    Pods that were loaded as running lack container statuses, so use their Ready condition.
+    """
     boxes = len(obj["spec"].get("containers", ()))
     status = obj.get("status", {})
     whole = any(each.get("type") == "Ready" and each.get("status") == "True" for each in status.get("conditions") or ())

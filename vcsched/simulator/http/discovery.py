@@ -17,7 +17,7 @@ _JSON = "application/json"
 _AGGREGATED = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"
 _PROTOBUF = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf"
 _NO_SCHEMAS = b"\x0a\x032.0"
-"""An OpenAPI 2 document in protobuf with nothing but its version: kubectl then takes every kind for valid."""
+"""An OpenAPI 2 document in protobuf that has only its version, so that kubectl accepts every kind as valid."""
 _REVIEWS = {
     "selfsubjectaccessreviews": "SelfSubjectAccessReview",
     "selfsubjectrulesreviews": "SelfSubjectRulesReview",
@@ -37,7 +37,10 @@ VERSION = {
 
 
 def document(path: str, accept: str, custom: tuple[Resource, ...] = ()) -> tuple[Any, str] | None:
-    """The document at a path with its content type; None if there is none. Texts and bytes are sent as they are."""
+    """Return the discovery, health or OpenAPI document at a path with its content type, or None.
+
+    A document is a JSON value, or else text or bytes that are to be sent unchanged.
+    """
     if path in ("/healthz", "/livez", "/readyz"):
         return "ok", "text/plain"
     if path in ("/api", "/apis") and "as=APIGroupDiscoveryList" in accept and "v=v2;" in accept:
@@ -49,7 +52,7 @@ def document(path: str, accept: str, custom: tuple[Resource, ...] = ()) -> tuple
 
 
 def access_review(asked: Obj) -> Obj:
-    """Everything is allowed to everybody."""
+    """Answer an access review or a rules review. The simulator allows everything."""
     if asked.get("kind") == "SelfSubjectRulesReview":
         every = {"verbs": ["*"], "apiGroups": ["*"], "resources": ["*"]}
         paths = {"verbs": ["*"], "nonResourceURLs": ["*"]}
@@ -191,7 +194,9 @@ def _discovered(each: Resource) -> Obj:
 
 
 def _openapi(api: str, resources: list[Resource]) -> Obj:
-    """The PATCH operations with their `fieldValidation` parameter; that is all kubectl looks for."""
+    """Return a minimal OpenAPI 3 document: the CRD schemas, and the PATCH operations with the `fieldValidation`
+    parameter that kubectl looks for.
+    """
     parameter = {"name": "fieldValidation", "in": "query", "schema": {"type": "string"}}
     paths = {}
     for each in resources:
@@ -208,7 +213,7 @@ def _openapi(api: str, resources: list[Resource]) -> Obj:
 
 
 def _schemas(resources: list[Resource]) -> Obj:
-    """What the CRDs say about these kinds, under names of the usual form."""
+    """Return the schemas of the CRDs in the API groups of `resources`, by OpenAPI name."""
     made = {}
     groups = {each.group for each in resources}
     for spec in (each["spec"] for each in definitions() if each["spec"]["group"] in groups):

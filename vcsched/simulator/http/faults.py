@@ -25,7 +25,7 @@ WATCH_ACTIONS = ("cut", "stall", "gone")
 
 
 class Fault(msgspec.Struct, kw_only=True, forbid_unknown_fields=True):
-    """One rule. Patterns are the shell's; the verbs are those of RBAC (get, list, watch, create, …)."""
+    """A rule that injects a fault into matching requests. Patterns are shell globs, and the verbs are those of RBAC."""
 
     verb: str = "*"
     resource: str = "*"  # "pods", "pods/binding", "podgroups.scheduling.volcano.sh"
@@ -43,7 +43,7 @@ class Fault(msgspec.Struct, kw_only=True, forbid_unknown_fields=True):
 
 
 class Faults:
-    """The rules in force. `active` is False while there are none, so that a request costs nothing."""
+    """The active fault rules. `active` is False while there are none, so that requests can skip the check."""
 
     def __init__(self, seed: int = 0) -> None:
         self.active = False
@@ -52,7 +52,7 @@ class Faults:
         self.on_add: Callable[[], None] = lambda: None  # the server wakes its open streams
 
     def add(self, fault: Fault) -> Fault:
-        """Put a rule in force; the object's `hits` can be watched."""
+        """Activate a fault rule and return it. Its `hits` counts the requests that it has affected."""
         self._faults.append(fault)
         self.active = True
         self.on_add()
@@ -67,7 +67,10 @@ class Faults:
         return iter(self._faults)
 
     def hit(self, verb: str, resource: str, namespace: str, name: str, *, watch: bool = False) -> Fault | None:
-        """The first rule that hits this request now. With `watch` only the actions on open streams count."""
+        """Return the first fault rule that applies to a request, and count the hit.
+
+        With `watch`, consider only the actions on open streams.
+        """
         for fault in self._faults:
             if watch != (fault.action in WATCH_ACTIONS):
                 continue

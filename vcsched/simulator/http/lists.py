@@ -18,7 +18,7 @@ _KEPT = 64
 
 
 class Page(msgspec.Struct):
-    """Objects of a list with what `ListMeta` says."""
+    """One page of a list: its objects, its resource version, the continue token and the number of remaining items."""
 
     versions: list[Version]
     rv: int
@@ -35,7 +35,7 @@ class Lists:
         self._last = 0
 
     def page(self, resource: Resource, namespace: str, test: Test | None, limit: int = 0, token: str = "") -> Page:
-        """One page; `limit` 0 is everything. ApiError 410 if the token's snapshot is gone."""
+        """Return one page of a list, or the whole list if `limit` is 0. Raises ApiError 410 if `token` has expired."""
         if token:
             number, start = self._read(token)
             rv, versions = self._snapshots[number]
@@ -77,7 +77,7 @@ class Lists:
 
 
 def encode(resource: Resource, page: Page) -> bytes:
-    """The list object; the items' bytes are those stored."""
+    """Return a page as the JSON of a List object, reusing the stored encoding of each item."""
     meta: dict[str, object] = {"resourceVersion": str(page.rv)}
     if page.token:
         meta |= {"continue": page.token, "remainingItemCount": page.remaining}

@@ -37,7 +37,7 @@ _DIRECTIVES = ("$setElementOrder/", "$deleteFromPrimitiveList/", "$retainKeys", 
 
 
 def merge_patch(target: Any, patch: Any) -> Any:
-    """RFC 7386: null removes, objects merge, everything else replaces."""
+    """Apply a JSON merge patch (RFC 7386): null removes a field, objects merge, and any other value replaces."""
     if not isinstance(patch, dict):
         return patch
     made = dict(target) if isinstance(target, dict) else {}
@@ -50,7 +50,7 @@ def merge_patch(target: Any, patch: Any) -> Any:
 
 
 def strategic_merge(target: Any, patch: dict[str, Any]) -> dict[str, Any]:
-    """Kubernetes' strategic merge with the directives that kubectl writes."""
+    """Apply a strategic merge patch, with the directives that kubectl writes."""
     if patch.get("$patch") == "replace":
         return {key: value for key, value in patch.items() if key != "$patch"}
     made = dict(target) if isinstance(target, dict) else {}
@@ -82,7 +82,7 @@ def strategic_merge(target: Any, patch: dict[str, Any]) -> dict[str, Any]:
 
 
 def json_patch(target: Any, operations: Any) -> Any:
-    """RFC 6902. ApiError 400 if the patch is malformed, and 422 if a path or test does not hold."""
+    """Apply a JSON patch (RFC 6902). Raises ApiError 400 if it is malformed, and 422 if a path or a test fails."""
     if not isinstance(operations, list):
         raise ApiError(400, "a JSON patch is a list of operations")
     try:

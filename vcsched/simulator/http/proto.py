@@ -102,7 +102,10 @@ _MESSAGES: dict[str, dict[int, tuple[str, str]]] = {
 
 
 def decode(body: bytes) -> Obj:
-    """The object as JSON would have it. ApiError 415 for a kind unknown here, 400 for what is no message."""
+    """Decode a protobuf request body into its JSON form.
+
+    Raises ApiError 415 for an unknown kind, and 400 for bad data.
+    """
     if not body.startswith(MAGIC):
         raise ApiError(400, "the body is not in Kubernetes' protobuf form")
     try:

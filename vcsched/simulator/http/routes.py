@@ -22,7 +22,7 @@ class Route:
 
     @property
     def target(self) -> str:
-        """ "pods", "pods/binding", "podgroups.scheduling.volcano.sh"; the name faults go by."""
+        """The resource as fault rules name it, such as "pods", "pods/binding" or "podgroups.scheduling.volcano.sh"."""
         return f"{self.resource.table}/{self.subresource}" if self.subresource else self.resource.table
 
     def verb(self, method: str) -> str:

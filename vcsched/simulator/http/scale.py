@@ -23,7 +23,7 @@ def of(owner: Obj) -> Obj:
 
 
 def through(change: Callable[[Obj], Obj]) -> Callable[[Obj], Obj]:
-    """A change of the Scale as a change of its owner."""
+    """Turn a function that changes a Scale into one that changes `spec.replicas` of the scaled object."""
 
     def changed(owner: Obj) -> Obj:
         scale = change(of(owner))

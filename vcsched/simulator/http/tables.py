@@ -15,7 +15,10 @@ def wanted(accept: str) -> bool:
 
 
 def table(resource: Resource, objects: list[Obj], page: Page | None = None, *, whole: bool = False) -> Obj:
-    """A `Table` of objects. With `whole` (`includeObject=Object`) each row has its object: kubectl sorts by that."""
+    """Return objects as a `Table`.
+
+    With `whole` (`includeObject=Object`), each row has its full object, for kubectl's sorting.
+    """
     cells = columns(resource)
     meta: Obj = {}
     if page is not None:
@@ -45,7 +48,7 @@ def table(resource: Resource, objects: list[Obj], page: Page | None = None, *, w
 
 
 def rows_of(resource: Resource, *, whole: bool) -> Callable[[Obj], Obj]:
-    """For watches: a table of one row for each event's object."""
+    """Return a function that renders the object of a watch event as a table with one row."""
     return lambda obj: table(resource, [obj], whole=whole)
 
 

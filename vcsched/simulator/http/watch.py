@@ -48,7 +48,9 @@ class Stream:
         self._end = time.monotonic() + (float(seconds) if seconds else _LONGEST_S)
 
     async def run(self, request: web.BaseRequest) -> web.StreamResponse:
-        """Send until the time is over, the client leaves or a fault ends it."""
+        """Stream watch events until the timeout, until the client disconnects, or until an injected fault ends the
+        watch.
+        """
         response = web.StreamResponse(headers={"Content-Type": "application/json"})
         response.enable_chunked_encoding()
         await response.prepare(request)
@@ -151,7 +153,7 @@ class Stream:
 
     @staticmethod
     def _in_view(test: Test | None, route: Route) -> Test | None:
-        """The selectors together with namespace and name of the path."""
+        """Return a filter that combines the selectors in `test` with the namespace and name in the request's path."""
         namespace, name = route.namespace, route.name
         if not namespace and not name:
             return test

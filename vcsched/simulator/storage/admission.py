@@ -39,7 +39,7 @@ _IS_DEFAULT = "storageclass.kubernetes.io/is-default-class"
 
 
 def check_name(resource: Resource, name: str) -> None:
-    """ApiError 422 for a name the API server would not take."""
+    """Raise ApiError 422 for a name that the real API server would refuse."""
     if resource.table not in _LOOSE_NAMES and not _NAME.fullmatch(name):
         raise ApiError(
             422,
@@ -52,7 +52,10 @@ def check_name(resource: Resource, name: str) -> None:
 
 
 def check_shape(resource: Resource, obj: Obj) -> None:
-    """ApiError 400 if fields of the object have the wrong type; nulls are dropped, as the real server does."""
+    """Raise ApiError 400 if a field of an object has the wrong type.
+
+    Drop null fields in place, as the real server does.
+    """
     for home, field, kind in _SHAPES:
         part = obj.get(home) if home else obj
         if not isinstance(part, dict) or field not in part:
@@ -106,7 +109,10 @@ def on_create(store: Store, resource: Resource, obj: Obj, now: str) -> None:
 
 
 def defaults(resource: Resource, obj: Obj) -> None:
-    """The schema's defaults, which hold for objects loaded as they are, too."""
+    """Fill in an object's schema defaults, in place.
+
+    This also applies to objects that are loaded rather than created.
+    """
     match resource.table:
         case "pods":
             _pod_defaults(obj.setdefault("spec", {}))
@@ -124,14 +130,14 @@ def defaults(resource: Resource, obj: Obj) -> None:
 
 
 def generation_follows(resource: Resource, old: Obj, new: Obj) -> bool:
-    """Whether the write changes what `metadata.generation` counts."""
+    """Return whether an update from `old` to `new` must increase `metadata.generation`."""
     if resource.columns is not None and not resource.status:  # no subresource: everything but metadata
         return any(old.get(key) != new.get(key) for key in {*old, *new} - {"metadata"})
     return bool(old.get("spec") != new.get("spec"))
 
 
 def check_pod_update(old: Obj, new: Obj) -> None:
-    """ApiError 422 if a pod's spec changes beyond what may change after creation."""
+    """Raise ApiError 422 if an update changes an immutable field of a pod's spec."""
     if old["spec"] == new["spec"]:
         return
     fixed = [
@@ -170,7 +176,7 @@ def _new_pod(store: Store, obj: Obj, now: str) -> None:
 
 
 def _new_job(obj: Obj) -> None:
-    """The job gets a selector of its own, and its pods the labels for it."""
+    """Fill in a new Job's defaults, its generated selector and the matching labels of its pod template."""
     meta, spec = obj["metadata"], obj.setdefault("spec", {})
     if "parallelism" not in spec:
         spec.setdefault("completions", 1)
@@ -218,7 +224,7 @@ def _add_priority(store: Store, pod: str, spec: Obj) -> None:
 
 
 def _default_class(store: Store, spec: Obj) -> None:
-    """A claim that names no class has the one that is marked as the default."""
+    """Give a claim's spec the default StorageClass, unless it names a class."""
     if "storageClassName" not in spec:
         for version in store.table(STORAGE_CLASSES).objects.values():
             if (version.obj["metadata"].get("annotations") or {}).get(_IS_DEFAULT) == "true":
@@ -236,5 +242,5 @@ def condition(kind: str, status: str, now: str, *, reason: str = "", message: st
 
 
 def set_condition(conditions: list[Obj], new: Obj) -> list[Obj]:
-    """The list with this condition instead of the one of the same type."""
+    """Return a copy of `conditions` in which `new` replaces any condition of the same type."""
     return [*(each for each in conditions if each.get("type") != new["type"]), new]

@@ -7,7 +7,10 @@ from vcsched.simulator.storage.store import Obj
 
 
 def bound(pod: Obj, binding: Obj, now: str) -> Obj:
-    """The pod on its node, with the binding's annotations laid over its own; ApiError if it may not go there."""
+    """Return a copy of a pod that is bound to the binding's node and has its annotations.
+
+    Raises ApiError if the pod cannot be bound.
+    """
     was, spec, asked = pod["metadata"], pod["spec"], binding.get("metadata") or {}
     name = was["name"]
     check_uid("pods/binding", "", name, was, asked.get("uid"))

@@ -22,7 +22,7 @@ _REASONS = {
 
 
 class ApiError(Exception):
-    """Ends a request with this status."""
+    """An error that ends a request with an HTTP status code and a Kubernetes `Status` body."""
 
     def __init__(
         self, code: int, message: str, *, reason: str = "", kind: str = "", name: str = "", group: str = ""
@@ -34,7 +34,7 @@ class ApiError(Exception):
         self.retry_after_s = 0
 
     def status(self) -> dict[str, Any]:
-        """The body of the answer."""
+        """Return the Kubernetes `Status` object that is the body of the error response."""
         details: dict[str, Any] = dict(self.details)
         if self.retry_after_s:
             details["retryAfterSeconds"] = self.retry_after_s
@@ -73,5 +73,5 @@ def too_many_requests(retry_after_s: int) -> ApiError:
 
 
 def expired(message: str = "The resourceVersion for the provided watch is too old.") -> ApiError:
-    """410: what the client holds is older than the history."""
+    """Return the 410 error for a resource version or continue token that is older than the stored history."""
     return ApiError(410, message)

@@ -1,4 +1,4 @@
-"""Which object a write means: its name, uid and version must be those of the stored one.
+"""Checks the preconditions of a write: the name, uid and version must be those of the stored object.
 
 This is the optimistic concurrency of Kubernetes: a client with an old version gets an error and reads again.
 """
@@ -12,14 +12,14 @@ _NEEDS_VERSION = {"leases.coordination.k8s.io"}
 
 
 def check_uid(plural: str, group: str, name: str, was: Obj, uid: str | None) -> None:
-    """ApiError 409 if another object has the name by now; `was` is the stored object's metadata."""
+    """Raise ApiError 409 if `uid` is given and differs from the uid in `was`, the stored object's metadata."""
     if uid and uid != was["uid"]:
         why = f"Precondition failed: UID in precondition: {uid}, UID in object meta: {was['uid']}"
         raise conflict(plural, group, name, why)
 
 
 def check_update(resource: Resource, was: Obj, given: Obj, *, patch: bool) -> None:
-    """ApiError if metadata `given` is not of the stored object, or of an older version of it."""
+    """Raise ApiError unless an update's metadata `given` has the name, uid and version of the stored metadata `was`."""
     name = was["name"]
     if given.get("name", name) != name:
         raise ApiError(400, f"the name of the object ({given['name']}) does not match the name on the URL ({name})")
@@ -36,7 +36,7 @@ def check_update(resource: Resource, was: Obj, given: Obj, *, patch: bool) -> No
 
 
 def check_delete(resource: Resource, was: Obj, wanted: Obj) -> None:
-    """ApiError 409 if the stored object is not the one with the `preconditions` of a deletion."""
+    """Raise ApiError 409 if the stored metadata `was` does not meet a deletion's preconditions `wanted`."""
     check_uid(resource.plural, resource.group, was["name"], was, wanted.get("uid"))
     version = wanted.get("resourceVersion")
     if version and version != was["resourceVersion"]:

@@ -34,12 +34,15 @@ NODES = BY_PLURAL["", "v1", "nodes"]
 
 
 def key_of(namespace: str, name: str) -> str:
-    """The key in a table."""
+    """Return an object's key in its table: "namespace/name", or the name alone for a cluster-scoped object."""
     return f"{namespace}/{name}" if namespace else name
 
 
 class Registry:
-    """Reads and writes by the API's rules. Every method either does its work at once or raises ApiError."""
+    """Reads and writes the store by the rules of the Kubernetes API.
+
+    Each method completes at once or raises ApiError.
+    """
 
     def __init__(self, store: Store, seed: int = 0, clock: Callable[[], float] = time.time) -> None:
         self.store = store
@@ -72,7 +75,7 @@ class Registry:
     # ---------------------------------------------------------------- reading
 
     def get(self, resource: Resource, namespace: str, name: str) -> Version:
-        """The present version; ApiError 404."""
+        """Return the current version of an object. Raises ApiError 404 if there is none."""
         found = self.store.table(resource.table).objects.get(key_of(namespace, name))
         if found is None:
             raise not_found(resource.plural, resource.group, name)
@@ -169,10 +172,10 @@ class Registry:
         patch: bool = False,
         dry_run: bool = False,
     ) -> Version:
-        """Replace an object by `change(present object)`; the function must not alter what it is given.
+        """Replace an object with `change(object)`. `change` must not modify its argument.
 
-        With `subresource` "status" only the status is taken, otherwise everything but it (where there is such
-        a subresource). The resourceVersion in the result, if any, must be the present one.
+        With the `subresource` "status", only the status is written. Otherwise everything else is, if the kind has a
+        status subresource. A resourceVersion in the new object must be the current one.
         """
         old = self.get(resource, namespace, name)
         new = change(old.obj)
@@ -220,7 +223,7 @@ class Registry:
     # ---------------------------------------------------------------- pods
 
     def bind(self, namespace: str, name: str, binding: Obj) -> Version:
-        """Give a pod its node, once (`pods/NAME/binding`); the annotations given are laid over the pod's."""
+        """Bind a pod to a node, as `pods/NAME/binding` does. The binding's annotations are added to the pod's."""
         key = f"{namespace}/{name}"
         old = self._pods.objects.get(key)
         if old is None:
@@ -294,7 +297,7 @@ class Registry:
 
 
 def _kept(was: Obj) -> dict[str, Any]:
-    """The metadata that no client changes."""
+    """Return the fields of the stored metadata `was` that a client's update cannot change."""
     fields = (
         "name", "namespace", "uid", "creationTimestamp", "generation", "deletionTimestamp",
         "deletionGracePeriodSeconds", "generateName",

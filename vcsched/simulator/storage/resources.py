@@ -26,7 +26,7 @@ class Column:
 
 @dataclass(frozen=True, slots=True)
 class Resource:
-    """One served kind."""
+    """A kind of object that the simulator serves, with its discovery information."""
 
     group: str
     version: str
@@ -50,7 +50,7 @@ class Resource:
 
     @property
     def api_version(self) -> str:
-        """ "v1", "apps/v1"."""
+        """The kind's `apiVersion`, such as "v1" or "apps/v1"."""
         return f"{self.group}/{self.version}" if self.group else self.version
 
     @property
@@ -145,8 +145,10 @@ BY_KIND: dict[tuple[str, str], Resource] = {(r.api_version, r.kind): r for r in 
 
 
 def defined_by(definition: Obj) -> list[Resource]:
-    """The kinds that a CustomResourceDefinition adds, one for each served version. They share one table, and have no
-    schema."""
+    """Return the resources that a CustomResourceDefinition adds, one for each served version.
+
+    They share one table, and have no schema.
+    """
     spec = definition.get("spec") or {}
     found = [_resource(spec, version) for version in spec.get("versions") or () if version.get("served")]
     return [each for each in found if each.group and (each.group, each.version, each.plural) not in BY_PLURAL]

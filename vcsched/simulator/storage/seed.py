@@ -11,7 +11,7 @@ _NAMESPACES = ("default", "kube-node-lease", "kube-public", "kube-system", "volc
 
 
 def objects() -> list[Obj]:
-    """The objects, to be loaded as they are."""
+    """Return the initial objects of every simulated cluster: the standard namespaces and the project's CRDs."""
     return [
         *map(_namespace, _NAMESPACES),
         *map(_established, definitions()),

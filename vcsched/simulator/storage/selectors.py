@@ -15,7 +15,10 @@ Test = Callable[[Obj], bool]
 
 
 def selector(labels: str, fields: str) -> Test | None:
-    """The test for both selectors, or None if every object passes. ApiError 400 if one cannot be read."""
+    """Return a predicate for a label selector and a field selector, or None if both are empty.
+
+    Raises ApiError 400 if one is invalid.
+    """
     try:
         tests = [_label_test(term) for term in parse_selector(labels.strip()).match_expressions]
     except ValueError as error:

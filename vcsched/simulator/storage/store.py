@@ -38,7 +38,10 @@ class Version:
 
 
 class Change:
-    """A step of the history. `version` is the new one (the last one for DELETED), `old` what it replaced."""
+    """One watch event in a table's history.
+
+    `version` is the new object (the last one for DELETED), and `old` the previous.
+    """
 
     __slots__ = ("_frame", "old", "type", "version")
 
@@ -75,7 +78,7 @@ class Table:
         return self._changes[bisect_right(self._numbers, rv) :]
 
     async def changed(self, rv: int) -> None:
-        """Return when there is a change after this version, or at the next `wake`."""
+        """Wait until there is a change after the version `rv`, or until `wake` is called."""
         if self._numbers and self._numbers[-1] > rv:
             return
         future = asyncio.get_running_loop().create_future()
@@ -109,7 +112,7 @@ class Table:
 
 
 class Store:
-    """All tables under one counter of versions."""
+    """The objects of all kinds, in tables that share one resource version counter."""
 
     def __init__(self, history: int = 20_000) -> None:
         self.rv = 1
@@ -129,7 +132,10 @@ class Store:
         return iter(self._tables.values())
 
     def put(self, table: Table, key: str, obj: Obj) -> Version:
-        """Store a new version. `obj` and its metadata must be the caller's own; they get the number."""
+        """Store a new version of an object.
+
+        Its resourceVersion is set in place, so `obj` and its metadata must not be shared.
+        """
         self.rv += 1
         obj["metadata"]["resourceVersion"] = str(self.rv)
         old = table.objects.get(key)
@@ -138,7 +144,10 @@ class Store:
         return version
 
     def remove(self, table: Table, key: str) -> Version:
-        """Take an object out; its last version has the number of the removal. KeyError if there is none."""
+        """Remove an object, and return its last state with the resource version of the removal.
+
+        Raises KeyError if it is missing.
+        """
         old = table.objects.pop(key)
         self.rv += 1
         last = {**old.obj, "metadata": {**old.obj["metadata"], "resourceVersion": str(self.rv)}}

@@ -1,4 +1,4 @@
-"""Claims of pods: which they use, and those that are made for them, as StatefulSets and pods describe."""
+"""The PersistentVolumeClaims of pods: finds them, and creates those of StatefulSets and ephemeral volumes."""
 
 import copy
 from collections.abc import Iterable
@@ -12,7 +12,10 @@ CLAIMS = BY_PLURAL["", "v1", "persistentvolumeclaims"]
 
 
 def add_templates(registry: Registry, home: str, pod: Obj, templates: Iterable[Obj]) -> None:
-    """Give a new pod of a StatefulSet its claims `TEMPLATE-POD`; those of an earlier pod of this name serve again."""
+    """Give a new pod of a StatefulSet its claims `TEMPLATE-POD`.
+
+    Claims of an earlier pod of the same name are reused.
+    """
     volumes = {volume["name"]: volume for volume in pod["spec"].get("volumes") or ()}
     for template in templates:
         name = template["metadata"]["name"]
@@ -24,7 +27,7 @@ def add_templates(registry: Registry, home: str, pod: Obj, templates: Iterable[O
 
 
 def make_ephemeral(registry: Registry, pod: Obj) -> None:
-    """Make the claims `POD-VOLUME` that a pod describes; they go with the pod."""
+    """Create the claims `POD-VOLUME` for a pod's ephemeral volumes. The pod owns them, so they are deleted with it."""
     meta = pod["metadata"]
     for volume in pod["spec"].get("volumes") or ():
         if template := (volume.get("ephemeral") or {}).get("volumeClaimTemplate"):

@@ -1,7 +1,7 @@
-"""The stand-in for kube-controller-manager: objects that make and count pods, or ReplicaSets, are brought up to date.
+"""The stand-in for kube-controller-manager, which reconciles ReplicaSets, Deployments, StatefulSets and Jobs.
 
-What a kind does is in a module of its own, as a function from the object and what it owns to its status. Here is when:
-after each change of the object or of something it owns.
+Each kind has a module whose `settle` function reconciles one object and returns its status. This module calls that
+function after each change of the object or of something that it owns.
 """
 
 import asyncio
@@ -19,7 +19,7 @@ logger = logging.getLogger(__name__)
 _TICK_S = 0.05
 
 Settle = Callable[[Registry, Obj, Callable[[], list[Obj]]], Obj]
-"""Does what the object asks for and returns its status; the last argument gives what the object owns."""
+"""Reconciles an object and returns its new status. The last argument returns the objects that it owns."""
 
 _KINDS: Mapping[Resource, Settle] = {
     BY_PLURAL["apps", "v1", "replicasets"]: replicas.settle,
@@ -30,7 +30,7 @@ _KINDS: Mapping[Resource, Settle] = {
 
 
 class Controllers:
-    """The controllers of all kinds."""
+    """Runs the simulated controllers of ReplicaSets, Deployments, StatefulSets and Jobs."""
 
     def __init__(self, registry: Registry, owners: Owners) -> None:
         self._registry = registry
@@ -43,7 +43,7 @@ class Controllers:
         registry.store.listeners.append(self._saw)
 
     async def run(self) -> None:
-        """Bring up to date what changed; runs until cancelled."""
+        """Reconcile the changed objects in a loop, until cancelled."""
         while True:
             waiting, self._dirty = self._dirty, {}
             for name, key in waiting:

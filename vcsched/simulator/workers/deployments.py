@@ -1,6 +1,6 @@
-"""Deployments: a ReplicaSet for the present template, and none of the pods of earlier ones.
+"""The simulated Deployment controller: one ReplicaSet for the current template has all replicas.
 
-A new template takes the place of the old one at once, without the steps of a rolling update.
+A new template replaces the old one at once, without the steps of a rolling update.
 """
 
 import copy
@@ -67,7 +67,7 @@ def _replica_set(owner: Obj, name: str, stamp: str, number: int) -> Obj:
 
 
 def _conditions(registry: Registry, owner: Obj, *, available: bool) -> list[Obj]:
-    """`Available`, with the time of its last change."""
+    """Return a Deployment's `Available` condition in a list. An unchanged condition keeps its transition time."""
     status = "True" if available else "False"
     for old in owner.get("status", {}).get("conditions") or ():
         if old["status"] == status:

@@ -1,4 +1,4 @@
-"""What workers have to say about an object, as an event that `kubectl describe` shows."""
+"""Records the warnings of the simulated controllers as events, which `kubectl describe` shows."""
 
 from vcsched.simulator.storage.registry import Registry
 from vcsched.simulator.storage.resources import BY_PLURAL

@@ -23,9 +23,10 @@ _TRACKING = "batch.kubernetes.io/job-tracking"
 
 
 def settle(registry: Registry, owner: Obj, owned: Callable[[], list[Obj]]) -> Obj:
-    """Count the pods that have ended, or else create and delete pods; return the Job's status.
+    """Reconcile a Job and return its status: count the pods that have ended, or if there are none, create and delete
+    pods.
 
-    Each takes a turn of its own, so that a refused creation cannot lose a count. A counted pod brings the next turn.
+    One call never does both, so that a refused creation cannot lose a count. Counting a pod triggers the next call.
     """
     spec, status = owner["spec"], {"succeeded": 0, "failed": 0, **(owner.get("status") or {})}
     if ended := [pod for pod in owned() if is_tracked(pod) and _has_ended(registry, spec, pod)]:
@@ -70,7 +71,10 @@ def _waits_for_failure(spec: Obj) -> bool:
 
 
 def _has_ended(registry: Registry, spec: Obj, pod: Obj) -> bool:
-    """Whether the pod is to be counted. A deleted pod that has no kubelet is failed by Kubernetes' pod collector."""
+    """Return whether a Job should count a pod as ended.
+
+    A deleted pod without a kubelet counts, as Kubernetes' pod collector fails it.
+    """
     if phase(pod) in ENDED:
         return True
     has_kubelet = pod["spec"].get("nodeName") in registry.store.table(NODES.table).objects
@@ -82,7 +86,7 @@ def _terminating(pods: list[Obj]) -> list[Obj]:
 
 
 def _count(spec: Obj, status: Obj, ended: list[Obj], now: str) -> None:
-    """Add pods that have ended to the status, and fail the Job if they exhaust it."""
+    """Add the `ended` pods to a Job's status, and mark the Job as failed if its failure policy or a limit says so."""
     succeeded = [pod for pod in ended if phase(pod) == "Succeeded"]
     actions = [action_for(spec, pod) for pod in ended if phase(pod) != "Succeeded"]
     status["failed"] += len(actions) - actions.count(IGNORE)
@@ -138,7 +142,7 @@ def _scale(registry: Registry, owner: Obj, status: Obj, pods: list[Obj]) -> None
 
 
 def _missing(spec: Obj, status: Obj, present: list[Obj], count: int) -> Iterable[int | None]:
-    """The indices of the pods to make; None for each where the job does not number them."""
+    """Return the completion indexes of up to `count` pods to create, or None for each pod if the Job is not indexed."""
     if spec.get("completionMode") != "Indexed":
         return [None] * count
     taken = _completed(status) | set(map(_index, present))

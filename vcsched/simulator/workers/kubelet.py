@@ -46,7 +46,7 @@ class Pace:
 
 
 class Kubelet:
-    """The kubelets of all nodes."""
+    """Simulates the kubelets of all nodes: it starts, ends and removes bound pods."""
 
     def __init__(self, registry: Registry, pace: Pace) -> None:
         self._registry = registry
@@ -167,7 +167,10 @@ def _running(pod: Obj, now: str) -> Obj:
 
 @lru_cache(maxsize=4)
 def _ready_conditions(now: str) -> tuple[Obj, ...]:
-    """Shared by all pods that start in this second; stored objects are never changed."""
+    """Return the conditions of a pod that became ready at `now`.
+
+    Pods can share them, as stored objects never change.
+    """
     return tuple(condition(kind, "True", now) for kind in _READY)
 
 

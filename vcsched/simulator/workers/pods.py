@@ -1,4 +1,4 @@
-"""What the controllers share: pods made from a template, and how these stand."""
+"""Helpers of the simulated controllers, which create pods from templates and read their state."""
 
 import copy
 import hashlib
@@ -13,7 +13,7 @@ ENDED = ("Succeeded", "Failed")
 
 
 def from_template(owner: Obj, name: str = "", labels: Mapping[str, str] | None = None) -> Obj:
-    """A pod as the owner's template says, with a name of its own unless one is given."""
+    """Return a new pod from an owner's template. It has a generated name unless `name` is given."""
     template = copy.deepcopy(owner["spec"]["template"])
     meta = {**(template.get("metadata") or {}), "ownerReferences": [owner_reference(owner)]}
     meta |= {"name": name} if name else {"generateName": f"{owner['metadata']['name']}-"}
@@ -23,20 +23,20 @@ def from_template(owner: Obj, name: str = "", labels: Mapping[str, str] | None =
 
 
 def is_live(pod: Obj) -> bool:
-    """Whether the pod runs or still may."""
+    """Return whether a pod has neither ended nor been deleted."""
     return phase(pod) not in ENDED and "deletionTimestamp" not in pod["metadata"]
 
 
 def phase(pod: Obj) -> str:
-    """`status.phase`; pods are Pending until somebody says otherwise."""
+    """Return a pod's `status.phase`, or "Pending" if it has none."""
     return str(pod.get("status", {}).get("phase", "Pending"))
 
 
 def running(pods: Iterable[Obj]) -> int:
-    """How many of the pods run, which here is to be ready."""
+    """Return how many of the pods are running. The simulator treats all running pods as ready."""
     return sum(phase(pod) == "Running" for pod in pods)
 
 
 def revision(template: Obj) -> str:
-    """A short name for the content of a template."""
+    """Return a short hash of a pod template."""
     return hashlib.md5(msgspec.json.encode(template, order="sorted"), usedforsecurity=False).hexdigest()[:10]

@@ -20,7 +20,7 @@ _TEMPLATES = BY_PLURAL["resource.k8s.io", "v1", "resourceclaimtemplates"]
 
 
 class ResourceClaims:
-    """Follows pods, claims and templates."""
+    """Simulates the resource claim controller: it creates claims from templates, and releases those of ended pods."""
 
     def __init__(self, registry: Registry) -> None:
         self._registry = registry

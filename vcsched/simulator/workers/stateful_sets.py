@@ -15,7 +15,10 @@ _HASH = "controller-revision-hash"
 
 
 def settle(registry: Registry, owner: Obj, owned: Callable[[], list[Obj]]) -> Obj:
-    """Make the first pod that is missing, or all of them; delete what is too much, ended, or of an old template."""
+    """Reconcile a StatefulSet and return its status.
+
+    Create the first missing pod, or all of them with the Parallel policy. Delete surplus, ended and outdated pods.
+    """
     meta, spec = owner["metadata"], owner["spec"]
     home, wanted = meta["namespace"], int(spec.get("replicas", 1))
     stamp = f"{meta['name']}-{revision(spec['template'])}"

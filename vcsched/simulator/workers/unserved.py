@@ -1,6 +1,6 @@
-"""Pods that no scheduler looks at are told so in an event, as otherwise nobody would ever say a word about them.
+"""Adds a warning event to pods that no scheduler handles, which would otherwise stay pending without a word.
 
-Most such pods lack a `schedulerName`, and are `default-scheduler`'s, which does not run here.
+Most such pods lack a `schedulerName`, and so belong to `default-scheduler`, which does not run in the simulator.
 """
 
 import asyncio
@@ -19,7 +19,7 @@ _MOST = 20  # pods told for each scheduler: who has thousands needs to hear it o
 
 
 class Unserved:
-    """Waits for a sign of the scheduler that a pod names: a node or a condition on any pod of it."""
+    """Warns about pods whose scheduler seems absent, because it has not bound or set a condition on any pod."""
 
     def __init__(self, registry: Registry) -> None:
         self._registry = registry
@@ -30,7 +30,7 @@ class Unserved:
         registry.store.listeners.append(self._saw)
 
     async def run(self) -> None:
-        """Look at new pods a while after they came; runs until cancelled."""
+        """Check each new pod `PATIENCE_S` seconds after its creation, until cancelled."""
         while True:
             while self._due and self._due[0][0] <= time.monotonic():
                 _, key, uid = self._due.popleft()
@@ -64,6 +64,6 @@ class Unserved:
 
 
 def _was_marked(pod: Obj) -> bool:
-    """Whether a scheduler has said on the pod why it waits."""
+    """Return whether a scheduler has set the pod's `PodScheduled` condition."""
     conditions = pod.get("status", {}).get("conditions") or ()
     return any(each.get("type") == "PodScheduled" and each.get("reason") != "SchedulingGated" for each in conditions)

@@ -1,9 +1,11 @@
-"""The stand-in for the volume controllers and for every provisioner: claims get their volumes.
+"""The stand-in for the volume controllers and for every provisioner, which gives claims their volumes.
 
-A claim takes the volume that names it. Else, if its class does not wait for a pod, it takes the smallest free volume
-that will do, or one is made. If its class waits, one is made when the scheduler has named a node on the claim; the zone
-of that node reaches it. Parameters of a class say how many `seconds` this takes, or why the class `refuses`: then the
-claim loses its node and gets an event, so that the pod is placed again.
+A claim binds to the volume that names it. Otherwise, if its class binds immediately, it gets the smallest free volume
+that fits, or a new one. If its class waits for a pod, a volume is created once the scheduler has selected a node on the
+claim, in that node's zone.
+
+The class parameter `seconds` delays the provisioning. The parameter `refuses` makes it fail with that text: the claim
+loses its selected node and gets an event, so that the pod is placed again.
 """
 
 import asyncio
@@ -30,7 +32,7 @@ _CLASSES = BY_PLURAL["storage.k8s.io", "v1", "storageclasses"]
 
 
 class Volumes:
-    """Binds claims, makes and deletes volumes, and makes the claims that pods describe."""
+    """Simulates the volume controllers: it binds claims, creates and deletes volumes, and creates ephemeral claims."""
 
     def __init__(self, registry: Registry) -> None:
         self._registry = registry
@@ -46,7 +48,7 @@ class Volumes:
         store.listeners.append(self._saw)
 
     async def run(self) -> None:
-        """Look at what has changed; runs until cancelled."""
+        """Reconcile the changed pods and claims in a loop, until cancelled."""
         while True:
             pods, self._describing = self._describing, {}
             for key in pods.keys() & self._pods.objects.keys():
@@ -86,7 +88,7 @@ class Volumes:
     # ---------------------------------------------------------------- claims
 
     def _look(self, key: str) -> None:
-        """Take the claim one step further."""
+        """Reconcile one claim: bind it, provision a volume for it, or release its volume if the claim is gone."""
         if key not in self._claims.objects:
             if key in self._volume_of:
                 self._release(self._volume_of[key])
@@ -118,7 +120,7 @@ class Volumes:
         return found.obj if found and owner.get("uid", uid) == uid else None
 
     def _smallest(self, claim: Obj) -> Obj | None:
-        """The smallest free volume that will do."""
+        """Return the smallest unbound volume that satisfies a claim, or None."""
         wanted = claim["spec"]
         size = number(wanted["resources"]["requests"]["storage"])
         fitting = []
@@ -158,7 +160,9 @@ class Volumes:
         self._bind(claim, volume)
 
     def _reach(self, sort: Obj, node: str) -> dict[str, str]:
-        """Where a new volume is: the zone of the node, else the first that the class allows."""
+        """Return the topology labels of a new volume: the zone of `node`, or else the first topology that the class
+        `sort` allows.
+        """
         if node in self._nodes.objects:
             labels = self._nodes.objects[node].obj["metadata"].get("labels", {})
             return {keys.ZONE: labels[keys.ZONE]} if keys.ZONE in labels else {}

@@ -71,7 +71,7 @@ _CONTROLLERS: dict[str, tuple[Callable[[Cluster, Pods, Settings], Controller], t
 
 
 class Fatal(Exception):
-    """The process cannot go on; the text says why and what to do."""
+    """An error that ends the controllers process. The message says why, and what to do."""
 
 
 def main(settings: Settings, debug: bool = False) -> int:
@@ -86,7 +86,7 @@ def main(settings: Settings, debug: bool = False) -> int:
 
 
 class App:
-    """One replica."""
+    """One replica of the controllers process: its watches, webhook, leader election and controllers."""
 
     def __init__(self, settings: Settings, login: Login) -> None:
         self._settings = settings
@@ -180,7 +180,7 @@ class App:
             await (asyncio.sleep(_RETRY_S) if waiting else self._ended.wait())
 
     async def _start_together(self, names: list[str], suspected: asyncio.Event) -> None:
-        """Start controllers with a watch of pods of their own, since they must see its first list."""
+        """Start some controllers with a new pod watch that they share, since each must see the first list of pods."""
         pods = Pods(self._settings.scheduler_names)
         controllers = [_CONTROLLERS[name][0](self._cluster, pods, self._settings) for name in names]
         pods.on_volcano = suspected.set
@@ -193,14 +193,14 @@ class App:
         log.info("controllers started: %s", ", ".join(names))
 
     async def _fill(self, resource: Resource) -> bool:
-        """Bring the store of a kind up to date; False if the kind is not served."""
+        """Watch a kind and fill its store from a fresh list. Return False if the API server does not serve the kind."""
         if not await self._watch_if_served(resource):
             return False
         await self._cluster.refresh(resource)
         return True
 
     async def _watch_if_served(self, resource: Resource) -> bool:
-        """Return whether the API server has a kind, and if so, see to it that it is watched."""
+        """Return whether the API server serves a kind, and if so, start watching it unless that is done."""
         try:
             await self._client.get(resource.path(), {"limit": 1})
         except ApiError as error:
@@ -229,7 +229,10 @@ class App:
             )
 
     async def _patiently(self, resource: Resource, call: Callable[..., Awaitable[Any]], *arguments: Any) -> Any:
-        """Repeat a request until it succeeds. A role may arrive after the pod that needs it."""
+        """Repeat a request until it succeeds, and return its result.
+
+        This covers an RBAC role that is applied after the pod.
+        """
         logged = ""
         while True:
             try:

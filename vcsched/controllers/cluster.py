@@ -31,7 +31,10 @@ decode: Callable[[bytes | msgspec.Raw], Obj] = partial(read_nested, msgspec.json
 
 
 class Cluster:
-    """Requests and cached objects. Methods raise `ApiError`, and `FencedError` once the lease is lost."""
+    """The controllers' API client, with a cache (`stores`) that its replies keep up to date.
+
+    Methods raise `ApiError`, and `FencedError` once the lease is lost.
+    """
 
     def __init__(self, client: Client) -> None:
         self.client = client
@@ -71,7 +74,10 @@ class Cluster:
                 return
 
     async def refresh(self, resource: Resource) -> None:
-        """Bring a store in line with a complete list. What changes while the list is read is left as it is."""
+        """List a resource and make its store match the list.
+
+        Objects that change during the list keep their newer state.
+        """
         store = self.stores[resource]
         unlisted = store.stored()
         async for obj in self.items(resource):
@@ -96,23 +102,26 @@ class Cluster:
             return found, False
 
     async def update(self, resource: Resource, obj: Obj) -> Obj:
-        """Replace an object; a conflict if it has changed since it was read."""
+        """Replace an object. Fails with a conflict if the object has changed since it was read."""
         return await self._write("PUT", resource, obj, "", typed(resource, obj))
 
     async def set_status(self, resource: Resource, obj: Obj, status: Obj) -> Obj:
-        """Replace the status of a custom resource, if it differs; a conflict if the object has changed."""
+        """Replace the status of a custom resource, unless it is unchanged.
+
+        Fails with a conflict if `obj` is outdated.
+        """
         if status == (obj.get("status") or {}):
             return obj
         meta = picked(obj["metadata"], ("name", "namespace", "uid", "resourceVersion"))
         return await self._write("PUT", resource, obj, "status", typed(resource, {"metadata": meta, "status": status}))
 
     async def patch(self, resource: Resource, obj: Obj, patch: Obj, subresource: str = "", **params: str) -> Obj:
-        """Apply a merge patch to this very object, not to a later one of the same name."""
+        """Apply a merge patch to an object. A uid precondition protects a later object of the same name."""
         guarded = patch | {"metadata": patch.get("metadata", {}) | {"uid": uid_of(obj)}}
         return await self._write("PATCH", resource, obj, subresource, encode(guarded), **params)
 
     async def delete(self, resource: Resource, obj: Obj, propagation: str = "Background") -> None:
-        """Delete this very object. It is not an error if it is gone already."""
+        """Delete an object, but not a later one of the same name. It is not an error if the object is gone already."""
         options = {"preconditions": {"uid": uid_of(obj)}, "propagationPolicy": propagation}
         store = self.stores.get(resource)
         try:
@@ -127,8 +136,10 @@ class Cluster:
             store.remove(obj)
 
     async def evict(self, pods: Iterable[Obj]) -> bool:
-        """Delete running pods by our own decision, and not by their job's policy or their user's command. Returns False
-        and deletes none while evictions are paused."""
+        """Delete running pods, unless evictions are paused. Return False if they are, and then delete none.
+
+        Use this for the controllers' own decisions, not for deletions that a job's policy or a user asks for.
+        """
         try:
             root = await self.get(kinds.QUEUE, "root")
         except ApiError as error:
@@ -178,7 +189,10 @@ class Cluster:
 
 
 def is_not_found(error: ApiError) -> bool:
-    """Whether an object does not exist. An API server that is starting answers 404 for all custom resources, too."""
+    """Return whether an error means that the object does not exist.
+
+    The status alone does not tell, because a starting API server answers 404 for all custom resources.
+    """
     return error.status == 404 and error.message.endswith('" not found')
 
 

@@ -13,7 +13,10 @@ from vcsched.kube.objects.kinds import Resource
 
 
 class Commands:
-    """The Commands whose target is of one resource. `changed` is called with the key of the target."""
+    """The pending Commands for the objects of one resource.
+
+    `changed` is called with the key of a changed Command's target.
+    """
 
     def __init__(self, cluster: Cluster, resource: Resource, changed: Callable[[str], None]) -> None:
         self._cluster = cluster
@@ -21,7 +24,10 @@ class Commands:
         self._by_target = Index(cluster.stores[kinds.COMMAND], self._target_key, changed)
 
     async def next_for(self, key: str) -> Obj | None:
-        """Return the oldest Command for the live object of this key. Those whose target is gone are deleted."""
+        """Return the oldest Command for the object `key`, or None.
+
+        Commands whose target no longer exists are deleted.
+        """
         if key not in self._by_target:
             return None
         name = at(self._by_target.get(key)[0], "target", "name")

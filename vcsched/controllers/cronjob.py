@@ -41,7 +41,9 @@ _LONGEST_NAME = 52  # leaves 11 characters for the minute
 
 @dataclass(slots=True)
 class Plan:
-    """What to do for a CronJob: delete jobs, create one, write the status, and look again at `wake_s`."""
+    """The next actions for a CronJob: jobs to delete, one to create, the new status, and when to reconcile again
+    (`wake_s`).
+    """
 
     status: Obj
     delete: list[Obj] = field(default_factory=list)

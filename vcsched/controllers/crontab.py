@@ -32,7 +32,7 @@ _FIELDS = (
 
 
 class Crontab:
-    """Five cron fields in a time zone. Raises `ValueError`."""
+    """A parsed cron expression of five fields in a time zone. The constructor raises `ValueError` if it is invalid."""
 
     def __init__(self, fields: list[str], zone: tzinfo) -> None:
         self._zone = zone
@@ -61,7 +61,10 @@ class Crontab:
                     yield day
 
     def _points(self, day: date) -> list[int]:
-        """Return the times of one day. A time that the clocks skip is left out, and one that they repeat is doubled."""
+        """Return the matching unix times of one day.
+
+        A time that daylight saving skips is left out; a repeated one occurs twice.
+        """
         midnight = int(datetime.combine(day, time(), UTC).timestamp())
         readings = [midnight + 3600 * hour + 60 * minute for hour in self._hours for minute in self._minutes]
         offsets = {self._offset_s(midnight - _DAY_S), self._offset_s(midnight + 2 * _DAY_S)}
@@ -104,5 +107,8 @@ def _position(field: _Field, word: str) -> int:
 
 
 def _has_wildcard(text: str) -> bool:
-    """Whether a day field leaves the choice to the other one. `*/1` does; `*/2` and `1-31` do not."""
+    """Return whether a day field counts as a wildcard, so that the other day field decides.
+
+    `*/1` does; `*/2` and `1-31` do not.
+    """
     return any(re.fullmatch(r"[*?](/0*1)?", term) for term in text.split(","))

@@ -1,8 +1,8 @@
-"""The part of the PodGroup controller that serves deferred Jobs (`kube.workloads.deferred`).
+"""The part of the PodGroup controller that resumes deferred Jobs (`kube.workloads.deferred`).
 
-It watches only the Jobs that have the label, and keeps no state of its own. The API server charges a ResourceQuota pod
-by pod, so gangs that are resumed together could each get a part of it for ever. Under a quota, one worker therefore
-decides for the whole namespace, from live objects.
+It watches only the Jobs that have the label `keys.AUTO_RESUME`, and keeps no state of its own. The API server charges a
+ResourceQuota pod by pod, so gangs that are resumed together could each hold a part of the quota for ever. Under a
+quota, one worker therefore decides for the whole namespace, from live objects.
 """
 
 import asyncio
@@ -47,8 +47,9 @@ GroupFor = Callable[[Obj, Obj], Awaitable[Obj | None]]
 
 
 class DeferredJobs:
-    """Creates the PodGroup of a deferred Job, and resumes the Job when the scheduler has released that and the
-    quotas have room."""
+    """Creates the PodGroup of each deferred Job, and resumes the Job once the scheduler has released the PodGroup and
+    the ResourceQuotas allow its pods.
+    """
 
     def __init__(self, cluster: Cluster, settings: Settings, group_for: GroupFor) -> None:
         self._cluster, self._settings, self._group_for = cluster, settings, group_for
@@ -104,8 +105,10 @@ class DeferredJobs:
                 await self._patch(job, deferred.RESUME)
 
     async def _resume_in_turn(self, namespace: str) -> None:
-        """Resume the due Jobs that fit, the oldest first. The Jobs are read before the quotas, so a pod that is created
-        meanwhile is counted twice rather than missed."""
+        """Resume the due Jobs of a namespace that fit its ResourceQuotas, oldest first.
+
+        The Jobs are read before the quotas, so a pod that is created meanwhile is counted twice rather than missed.
+        """
         listed = self._cluster.items(kinds.BATCH_JOB, namespace, labelSelector=keys.AUTO_RESUME)
         jobs = [job async for job in listed if self._is_served(job)]
         quotas = await self._rules(kinds.RESOURCE_QUOTA, namespace)
@@ -126,8 +129,12 @@ class DeferredJobs:
             raise failure
 
     async def _take_turn(self, job: Obj, room: QuotaRoom, oldest: float) -> None:
-        """Resume a Job if it fits. `oldest` is when the namespace's first PodGroup that is not admitted was created. If
-        that may keep its place, the scheduler decides who passes it, so a later Job needs to be admitted too."""
+        """Resume a Job if it is due and fits the remaining quota in `room`, and count its pods against that.
+
+        `oldest` is the creation time of the namespace's oldest PodGroup that is not admitted. Once that group has
+        waited `KEEPS_PLACE_S`, the scheduler decides which jobs may overtake it, so a younger Job must also be
+        admitted.
+        """
         if _promised_for_s(job) > 0:
             room.promise(job)
         elif deferred.is_deferred(job) and await self._is_due(job):
@@ -177,7 +184,10 @@ class DeferredJobs:
             raise
 
     async def _ensure_group(self, job: Obj) -> Obj | None:
-        """Return the PodGroup that waits for a Job. None if its pods name a group; the scheduler then holds these."""
+        """Create or update the PodGroup that stands for a deferred Job, and return it.
+
+        Return None if the Job's pods name a group of their own; the scheduler then holds back the pods instead.
+        """
         meta, after = job["metadata"], deferred.after_of(job)
         if (group := self._groups.get(f"{meta['namespace']}/{deferred.group_name(job)}")) is None:
             pod = deferred.expected_pod(job["spec"]["template"], meta["namespace"], meta["name"], meta["uid"])
@@ -191,7 +201,9 @@ class DeferredJobs:
         return group
 
     async def _patch(self, job: Obj, patch: Obj) -> None:
-        """Patch the version that was read, since its user may suspend the Job at this moment."""
+        """Patch a Job only if it is unchanged since it was read, because its user may be suspending it at
+        this moment.
+        """
         meta = patch["metadata"] | {"resourceVersion": job["metadata"]["resourceVersion"]}
         await self._cluster.patch(kinds.BATCH_JOB, job, patch | {"metadata": meta})
 
@@ -201,12 +213,12 @@ def _is_pending(group: Obj | None) -> bool:
 
 
 def _turn(job: Obj) -> tuple[bool, str, str]:
-    """Order the resumed Jobs first, and then by age."""
+    """Return a sort key that puts resumed Jobs first, and then orders by age."""
     return deferred.is_deferred(job), job["metadata"]["creationTimestamp"], name_of(job)
 
 
 def _promised_for_s(job: Obj) -> float:
-    """Return how much longer quota is kept for the missing pods of a Job that was resumed in its turn."""
+    """Return for how many more seconds quota stays reserved for the missing pods of a resumed Job."""
     if labels_of(job)[keys.AUTO_RESUME] != deferred.RESUMED or at(job, "spec", "suspend") or not missing_pods(job):
         return 0.0
     if JOB.status_of(job).state in (status.COMPLETED, status.FAILED):

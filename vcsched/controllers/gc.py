@@ -56,7 +56,7 @@ class GarbageCollector:
                 await self._cluster.delete(kinds.JOB, job, "Foreground")
 
     def _is_due(self, job: Obj | None) -> bool:
-        """Whether a job is to be deleted now. If it is later, the look at that time is planned."""
+        """Return whether a job is to be deleted now. If it is due later, requeue it for that time."""
         expiry = expiry_s(job)
         if job is None or expiry is None:
             return False
@@ -66,7 +66,10 @@ class GarbageCollector:
         return wait_s <= 0
 
     def _flow_needs(self, job: Obj) -> bool:
-        """Whether the job's JobFlow has yet to record its end; without that record it would run the step again."""
+        """Return whether a job's JobFlow has not yet recorded the job's end.
+
+        Without that record it would run the step again.
+        """
         flows = self._cluster.stores.get(kinds.JOB_FLOW)
         flow = flows.get(owner_key(job, kinds.JOB_FLOW)) if flows else None
         if flow is None or not is_owned_by(job, flow) or is_deleting(flow):

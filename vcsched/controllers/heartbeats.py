@@ -24,16 +24,20 @@ _LONGEST_DOUBT_S = 90.0
 
 
 class Liveness(NamedTuple):
-    """`lost` names a node that is not ready or gone. Otherwise no node can have caused a failure up to `until_s`."""
+    """What is known about the health of a gang's nodes.
+
+    `lost` names a node that is not ready or gone. If it is "", all nodes were alive up to the unix time `until_s`.
+    """
 
     lost: str = ""
     until_s: float = math.inf
 
 
 class Heartbeats:
-    """Reads nothing until a pod fails. All jobs share one list of renewal times by node, which is valid for `POLL_S`.
+    """Checks whether nodes are alive, from the renewal times of their Leases.
 
-    A node without a Lease is judged by its condition alone, and one that the role cannot read counts as alive.
+    Leases are listed only after a pod has failed, and all jobs share that list for `POLL_S` seconds. A node without a
+    Lease is judged by its Ready condition alone. Without the RBAC right to read them, nodes count as alive.
     """
 
     def __init__(self, cluster: Cluster) -> None:
@@ -43,7 +47,7 @@ class Heartbeats:
         self._listing = asyncio.Lock()
 
     async def of(self, nodes: Collection[str]) -> Liveness:
-        """Return what is known of these nodes. Raises `ApiError`."""
+        """Return whether one of `nodes` is lost, or else until when all were alive. Raises `ApiError`."""
         if not nodes:
             return Liveness()
         try:

@@ -54,7 +54,10 @@ class _Conf(Wire, frozen=True, kw_only=True):
 
 
 def read_conf(text: str) -> tuple[Topologies | None, list[str]]:
-    """Return the topology types, or None if discovery is off or unusable, and what was ignored."""
+    """Parse the discovery configuration.
+
+    Return the topology types (None if discovery is off or unusable), and warnings about what was ignored.
+    """
     try:
         conf = msgspec.convert(without_nulls(yaml.load(text, yaml_text.Loader) or {}), _Conf)
     except (yaml.YAMLError, msgspec.ValidationError, RecursionError) as error:
@@ -152,7 +155,10 @@ def _matches_nodes(hypernode: Obj) -> bool:
 
 
 class HyperNodeController:
-    """Writes discovered HyperNodes and the status of all. Nodes are watched only once something needs them."""
+    """Creates HyperNodes from node labels, and writes the node count of every HyperNode.
+
+    Nodes are watched only on demand.
+    """
 
     def __init__(self, cluster: Cluster, pods: Pods, settings: Settings) -> None:
         self._cluster = cluster

@@ -11,7 +11,7 @@ from vcsched.kube import keys
 
 
 class JobTemplateController:
-    """Keeps `status.jobDependsOnList`."""
+    """Lists the jobs that were created from each JobTemplate in its `status.jobDependsOnList`."""
 
     def __init__(self, cluster: Cluster, pods: Pods, settings: Settings) -> None:
         self._cluster = cluster

@@ -13,7 +13,10 @@ def inherited(owner: Obj | None) -> dict[str, str]:
 
 
 def changes(group: Obj, owner: Obj) -> Obj:
-    """Return the merge patch for a group. A value that was set on the group itself stays while its owner has none."""
+    """Return the merge patch that gives a PodGroup its owner's minimum run time.
+
+    A value that was set directly on the group stays as long as the owner has none.
+    """
     old, new = picked(annotations_of(group), _KEYS), inherited(owner)
     if old == new or (not new and old.get(keys.MIN_RUNTIME) != old.get(keys.INHERITED_MIN_RUNTIME)):
         return {}

@@ -112,7 +112,7 @@ def without_empty(obj: Obj) -> Obj:
 
 
 def depth_of(value: Any) -> int:
-    """Return how many maps and lists lie within each other. It does not recurse."""
+    """Return the nesting depth of a JSON value. This uses no recursion, so any depth is safe."""
     depth, level = 0, [value]
     while level := [one for one in level if isinstance(one, dict | list)]:
         level = [item for one in level for item in (one.values() if isinstance(one, dict) else one)]

@@ -121,7 +121,10 @@ class Crash(NamedTuple):
 
 
 def crashes_of(pod: WatchedPod) -> tuple[Crash, ...]:
-    """Return the crashes in the order of the spec, without those of sidecars, which every pod's end kills."""
+    """Return the crashes of a pod's containers, in the order of its spec.
+
+    Sidecars are left out, as every pod's end kills them.
+    """
     spec, ends = pod.spec, {}
     for each in (*pod.status.init_container_statuses, *pod.status.container_statuses):
         backs_off = each.state.waiting is not None and each.state.waiting.reason == "CrashLoopBackOff"
@@ -141,7 +144,10 @@ def crashes_of(pod: WatchedPod) -> tuple[Crash, ...]:
 
 
 def cause_of(pod: WatchedPod) -> str:
-    """Return why a pod has failed or is being ended; "" if nothing but its program is known to be the cause."""
+    """Return why a pod has failed or is being ended: `TIME_LIMIT`, `OUT_OF_MEMORY`, `DISRUPTED` or `REJECTED`.
+
+    Return "" if no cause outside its own program is known.
+    """
     status, reasons = pod.status, {end.reason for end in pod.ends}
     if status.reason == TIME_LIMIT:
         return TIME_LIMIT

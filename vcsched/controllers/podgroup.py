@@ -53,12 +53,16 @@ _OWNERS = (*_SCALED, kinds.DAEMON_SET, kinds.BATCH_JOB)
 _GATHER_S = 0.05  # pods of one owner that arrive within this time share the requests for their group
 _BATCH = 16
 BIND_S = 5.0
-"""How long a new pod is left for its bind. Volcano's scheduler and older ones of ours wait for the annotation, the
-latter for up to `ungrouped.WAIT_S`."""
+"""How long the controller waits for the scheduler's bind to annotate a new pod, before it patches the pod itself.
+
+Volcano's scheduler and older versions of vcsched wait for the annotation, the latter for up to `ungrouped.WAIT_S`.
+"""
 
 
 class _Ungrouped(NamedTuple):
-    """A pod without the annotation, the key of its group, and the time of the loop at which to patch it."""
+    """A pod that lacks the PodGroup annotation, with the key of its group and the event-loop time at which to
+    patch it.
+    """
 
     pod: Obj
     key: str
@@ -122,7 +126,9 @@ def changes(group: Obj, wanted: Obj) -> Obj:
 
 
 def _for_first_pod(group: Obj, pod: Obj, owner: Obj | None) -> Obj:
-    """Return the merge patch for the group of a deferred Job. Admission may have made its pods unlike the template."""
+    """Return the merge patch that updates a deferred Job's PodGroup from its first real pod, which admission may have
+    changed.
+    """
     patch = changes(group, pod_group(pod, owner))
     for side, key in ("labels", keys.AUTO_RESUME), ("annotations", keys.AFTER):
         patch.setdefault("metadata", {}).setdefault(side, {})[key] = None
@@ -150,7 +156,9 @@ def _has_scaled_owner(obj: Obj) -> bool:
 
 
 def _may_get_it_with_bind(pod: Obj) -> bool:
-    """Whether the scheduler takes a pod without the annotation, and has yet to decide on it."""
+    """Return whether the scheduler may still add a pod's group annotation with the bind, so that no patch is needed
+    yet.
+    """
     return not (_is_decided(pod) or at(controller_of(pod), "kind") in SCALED_OWNERS)
 
 
@@ -326,7 +334,10 @@ class PodGroupController:
         self._warn_if_clamped(group, owner)
 
     async def _report_refusal(self, key: str, message: str) -> None:
-        """Write on new pods that their group is refused, as in a closed queue. The scheduler then stops waiting."""
+        """Set a condition on a refused PodGroup's new pods that says why, such as a closed queue.
+
+        The scheduler then stops waiting for the group.
+        """
         refusal = {"type": keys.POD_SCHEDULED, "status": "False", "reason": "PodGroupError", "message": message}
         for entry in filter(self._is_current, list(self._members.get(key, {}).values())):
             if not _is_decided(entry.pod):
@@ -358,7 +369,10 @@ class PodGroupController:
             await asyncio.gather(*map(self._annotate, filter(self._is_current, due[start : start + _BATCH])))
 
     async def _annotate(self, entry: _Ungrouped) -> None:
-        """Annotate the version of a pod that was seen. If there is a newer one without a group, the watch brings it."""
+        """Add the group annotation to a pod, unless the pod has changed since it was seen.
+
+        The watch then delivers it again.
+        """
         pod = entry.pod
         meta = {
             "resourceVersion": pod["metadata"]["resourceVersion"],
@@ -387,8 +401,11 @@ class PodGroupController:
         return annotations_of(namespace).get(keys.QUEUE_NAME, "")
 
     async def _inherited_from(self, pod: Obj) -> Obj | None:
-        """Return the owner whose annotations a pod's group inherits. The watch of Jobs has it, unless that lags: it
-        then lacks the Job, or shows it as suspended."""
+        """Return the owner whose annotations a pod's group inherits, or None.
+
+        A Job comes from the watch, unless that lags and so lacks the Job or shows it as suspended. Other owners are
+        read from the API server.
+        """
         if not self._settings.inherit_owner_annotations or (reference := controller_of(pod)) is None:
             return None
         job = self._outlines[kinds.BATCH_JOB].store.get(f"{namespace_of(pod)}/{reference['name']}")
@@ -397,7 +414,10 @@ class PodGroupController:
         return await self._owner_of(pod)
 
     async def _owner_of(self, obj: Obj) -> Obj | None:
-        """Read the live owner: a cached one may be older than its pods, and would give too small a gang."""
+        """Read an object's owner from the API server.
+
+        A cached owner may be older than its pods, and would give too small a gang.
+        """
         reference = controller_of(obj)
         for resource in _OWNERS:
             if reference is not None and refers_to(reference, resource) and is_name(reference["name"]):

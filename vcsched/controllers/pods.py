@@ -58,12 +58,15 @@ class JobPod(msgspec.Struct, gc=False):
 
     @property
     def is_done(self) -> bool:
-        """Whether it has done its work. A program may also exit with 0 because it is told to stop."""
+        """Whether the pod has succeeded without being interrupted.
+
+        A program may also exit with 0 because it is told to stop.
+        """
         return self.phase == SUCCEEDED and not self.interrupted
 
     @property
     def is_blameless(self) -> bool:
-        """Whether it loses its work through no fault of its own."""
+        """Whether the pod was disrupted or rejected before it finished, so that its failure is not its own fault."""
         return self.cause in BLAMELESS and not self.is_done
 
 
@@ -98,7 +101,7 @@ class Pods(Known[Pod]):
         return self._by_job.get(job_key, {})
 
     def created(self, raw: bytes) -> bool:
-        """Take a pod from a reply; returns whether it is the pod of a vcjob."""
+        """Store a pod from the reply to one of the controller's requests. Return whether it belongs to a vcjob."""
         pod = _decode(raw)
         owner = _job_of(pod)
         if owner is not None:

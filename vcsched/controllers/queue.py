@@ -30,7 +30,9 @@ class QueueTransition(NamedTuple):
 
 
 def next_state(queue: Obj, parent: Obj | None, unfinished: int, action: str = "") -> QueueTransition:
-    """Return the state of a queue with so many unfinished PodGroups, after a Command's action if there is one."""
+    """Return the next state of a queue that has `unfinished` PodGroups, after the `action` of a Command if there is
+    one.
+    """
     name = name_of(queue)
     state = at(queue, "status", "state") or OPEN
     by_parent = annotations_of(queue).get(keys.CLOSED_BY_PARENT) == "true"
@@ -60,7 +62,7 @@ def next_state(queue: Obj, parent: Obj | None, unfinished: int, action: str = ""
 
 
 class QueueController:
-    """Keeps the status of Queues."""
+    """Maintains the state of each Queue and its counts of PodGroups, and applies open and close Commands."""
 
     def __init__(self, cluster: Cluster, pods: Pods, settings: Settings) -> None:
         self._cluster = cluster
@@ -153,7 +155,7 @@ class QueueController:
 
 
 def _place(group: Obj | None) -> tuple[str, str] | None:
-    """Return the queue of a PodGroup and the count that it belongs to."""
+    """Return the queue of a PodGroup and its phase in lower case, or None if `group` is None."""
     if group is None:
         return None
     return at(group, "spec", "queue") or "default", (at(group, "status", "phase") or "Pending").lower()

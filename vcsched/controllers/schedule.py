@@ -24,7 +24,7 @@ _WORDS = {
 
 
 class InvalidSchedule(ValueError):
-    """The schedule or the time zone cannot be used; `reason` is that of the event."""
+    """A CronJob's schedule or time zone cannot be used. `reason` is the reason of the event that reports this."""
 
     def __init__(self, reason: str, message: str) -> None:
         super().__init__(message)
@@ -32,7 +32,7 @@ class InvalidSchedule(ValueError):
 
 
 class Schedule:
-    """The points in time of a schedule, in Unix seconds. Raises `InvalidSchedule`."""
+    """The parsed schedule of a CronJob, with times in Unix seconds. The constructor raises `InvalidSchedule`."""
 
     def __init__(self, text: str, time_zone: str | None = None) -> None:
         self.zone = _zone(time_zone)
@@ -50,13 +50,18 @@ class Schedule:
             raise InvalidSchedule("InvalidSchedule", f"spec.schedule is {text!r}: {error}") from None
 
     def next_after(self, now: float, last: float) -> float:
-        """Return the first point after `now`. `@every` counts from `last`, the previous point."""
+        """Return the first scheduled time after `now`.
+
+        An `@every` schedule counts from `last`, the previous scheduled time.
+        """
         if self._crontab is None:
             return last + (max(now - last, 0) // self._every_s + 1) * self._every_s
         return next(self._crontab.after(now), math.inf)
 
     def missed(self, now: float, last: float, earliest: float) -> list[float]:
-        """Return the points after `last`, from `earliest` up to `now`, latest first; at most `MOST_MISSED + 1`."""
+        """Return the scheduled times after `last`, from `earliest` up to `now`, latest first; at most `MOST_MISSED +
+        1`.
+        """
         points: Iterator[float]
         if self._crontab is None:
             points = count(self.next_after(now, last) - self._every_s, -self._every_s)

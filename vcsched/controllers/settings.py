@@ -23,8 +23,11 @@ class QueueRules:
 
 @dataclass(frozen=True, slots=True)
 class WebhookSettings:
-    """Where the admission webhook listens, and its files. Unless it `has_checks`, it only routes pods and fails
-    interrupted ones, and so reads no object of the cluster."""
+    """The address and files of the admission webhook.
+
+    Without `has_checks`, the webhook only routes pods and fails interrupted ones, and so reads no object of the
+    cluster.
+    """
 
     address: Address
     cert_file: str

@@ -37,7 +37,10 @@ _SPECS: Final[dict[str, Obj]] = {
 
 
 class StopController:
-    """A key is "namespace/uid" of a pod, whose last version is kept until it is served."""
+    """Ends each pod that has the condition `keys.STOPPED`, and its workload.
+
+    A work key is "namespace/uid" of a pod, whose latest version is kept until it has been handled.
+    """
 
     def __init__(self, cluster: Cluster, pods: Pods, settings: Settings) -> None:
         self._cluster, self._settings = cluster, settings
@@ -91,8 +94,10 @@ class StopController:
             await self._cluster.patch(kinds.POD, _reference(pod), {"status": status}, "status")
 
     async def _end(self, namespace: str, source: workloads.Source, owner: OwnerReference) -> bool:
-        """End a workload, and the RayJob of a RayCluster. Returns False for a kind that has no field for it, and for a
-        Job that has other work to do."""
+        """End a workload by patching its spec; for a RayCluster, end its RayJob too.
+
+        Return False if its kind has no field that ends it, or if it is a Job that has other work to do.
+        """
         if source.name not in _SPECS:
             return False
         resource = source.resource(owner.api_version.partition("/")[2])

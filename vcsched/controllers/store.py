@@ -44,8 +44,11 @@ class Tombstones:
 
 
 class Store:
-    """Objects by "namespace/name". `objects` lacks those for which `has_ended` is true; `get` returns a copy of such
-    an object."""
+    """A cache of the objects of one resource, by "namespace/name".
+
+    Objects for which `has_ended` is true are kept compressed. They are missing from `objects`, and `get` returns a copy
+    of them.
+    """
 
     def __init__(self, has_ended: Callable[[Obj], bool] | None = None) -> None:
         self.objects: dict[str, Obj] = {}
@@ -59,11 +62,11 @@ class Store:
         return self.objects.get(key) if key not in self._ended else self.unpacked(self._ended[key])
 
     def stored(self) -> dict[str, Obj | bytes]:
-        """Return all objects by key, as they are stored."""
+        """Return all objects by key, the ended ones as compressed bytes."""
         return {**self.objects, **self._ended}
 
     def still_has(self, key: str, stored: Obj | bytes | None) -> bool:
-        """Return whether an object is as `stored` returned it."""
+        """Return whether the entry for `key` is unchanged since the method `stored` returned it."""
         return stored is not None and stored is (self._ended.get(key) or self.objects.get(key))
 
     def unpacked(self, stored: Obj | bytes) -> Obj:
@@ -76,7 +79,10 @@ class Store:
             listener(None, self.get(key))
 
     def put(self, obj: Obj, *, force: bool = False) -> None:
-        """Take a version of an object, unless a newer one is known. `force` accepts lower versions too."""
+        """Store a version of an object and notify the listeners, unless a newer one is known.
+
+        `force` accepts older versions too.
+        """
         key = key_of(obj)
         old = self.get(key)
         if old is not None and _version(obj) == _version(old):
@@ -98,7 +104,7 @@ class Store:
             listener(old, obj)
 
     def remove(self, obj: Obj) -> None:
-        """Take the deletion of an object. A newer object of the same name stays."""
+        """Remove a deleted object and notify the listeners. A newer object of the same name stays."""
         self._deleted.add(uid_of(obj))
         old = self.get(key := key_of(obj))
         if old is not None and uid_of(old) == uid_of(obj):

@@ -133,8 +133,10 @@ _JOB_OUTLINE: msgspec.json.Decoder[Any] = msgspec.json.Decoder(_JobOutline)
 
 
 class Outlines(Known[Any]):
-    """Feeds a store with the names, labels, annotations, `spec.replicas` and `spec.suspend` of one kind. With
-    `of_jobs`, conditions are read too, so that the store knows which have ended."""
+    """Feeds a store with partial objects of one kind: names, labels, annotations, `spec.replicas` and `spec.suspend`.
+
+    With `of_jobs`, conditions are read too, so that the store can compress the Jobs that have ended.
+    """
 
     def __init__(self, kind: type[Object], *, of_jobs: bool = False) -> None:
         super().__init__(kind, lambda _: None)

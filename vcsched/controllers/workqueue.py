@@ -21,7 +21,10 @@ _LONGEST_TIMER_S = 3600.0  # the wall clock may be set; an early look costs noth
 
 
 class WorkQueue:
-    """Calls `reconcile(key)` for each added key. An exception costs that key its turn, and no other."""
+    """Calls `reconcile(key)` for each added key.
+
+    After an exception that key is retried with back-off, and others go on.
+    """
 
     def __init__(self, name: str, reconcile: Callable[[str], Awaitable[None]]) -> None:
         self._name = name
@@ -37,7 +40,10 @@ class WorkQueue:
         metrics.QUEUE_DEPTH.labels(name).set_function(lambda: sum(map(len, list(self._ready.values()))))
 
     def add(self, key: str, after_s: float = 0.0) -> None:
-        """Have a key reconciled, at the latest after a delay. Each reconciliation cancels the key's timer."""
+        """Queue a key for reconciliation, now or within `after_s` seconds.
+
+        An earlier reconciliation cancels the delayed one.
+        """
         if key in self._dirty:
             return
         if after_s > 0:
@@ -120,5 +126,5 @@ class WorkQueue:
 
 
 def _namespace_of(key: str) -> str:
-    """Return a key's namespace. An object without one takes turns by itself."""
+    """Return a key's namespace. A key without a namespace counts as a namespace of its own."""
     return key.partition("/")[0]

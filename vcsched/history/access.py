@@ -1,4 +1,7 @@
-"""Who may ask the history. It trusts the namespaces that a request names, so that must be the scheduler alone."""
+"""Authenticates requests to the history.
+
+Only the scheduler may ask, because the history trusts the namespaces that a request names.
+"""
 
 import time
 
@@ -11,7 +14,7 @@ from vcsched.kube.reviews import TOKENS
 from vcsched.kube.serving import bearer_token
 
 AUDIENCE = "vcsched-history"
-"""A token for this audience is of no use at the API server."""
+"""The audience of tokens for the history. The API server does not accept them."""
 _CACHED_S = 60.0
 _LOOPBACK = ("127.0.0.1", "::1")
 
@@ -22,7 +25,10 @@ async def is_local(request: web.Request) -> bool:
 
 
 class Reader:
-    """Admits the tokens of one user. An accepted token is cached for `_CACHED_S`."""
+    """Admits requests whose bearer token belongs to one given user.
+
+    An accepted token is cached for `_CACHED_S` seconds.
+    """
 
     def __init__(self, client: Client, user: str) -> None:
         self._client = client
@@ -30,7 +36,7 @@ class Reader:
         self._accepted: dict[str, float] = {}
 
     async def admits(self, request: web.Request) -> bool:
-        """Return whether a request has such a token."""
+        """Return whether a request has a valid token of the configured user, for the history's audience."""
         token, now = bearer_token(request), time.monotonic()
         self._accepted = {each: until for each, until in self._accepted.items() if now < until}
         if token and token.isascii() and token not in self._accepted and await self._user_of(token) == self._user:

@@ -23,7 +23,7 @@ STATES = (PENDING, RUNNING, SUSPENDED, *ENDED)
 
 
 class Part(msgspec.Struct, rename="camel", kw_only=True):
-    """Fields are written in camel case."""
+    """The base class of all parts of the history's answers. Its JSON fields are in camel case."""
 
 
 class Gap(Part, kw_only=True):
@@ -36,8 +36,11 @@ class Gap(Part, kw_only=True):
 
 
 class Answer(Part, tag_field="formatVersion", tag=ANSWER, kw_only=True):
-    """`gaps` are those that overlap the period. Nothing is complete before `recorded_since`. With
-    `temporary_storage`, all records are lost when the history's pod is replaced."""
+    """The base class of the history's answers, which says how complete the records are.
+
+    `gaps` are the gaps that overlap the period. Records before `recorded_since` are incomplete. With
+    `temporary_storage`, all records are lost when the history's pod is replaced.
+    """
 
     gaps: list[Gap]
     recorded_since: float
@@ -45,8 +48,11 @@ class Answer(Part, tag_field="formatVersion", tag=ANSWER, kw_only=True):
 
 
 class Measured(Part, kw_only=True):
-    """The load of GPUs, whose fields are absent without readings. `measured_gpu_hours` are the GPU-hours that have
-    readings. `gpu_utilization` is their mean in percent, and `idle_gpu_hours` those in which a whole job was idle."""
+    """The measured GPU load of a job or a group of jobs. The fields are absent if there are no readings.
+
+    `measured_gpu_hours` are the GPU-hours that have readings, and `gpu_utilization` is their mean in percent.
+    `idle_gpu_hours` are those in which a whole job was idle.
+    """
 
     measured_gpu_hours: float | msgspec.UnsetType = msgspec.UNSET
     gpu_utilization: float | msgspec.UnsetType = msgspec.UNSET
@@ -101,7 +107,7 @@ class Job(Measured, kw_only=True):
 
 
 class JobPage(Answer, kw_only=True):
-    """`/history/jobs`: the jobs that had been submitted and had not ended at some time of the period.
+    """One page of `/history/jobs`: the jobs that existed and had not ended at some time of the period.
 
     Those that have not ended come first, then the others by their end, latest first. Parameters: the period, the
     filters, `state` (some of `STATES`, with commas), `search` (a part of the name), `limit` (default 200, at most
@@ -129,13 +135,16 @@ class Run(Part, kw_only=True):
 
 
 class Entry(Part, kw_only=True):
-    """One step of a timeline: `what` is submitted, waiting, started, failure, evicted, disrupted, idle, suspended or
-    ended.
+    """One entry in a job's timeline.
 
-    `message` says all of it and can be printed after `what`. An eviction has its cause in `reason`, and in
-    `beneficiary` "namespace/name", "another job" if the caller may not see it, or "" if it was for no job. A failure,
-    and the end that one causes, has those that failed first in `failed_pods`, and its words on them in `failure_text`.
-    The message of such an end is `before_failure` and then `failure_text`.
+    `what` is submitted, waiting, started, failure, evicted, disrupted, idle, suspended or ended. `message` is the full
+    description, to be printed after `what`.
+
+    An eviction has its cause in `reason`. Its `beneficiary` is the "namespace/name" of the job that it made room for,
+    "another job" if the caller may not see that, or "" if there was none.
+
+    A failure, and an end that a failure caused, lists the pods that failed first in `failed_pods` and describes them in
+    `failure_text`. The message of such an end is `before_failure` followed by `failure_text`.
     """
 
     at: float
@@ -149,12 +158,13 @@ class Entry(Part, kw_only=True):
 
 
 class Timeline(Answer, kw_only=True):
-    """`/history/job?namespace=…&name=…`: the latest job of that name, or 404. `kind` (in any case) narrows the choice,
-    and `uid` can replace `name`. `runs` has the first 1,000 of `run_count`.
+    """The answer to `/history/job?namespace=…&name=…`: the timeline of the latest job of that name, or 404.
 
-    `outcome` is set for a job of a workflow or of an owner of an unknown kind, and stands for all jobs of that owner.
-    It is one that has not ended, or else the first that has not completed. If all have completed, it is `job`, but in
-    the state Failed if any of their pods has failed.
+    `kind` (in any case) narrows the choice, and `uid` can replace `name`. `runs` has the first 1,000 of `run_count`.
+
+    `outcome` is set if the job belongs to a workflow or to an owner of an unknown kind, and sums up all jobs of that
+    owner. It is a job that has not ended, or else the first that has not completed. If all have completed, it is `job`,
+    but in the state Failed if any of their pods has failed.
     """
 
     job: Job
@@ -217,7 +227,7 @@ class Usage(Answer, kw_only=True):
 
 
 class Role(Part, kw_only=True):
-    """Pods of a job that request the same. `requests` has the quantities of one pod."""
+    """The pods of a job that have the same role and requests. `requests` has the quantities of one pod."""
 
     name: str
     pods: int
@@ -226,7 +236,10 @@ class Role(Part, kw_only=True):
 
 
 class ExportedJob(Part, kw_only=True):
-    """`run_seconds` counts from its start, or its restart after its last eviction; None if it never started."""
+    """A job as `replay` needs it.
+
+    `run_seconds` counts from its start, or from its restart after its last eviction. It is None if it never started.
+    """
 
     uid: str
     namespace: str

@@ -23,7 +23,10 @@ _MOST_NAMED = 20  # spreadsheets and CSV readers limit the length of a cell
 
 
 class Coverage:
-    """Of an answer. `asked` has the parameters `since` and `until`, which may lie in the future."""
+    """The part of the requested period that a usage answer covers, and the parts that are missing.
+
+    `asked` has the request's parameters `since` and `until`, which may lie in the future.
+    """
 
     def __init__(self, answer: dict[str, Any], asked: dict[str, str]) -> None:
         since, until = (float(asked[name] or answer[name]) for name in ("since", "until"))
@@ -34,7 +37,10 @@ class Coverage:
         self.storage = "temporary" if answer["temporaryStorage"] else "persistent"
 
     def cells(self) -> list[str]:
-        """Return the values of its columns. All are text, so that no sum of a sheet's numbers includes them."""
+        """Return the CSV cells that describe the coverage.
+
+        All are text, so that a spreadsheet's sums do not include them.
+        """
         span = [_stamp(self.since), _stamp(self.until)] if self.since < self.until else ["", ""]
         by_length = sorted(self.missing, key=_length_s, reverse=True)
         named, others = sorted(by_length[:_MOST_NAMED], key=lambda gap: gap.since), by_length[_MOST_NAMED:]
@@ -44,9 +50,11 @@ class Coverage:
 
 
 def as_csv(answer: dict[str, Any], coverage: Coverage) -> str:
-    """Return the sums, with the coverage in each row. A comment or a footer would break CSV readers.
+    """Return a usage answer as CSV.
 
-    The load of GPUs comes last, so that no column moves when readings begin.
+    The coverage is repeated in each row, since a comment or a footer would break CSV readers.
+
+    The columns for the load of GPUs come last, so that no column moves when readings begin.
     """
     text, groupings, covered = io.StringIO(), answer["by"].split(","), [_inert(each) for each in coverage.cells()]
     is_doubtful = coverage.missing or coverage.storage == "temporary"

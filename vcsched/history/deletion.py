@@ -33,7 +33,7 @@ log = logging.getLogger(__name__)
 
 PASS_EVERY_S = 3600.0
 PAUSE_S = 0.2
-"""After each deletion, since Kubernetes' garbage collector has to delete the job's pods and PodGroup, too."""
+"""The pause after each deletion, which gives Kubernetes' garbage collector time for the job's pods and PodGroup."""
 
 
 class _Claims(msgspec.Struct):
@@ -41,7 +41,10 @@ class _Claims(msgspec.Struct):
 
 
 class Deleter:
-    """`shelf` returns the ended jobs while the cluster is observed and all of them are checked, and otherwise None."""
+    """Deletes jobs from the cluster `after_days` days after they have ended.
+
+    `shelf` returns the ended jobs, or None during a gap and until all of them are checked against the database.
+    """
 
     def __init__(self, client: Client, read: Read, shelf: Callable[[], EndedJobs | None], after_days: int) -> None:
         self._client = client
@@ -51,7 +54,7 @@ class Deleter:
         self._recorder = Recorder(client, "vcsched-history")
 
     async def delete_due(self, now: float) -> None:
-        """Make one pass over the ended jobs. It stops when a gap begins."""
+        """Delete the ended jobs whose time is up, in one pass. Stop early if a gap in the observation begins."""
         shelf, refused = self._shelf(), set[Resource]()
         claim_owners: dict[str, set[str]] = {}
         names = shelf.names() if shelf is not None else []

@@ -40,7 +40,7 @@ IDLE_WRITE_S = 10.0
 EXPIRE_S = 600.0
 HANGING_S = 30.0
 MOST_UNWRITTEN = 100_000
-"""With more changed rows in memory, collecting pauses until the database is back."""
+"""While the database is down, collecting pauses once more than this many changed rows wait in memory."""
 NOT_RUNNING = "the history was not running"
 NO_API = "the API server could not be watched"
 NO_DATABASE = "the database was unavailable"
@@ -71,7 +71,7 @@ class Recording:
         return NO_DATABASE if self._outage or hangs else ""
 
     async def run(self) -> None:
-        """Raises `UnusableDatabaseError`."""
+        """Migrate the database, and then record the cluster until cancelled. Raises `UnusableDatabaseError`."""
         await self._retried(partial(migrate, has_readings=bool(self._settings.prometheus_url)))
         stored = await self._retried(writes.tracked)
         tracker, seen = Tracker(self._settings, stored), stored.seen
@@ -112,7 +112,9 @@ class Recording:
             log.warning("a gap begins: %s", cause)
 
     async def _with_older(self, intake: Intake, batch: Batch, now: float) -> Batch:
-        """Add some of the jobs that had ended before the lists, as fast as the database takes them."""
+        """Add to a batch the records of some jobs that ended before the first lists, unless the database is falling
+        behind.
+        """
         if intake.unchecked and self._outage is None and self._unwritten.size() < _FEW_UNWRITTEN:
             batch.add(await intake.check_some(now))
         return batch
@@ -140,7 +142,10 @@ class Recording:
         return self._intake.ended_jobs if self._intake is not None and not self._intake.unchecked else None
 
     async def _read[T](self, work: Callable[[Engine], T]) -> T:
-        """Run a query in a thread until it succeeds. The writer reports an outage."""
+        """Run a query in a thread, retrying until it succeeds.
+
+        Outages are not logged here, since the writing loop does that.
+        """
         while True:
             with suppress(SQLAlchemyError):
                 return await asyncio.to_thread(work, self._engine)

@@ -9,12 +9,15 @@ from vcsched.kube.keys import REASON_NODE_LOST
 from vcsched.kube.workloads.failures import Exit, failed_first
 
 OPEN = 1e12
-"""The end of what has not ended. Unlike NULL, it lets one range of an index find all that overlaps a period."""
+"""The end time of a job or run that has not ended.
+
+Unlike NULL, it lets one index range find all that overlaps a period.
+"""
 
 EVICTED, DELETED, DEADLINE = "Evicted", "Deleted", "DeadlineExceeded"
-"""Reasons of runs."""
+"""Values of `RunRecord.reason`."""
 LOST_NODE = (REASON_NODE_LOST, "DeletionByPodGC")
-"""The causes of runs that may go on unseen, unless they have an exit code."""
+"""The causes that mean a lost node. Unless such a run has an exit code, its pod may still be running."""
 
 
 class RunRecord(msgspec.Struct, kw_only=True):
@@ -45,11 +48,11 @@ class RunRecord(msgspec.Struct, kw_only=True):
 
 
 class Reading(msgspec.Struct, kw_only=True):
-    """The load of a run's GPUs in a period without holes. `busy_s` is its length times their mean utilisation, and
-    `idle_s` the part in which its whole job or task was idle.
+    """The load of one run's GPUs during a continuous period.
 
-    The other fields hold at `until`: since when the job has been idle, when it was `warned` of an end `notice_s`
-    later, and when its pods were marked to be `stopped`.
+    `busy_s` is the period's length times the mean utilisation, and `idle_s` the time in which the whole job or task was
+    idle. The other fields give the state at `until`: since when the job has been idle, when it was `warned` that it
+    would be ended `notice_s` later, and when its pods were marked to be `stopped`.
     """
 
     run: str
@@ -64,7 +67,7 @@ class Reading(msgspec.Struct, kw_only=True):
 
 
 class Failure(msgspec.Struct, frozen=True):
-    """A pod that failed by itself."""
+    """The failure of one pod, as opposed to an eviction or a deletion."""
 
     pod: str
     started: float
@@ -80,8 +83,10 @@ class Failure(msgspec.Struct, frozen=True):
 
 
 class Progress(msgspec.Struct, kw_only=True, omit_defaults=True):
-    """What the collector needs to go on with a job after a restart. Only the failures and `steps_of` outlast the
-    job's objects."""
+    """The collector's working state for a job, which is stored so that it can continue after a restart.
+
+    Only the failures and `steps_of` are kept once the job's objects are gone.
+    """
 
     key: str = ""  # this and the next three: see `Identity`
     owner: str = ""
@@ -103,7 +108,7 @@ class Progress(msgspec.Struct, kw_only=True, omit_defaults=True):
     idle_warning: str = ""  # the one that is in force
 
     def first_failures(self) -> list[Exit]:
-        """Return `failed_first` of the latest attempt."""
+        """Return the failures that came first in the job's latest attempt, as `failed_first` selects them."""
         return failed_first(each.exit for each in (self.failure, *self.peers) if each is not None)
 
 
@@ -144,7 +149,7 @@ def ending_text(*clauses: str) -> str:
 
 
 def read_ending(stored: str) -> tuple[str, str]:
-    """Return the task counts and the cause, both of which the database keeps in the column `message`."""
+    """Split the stored `message` of an ended job into an array's task counts and the cause of the end."""
     counts, _, cause = stored.partition("; ")
     return (counts, cause) if counts[:1].isdigit() else ("", stored)
 

@@ -7,7 +7,11 @@ Address = tuple[str, int]
 
 @dataclass(frozen=True)
 class Settings:
-    """The four from `scheduler_names` on say what a job is, and must be the scheduler's."""
+    """The flags of `vcsched history`.
+
+    `scheduler_names`, `default_queue`, `gangs_from` and `workload_kinds` define what a job is, and must match the
+    scheduler's flags.
+    """
 
     database: str = field(default="", repr=False)
     temporary_storage: bool = False

@@ -12,6 +12,9 @@ def ranges_of(numbers: Iterable[int]) -> list[str]:
 
 
 def failed_tasks_text(tasks: Iterable[int]) -> str:
-    """Return the option that submits some tasks again, or "" for none. One task is `5-5`, as `5` would be a count."""
+    """Return a hint with the `--array` option that submits these tasks again, or "" for none.
+
+    One task is `5-5`, as `5` would be a count.
+    """
     listed = ",".join(ranges_of(tasks))
     return listed and f"failed tasks: --array {listed}" + f"-{listed}" * listed.isdigit()

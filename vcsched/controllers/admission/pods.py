@@ -18,7 +18,10 @@ class _Match(Wire, frozen=True, kw_only=True):
 
 
 class ResourceGroup(Wire, frozen=True, kw_only=True):
-    """An entry of `--admission-conf`. `affinity` is an object or, as Volcano writes it, JSON in a string."""
+    """A resource group from `--admission-conf`: the scheduling settings that matching pods get.
+
+    `affinity` is an object or, as Volcano writes it, JSON in a string.
+    """
 
     resource_group: str = ""
     object: _Match = part(_Match)

@@ -28,7 +28,7 @@ def defaults(queue: Obj) -> Obj:
 
 
 def field_flaws(queue: Obj) -> list[str]:
-    """Return what is wrong with a queue by itself."""
+    """Return the validation errors of a queue's own fields, without comparing it with other queues."""
     try:
         limits = {kind: quota.amounts(at(queue, "spec", *path)) for kind, path in _LIMITS.items()}
     except QuantityError as error:
@@ -65,7 +65,10 @@ def group_flaws(group: Obj, queues: Mapping[str, Obj]) -> list[str]:
 
 
 class Tree:
-    """The checks that compare a queue with the others. `children` returns the queues that name a parent."""
+    """Validates a queue against the other queues of the hierarchy.
+
+    `children` returns the child queues of a given name.
+    """
 
     def __init__(self, queues: Mapping[str, Obj], children: Callable[[str], list[Obj]]) -> None:
         self._queues = queues
@@ -98,7 +101,9 @@ class Tree:
         return ""
 
     def flaws(self, queue: Obj, max_depth: int) -> list[str]:
-        """Return what is wrong with a queue's place in the tree, or with its limits beside those of its relatives."""
+        """Return the errors in a queue's place in the hierarchy, and in its limits compared with those of its
+        relatives.
+        """
         name, parent = name_of(queue), _parent(queue)
         if name == ROOT:
             return []

@@ -17,7 +17,7 @@ _IDENTITY: Any = "vcsched"  # kopf's default needs a user name, which the image'
 
 
 class Server:
-    """Serves the handlers of `registry`."""
+    """The kopf operator that serves the admission handlers in its `registry` over HTTPS."""
 
     def __init__(self, login: Login) -> None:
         self.registry = kopf.OperatorRegistry()
@@ -62,7 +62,10 @@ class Server:
 
 
 class StatelessWebhookServer(kopf.WebhookServer):
-    """Hides the uid of each reviewed object from kopf.
+    """A kopf webhook server that removes the uid from each reviewed object, so that kopf keeps no state for it.
+
+    kopf keeps a record for each uid that it reviews in an update or a deletion, until a watch shows that the object is
+    gone. Nothing is watched here, so the records would pile up. Objects without a uid share one record.
 
     kopf keeps a record for each uid that it reviews in an update or a deletion, until a watch shows that the object is
     gone. Nothing is watched here, so the records would pile up. Objects without a uid share one.

@@ -151,7 +151,10 @@ class Webhook:
         return [f"spec.jobTemplate.{text}" for text in found]
 
     async def _queue(self, name: str) -> Obj | None:
-        """Return a queue. One that was created a moment ago, as in the same `kubectl apply`, is read live."""
+        """Return a queue by name, or None.
+
+        If it is not cached yet, as within one `kubectl apply`, read it from the API server.
+        """
         return self._queues.get(name) or (await self._cluster.get(kinds.QUEUE, name) if is_name(name) else None)
 
 
@@ -159,7 +162,10 @@ def register_pod_rules(registry: kopf.OperatorRegistry, scheduler_names: tuple[s
     """Add the two handlers that stand in for mutating policies before Kubernetes 1.36. They read only the request."""
 
     async def route(pod: Obj) -> Obj:
-        """Name this scheduler. The chart's match conditions decide which pods are sent here."""
+        """Return the patch that assigns a pod to this scheduler.
+
+        The chart's match conditions decide which pods get here.
+        """
         is_ours = at(pod, "spec", "schedulerName") in scheduler_names
         return {} if is_ours else {"spec": {"schedulerName": scheduler_names[0]}}
 

@@ -68,7 +68,10 @@ _QUOTA_WORDS = ("exceeded quota", "status unknown for quota")  # "failed quota" 
 
 @dataclass(slots=True)
 class _Memory:
-    """What is kept for one job between reconciliations. All of it can be derived again after a restart."""
+    """The job controller's state for one vcjob between reconciliations.
+
+    All of it can be derived again after a restart.
+    """
 
     job: Job
     generation: int = -1
@@ -121,7 +124,7 @@ class JobController:
             self._forget(old)
 
     def _forget(self, job: Obj) -> None:
-        """Drop the memory and the series of a job."""
+        """Drop the controller's in-memory state and the metric series of a job."""
         self._memories.pop(key_of(job), None)
         for gauge in metrics.JOB_PHASES.values():
             with contextlib.suppress(KeyError):
@@ -191,7 +194,10 @@ class JobController:
             memory.ending, memory.failing_since_s = "", 0.0
 
     def _recall(self, key: str, obj: Obj) -> _Memory:
-        """Return the memory of a job, with its spec read and checked once for each generation."""
+        """Return the controller's in-memory state for a job.
+
+        The spec is parsed and validated once for each generation.
+        """
         memory = self._memories.get(key)
         first_sight = memory is None
         if memory is None:
@@ -218,7 +224,9 @@ class JobController:
         return [pod for pod in self._pods.of(key_of(job.obj)).values() if pod.job_uid == uid]
 
     def _suspects_deletion(self, memory: _Memory) -> bool:
-        """Whether pods or the PodGroup vanished. They may have gone with the job, whose watch is slower."""
+        """Return whether a job's pods or PodGroup have vanished, which may mean that the job is deleted and its watch
+        lags.
+        """
         if phase_of(memory.job.obj) not in ACTIVE[1:] or memory.flaw:
             return False
         evicted = any(not pod.marked for pod in memory.departed.values())
@@ -249,7 +257,10 @@ class JobController:
     async def _follow_policies(
         self, memory: _Memory, pods: list[JobPod], departed: dict[str, JobPod], now: float
     ) -> list[policies.Trigger] | None:
-        """Apply the action that is due and return None, or else return the triggers whose timeouts still run."""
+        """Apply the policy action that is due for a job and return None.
+
+        If none is due, return the triggers that wait for their timeouts.
+        """
         job, phase = memory.job, phase_of(memory.job.obj)
         if memory.flaw or phase not in (*ACTIVE, RESTARTING):
             return []
@@ -297,7 +308,9 @@ class JobController:
             self._record(job, Note("ExecuteAction", f"Start to execute action {first.action} ", NORMAL))
 
     def _awaits_reports(self, memory: _Memory, pods: list[JobPod], now: float) -> bool:
-        """Return whether the end of a failed job must wait for `last_reports`, and plan the next look if so."""
+        """Return whether a failed job must still wait for the kubelets to report its other pods, and if so
+        requeue it.
+        """
         memory.failing_since_s = memory.failing_since_s or now
         if (left_s := memory.failing_since_s + last_reports.patience_s(pods) - now) > 0:
             self._work.add(key_of(memory.job.obj), left_s)
@@ -318,7 +331,10 @@ class JobController:
     async def _sync(
         self, memory: _Memory, pods: list[JobPod], departed: dict[str, JobPod], waiting: list[policies.Trigger]
     ) -> None:
-        """Take the next step. `pods` is the state that the policies have seen; what changes later comes next time."""
+        """Reconcile a job's status, supporting objects and pods.
+
+        `pods` is the snapshot that the policies have seen. Later changes are handled by the next reconciliation.
+        """
         now = time.time()
         job, key = memory.job, key_of(memory.job.obj)
         old: Obj = job.obj.get("status") or {}
@@ -362,7 +378,7 @@ class JobController:
             await self._give_up(job, memory.refusal)
 
     async def _provision(self, memory: _Memory, status: Obj) -> Note | None:
-        """Create what must exist before the pods. Returns what the job waits for, if anything."""
+        """Create a job's claims, plugin objects and PodGroup. Return the obstacle that the job waits for, or None."""
         job = memory.job
         group = self._resources.group_of(job)
         # A change of an annotation makes no new generation.
@@ -413,7 +429,10 @@ class JobController:
                 self._refused(memory, Note(lifecycle.FAILED_CREATE, f"Error creating pods: {error.message}"), error)
 
     def _refused(self, memory: _Memory, note: Note, error: ApiError) -> Note:
-        """Count a refused request and plan the retry. An outage of the API server does not count against the job."""
+        """Count a request that the API server refused for a job, schedule the retry, and return the note to show.
+
+        Temporary errors are raised again instead, so that an outage does not count against the job.
+        """
         if error.worth_a_retry or error.status == 404:
             raise error
         over_quota = error.status == 403 and any(words in error.message for words in _QUOTA_WORDS)
@@ -447,8 +466,12 @@ class JobController:
     async def _in_batches[T](
         self, job: Job, items: Sequence[T], request: Callable[[T], Awaitable[None]]
     ) -> ApiError | None:
-        """Send one request for each item; returns the first refusal. A namespace's requests first wait for each other,
-        so that those of another namespace do not queue behind all of them."""
+        """Send one request for each item, in batches.
+
+        Stop after the first batch with an API error, and return that error.
+
+        Requests first wait in a line for their own namespace, so that other namespaces do not queue behind all of them.
+        """
         of_namespace = self._namespace_requests.setdefault(job.namespace, asyncio.Semaphore(_POD_REQUESTS))
 
         async def limited(item: T) -> None:

@@ -10,7 +10,10 @@ from vcsched.controllers.pods import FAILED, PENDING, SUCCEEDED, JobPod
 
 
 def reason(job: Job, pods: Collection[JobPod]) -> str:
-    """Return why a job can never end by itself, or "". No policy may be due or waiting for its timeout."""
+    """Return why a job can never end by itself, or "".
+
+    Call this only if no policy is due or waiting for its timeout.
+    """
     failed = Counter(pod.task for pod in pods if pod.phase == FAILED)
     unfinished = [pod for pod in pods if not pod.finished]
     if not failed or len(pods) - len(unfinished) >= job.replicas or _is_changing(job, pods):
@@ -38,7 +41,10 @@ def stop_reason(pods: Collection[JobPod]) -> str:
 
 
 def are_stopping(pods: Collection[JobPod]) -> bool:
-    """Return whether a stopped pod is still in its grace period. The job's end would delete it with its log."""
+    """Return whether a pod that a queue's rule has stopped is still shutting down.
+
+    Ending the job would delete it and its log.
+    """
     return any(pod.stop and pod.node and pod.phase not in (FAILED, SUCCEEDED) for pod in pods)
 
 

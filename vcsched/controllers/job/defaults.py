@@ -18,7 +18,10 @@ _MANAGER = "vcsched"  # the API server takes it from the user agent
 
 
 async def write_defaults(cluster: Cluster, job: Job, scheduler_name: str, *, is_valid: bool) -> bool:
-    """Return whether the job has changed. An invalid one gets only its queue, which is fixed once it has a phase."""
+    """Write the defaults into a new vcjob's spec, and return whether the spec has changed.
+
+    An invalid job gets only its queue, which cannot change once the job has a phase.
+    """
     meta, given = job.obj["metadata"], job.obj.get("spec") or {}
     spec = given | {"queue": given.get("queue") or await cluster.namespace_queue(job.obj) or "default"}
     if is_valid:

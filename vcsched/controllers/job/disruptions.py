@@ -30,7 +30,10 @@ def recorded_s(status: Obj) -> int:
 
 
 def excuses(disrupted_s: float, trigger: policies.Trigger) -> bool:
-    """Whether a disruption at this time explains a trigger. It explains one restart of the job, or one of each pod."""
+    """Return whether a disruption at the unix time `disrupted_s` explains a trigger, so that the restart uses no retry.
+
+    One disruption excuses one restart of the whole job, or one restart of each pod.
+    """
     pod = trigger.cause.pod
     if pod is not None and pod.cause:
         return pod.is_blameless
@@ -41,8 +44,11 @@ def excuses(disrupted_s: float, trigger: policies.Trigger) -> bool:
 
 
 def failed_peers(job: Job, status: Obj, pods: Collection[JobPod]) -> set[str]:
-    """Name the pods from before a disruption that have exited with an error and that no policy covers, if the gang
-    needs them. The replacement of the disrupted pod could otherwise never be scheduled."""
+    """Return the names of the failed pods to replace because another pod of their gang was disrupted.
+
+    These pods are older than the disruption, exited with an error, and are covered by no policy. They are returned only
+    if the gang is too small without them, since the disrupted pod's replacement could then never be scheduled.
+    """
     if job.spec.min_available < 2 or not (disrupted_s := recorded_s(status)):
         return set()
     failed = [pod for pod in pods if pod.phase == FAILED and not pod.cause and job.expects(pod.task, pod.index)]
@@ -52,13 +58,16 @@ def failed_peers(job: Job, status: Obj, pods: Collection[JobPod]) -> set[str]:
 
 
 def may_follow_a_lost_node(job: Job, trigger: policies.Trigger) -> bool:
-    """Whether a trigger restarts a gang for an error that a dead peer would explain."""
+    """Return whether a trigger restarts a gang for an error that a peer on a dead node could have caused."""
     cause = trigger.cause
     is_error = cause.event in (policies.POD_FAILED, policies.TASK_FAILED) and not (cause.pod and cause.pod.cause)
     return is_error and trigger.action in policies.RESTARTS and job.spec.min_available > 1
 
 
 def pause_s(pods: Iterable[JobPod], now: float) -> float:
-    """Return how long to wait before rejected pods are replaced. A node that rejects each would cause a tight loop."""
+    """Return how long to wait before replacing pods that a kubelet rejected.
+
+    This avoids a tight loop if it rejects all.
+    """
     first_s = min((pod.created_s for pod in pods if pod.cause == REJECTED and not pod.deleting), default=0.0)
     return max(0.0, first_s + _AFTER_REJECTION_S - now)

@@ -17,7 +17,7 @@ ENTRY = "succeeded"  # of status.controlledResources
 
 
 def record(pods: Iterable[JobPod]) -> str:
-    """Return the entry for those of the pods that have succeeded."""
+    """Return the status entry that lists the succeeded ones among `pods`, such as `master:0 worker:0-2,5`."""
     done = sorted((pod.task, pod.index) for pod in pods if pod.is_done and not pod.deleting)
     return " ".join(
         f"{task}:{_ranges(index for _, index in places)}" for task, places in groupby(done, lambda place: place[0])

@@ -16,14 +16,20 @@ _PHASE_S = 15.0  # it reports the pod's phase only after it has stopped the sand
 
 
 def are_needed(job: Job, trigger: policies.Trigger) -> bool:
-    """Return whether a trigger ends the job right after a failure. A further run would delete all logs anyway."""
+    """Return whether to wait for the kubelets' reports before acting, because a trigger ends the job right after a
+    failure.
+
+    A restart does not wait, since it deletes all pods and their logs anyway.
+    """
     is_last_run = (at(job.obj, "status", "retryCount") or 0) + 1 >= job.spec.max_retry
     is_failure = trigger.cause.event in (policies.POD_FAILED, policies.TASK_FAILED)
     return is_failure and not trigger.timeout and (is_last_run or trigger.action not in policies.RESTARTS)
 
 
 def patience_s(pods: Collection[JobPod]) -> float:
-    """Return how long to wait, counted from when the controller saw the first failure."""
+    """Return how long to wait for the kubelets to report a job's other pods, counted from the first failure that was
+    seen.
+    """
     running = [pod for pod in pods if pod.node and not (pod.finished or pod.deleting or pod.departed_s)]
     if any(crash.is_fatal for pod in running for crash in pod.crashes):
         return _PHASE_S

@@ -40,7 +40,7 @@ _OBSTACLES = (INVALID_SPEC, QUEUE_ERROR, CLAIM_ERROR, PLUGIN_ERROR, GROUP_ERROR,
 
 @dataclass(slots=True)
 class Step:
-    """What to do next: first write `status`, then the rest."""
+    """The next actions for a vcjob. The controller first writes `status`, and then creates and deletes objects."""
 
     status: Obj
     create: list[tuple[Task, int]] = field(default_factory=list)
@@ -153,19 +153,25 @@ def next_step(job: Job, status: Obj, pods: Collection[JobPod], group: Obj | None
 
 
 def needs_mark(pod: JobPod, status: Obj) -> bool:
-    """Whether the deletion of a pod would look like an eviction. That of a pod of an earlier run does not."""
+    """Return whether a pod must be annotated before the controller deletes it, so that this is not taken for an
+    eviction.
+
+    A pod of an earlier run needs no mark.
+    """
     return not pod.marked and pod.job_version >= status.get("version", 0)
 
 
 def has_minimum(job: Job, pods: Collection[JobPod]) -> bool:
-    """Whether a job can do without its missing pods: it has `minAvailable`, and no task that it needs has none."""
+    """Return whether a job can run without its missing pods: it has `minAvailable` pods, and each required task has
+    one.
+    """
     present = Counter(pod.task for pod in pods if not pod.deleting)
     needed = (task.name for task in job.spec.tasks if task.min_available)
     return present.total() >= max(job.spec.min_available, 1) and all(name in present for name in needed)
 
 
 def set_obstacle(status: Obj, obstacle: Note | None) -> None:
-    """Show in the state and in its condition what holds up an active job, or that nothing does any more."""
+    """Set the reason and message in an active job's state and condition to `obstacle`, or clear them if it is None."""
     state = status["state"]
     if state["phase"] not in ACTIVE or (obstacle is None and state.get("reason") not in _OBSTACLES):
         return

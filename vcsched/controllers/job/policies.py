@@ -32,9 +32,10 @@ _CRASH_GRACE = "1m"  # for other containers to save logs, and for a kubelet to r
 
 
 class Cause(NamedTuple):
-    """An event of spec 09 §1.3. `since_s` is 0 if no timestamp tells when it began.
+    """An event in a job to which a policy can react, such as PodFailed (spec 09 §1.3).
 
-    `grace` is its least timeout.
+    `since_s` is the unix time at which it began, or 0 if no timestamp tells. `grace` is the least time to wait before
+    acting on it.
     """
 
     event: str
@@ -100,7 +101,9 @@ def triggers(
 
 
 def target_of(job: Job, action: str, pod: JobPod | None) -> str:
-    """Return the name of the set of pods that a partial restart for this pod replaces; "" if there is none."""
+    """Return the name of the pod set that the partial restart `action` replaces for `pod`, such as "task/worker", or
+    "".
+    """
     if pod is None or pod.task not in job.tasks:
         return ""
     if action == RESTART_PARTITION:
@@ -114,7 +117,9 @@ def is_targeted(job: Job, targets: Collection[str], pod: JobPod) -> bool:
 
 
 def is_simply_replaced(job: Job, pod: JobPod) -> bool:
-    """Whether a pod has failed by a disruption, and no policy says what follows."""
+    """Return whether a pod has failed through a disruption and no policy restarts it, so that it is just
+    created again.
+    """
     if pod.phase != FAILED or not pod.is_blameless or _first_match(job, Cause(POD_EVICTED, pod)):
         return False
     policy = _first_match(job, _failure(job, pod))
@@ -178,7 +183,10 @@ def _causes(job: Job, pods: Collection[JobPod], group_phase: str) -> Iterator[Ca
 
 
 def _verdict(job: Job, task: Task, members: list[JobPod], failed: list[JobPod]) -> Iterator[Cause]:
-    """Yield the end of a task with failed pods, unless they are replaced or a policy acts on them."""
+    """Yield TaskCompleted or TaskFailed if a task with failed pods has come to an end.
+
+    Yield nothing if a failed pod will be replaced, or if a policy acts on it.
+    """
     if any(pod.is_blameless or any(_first_match(job, cause) for cause in _pod_causes(job, pod)) for pod in failed):
         return
     left, has_ended = task.replicas - len(failed), sum(pod.finished for pod in members) >= task.replicas
@@ -228,7 +236,10 @@ def _first_match(job: Job, cause: Cause) -> Policy | None:
 
 
 def _policy_for(job: Job, task: Task | None, event: str, exit_code: int = 0) -> Policy | None:
-    """Return the task's policy, or else the job's. In each list, one for the exit code goes first."""
+    """Return the policy for an event: the task's, or else the job's.
+
+    In each list, a match by exit code takes precedence.
+    """
     for listed in (task.policies if task else (), job.spec.policies):
         for policy in listed if exit_code else ():
             if policy.exit_code == exit_code:

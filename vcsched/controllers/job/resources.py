@@ -31,7 +31,10 @@ class Waiting(Exception):
 
 
 class Resources:
-    """The requests for the objects of jobs. Methods that take `status` record in it what they have done."""
+    """Creates and deletes the claims, plugin objects and PodGroups of vcjobs.
+
+    Methods that take `status` record their work in it.
+    """
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster

@@ -130,11 +130,13 @@ class Job:
 
     @property
     def has_task_minima(self) -> bool:
-        """Whether the minimum of each task applies, which it does only if the job's own covers them all."""
+        """Whether each task's `minAvailable` is enforced, which it is only if the job's `minAvailable` is at least
+        their sum.
+        """
         return self.spec.min_available >= sum(task.min_available for task in self.spec.tasks)
 
     def lacks_minimum(self, failed: Counter[str]) -> bool:
-        """Whether the gang is too small without so many pods of each task."""
+        """Return whether the job falls below its minimum without its failed pods, which `failed` counts by task."""
         return self.replicas - failed.total() < self.spec.min_available or (
             self.has_task_minima
             and any(task.replicas - failed[task.name] < task.min_available for task in self.spec.tasks)
@@ -148,8 +150,10 @@ class Job:
         return task in self.tasks and 0 <= index < self.tasks[task].replicas
 
     def gang_sizes(self, tasks: Sequence[Task]) -> list[int]:
-        """Return how many pods of each task make up `minAvailable`. Earlier tasks supply what no task's own minimum
-        asks for."""
+        """Return how many pods of each of `tasks` make up the job's `minAvailable`.
+
+        Each task first contributes its own minimum, if those are enforced. The rest comes from the earliest tasks.
+        """
         sizes = [task.min_available for task in tasks] if self.has_task_minima else [0] * len(tasks)
         lacking = self.spec.min_available - sum(sizes)
         for position, task in enumerate(tasks):
@@ -159,7 +163,10 @@ class Job:
         return sizes
 
     def suffix(self, position: int) -> str:
-        """Return 12 characters for the name of a volume. They follow from the UID, so a retry finds the same claim."""
+        """Return a 12-character suffix for the name of the volume at `position`.
+
+        It derives from the job's UID, so a retry finds the same claim.
+        """
         return hashlib.sha256(f"{self.uid}/{position}".encode()).hexdigest()[:12]
 
     def claim_name(self, position: int) -> str:

@@ -19,7 +19,7 @@ BOTH_TIERS = "must not specify 'highestTierAllowed' and 'highestTierName' in net
 
 
 def flaws(job: Job, disabled_plugins: Collection[str] = ()) -> list[str]:
-    """Return what is wrong with the spec of a job, each with its field and the way out."""
+    """Return the validation errors of a job's spec, each with its field and how to fix it."""
     spec, plugins = job.spec, plugins_of(job)
     if why := limits.excess(job, plugins):
         return [why]
@@ -45,7 +45,7 @@ def flaws(job: Job, disabled_plugins: Collection[str] = ()) -> list[str]:
 
 
 def warnings(job: Job) -> list[str]:
-    """Return what is allowed in a valid job but probably not meant."""
+    """Return warnings about settings of a valid job that are probably mistakes."""
     found = [f"spec.plugins.{plugin.name}: {text}" for plugin in plugins_of(job) for text in plugin.flags.ignored]
     found += _unheard("spec.policies", job.spec.policies, job.spec.tasks)
     for position, task in enumerate(job.spec.tasks):
@@ -54,7 +54,7 @@ def warnings(job: Job) -> list[str]:
 
 
 def _unheard(where: str, listed: tuple[Policy, ...], tasks: Collection[Task]) -> Iterator[str]:
-    """Yield why policies for these tasks cannot do what they say."""
+    """Yield a warning for each policy in `listed` that can never take effect for `tasks`."""
     restart_policies = [task.pod_spec.get("restartPolicy") or "Always" for task in tasks]
     for position, policy in enumerate(listed):
         here, events = f"{where}[{position}]", policy.all_events
@@ -69,8 +69,10 @@ def _unheard(where: str, listed: tuple[Policy, ...], tasks: Collection[Task]) ->
 
 
 def queue_flaw(name: str, queue: Obj | None, children: int) -> str:
-    """Return why a queue takes no new job, or "". A queue without a state yet counts as open, and the scheduler
-    judges NamespaceQueues."""
+    """Return why a queue accepts no new job, or "".
+
+    A queue without a state counts as open, and NamespaceQueues are left to the scheduler.
+    """
     if "/" in name:
         return ""
     if queue is None:

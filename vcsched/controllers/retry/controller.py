@@ -43,7 +43,10 @@ _EVENTS = {
 
 
 class RetryController:
-    """Follows the pods that have `keys.JUDGE_FAILURES`. A key is "namespace/uid" of a gang's Job or of a lone pod."""
+    """Decides for each failed pod with `keys.JUDGE_FAILURES` whether it uses one of its Job's retries.
+
+    The verdict is written as a pod condition. A work key is "namespace/uid" of a gang's Job or of a single pod.
+    """
 
     def __init__(self, cluster: Cluster, pods: Pods, settings: Settings) -> None:
         self._cluster = cluster
@@ -141,7 +144,11 @@ class RetryController:
 
 
 def _ignored_failures(earlier: int, verdict: Verdict) -> int:
-    """Return the number that sets the back-off. That of rejections keeps growing, as all nodes may reject the pod."""
+    """Return the count of ignored failures to write on a pod, which sets the Job controller's back-off.
+
+    It is raised while the verdict is open, and reset afterwards. After a kubelet's rejection it keeps growing, as all
+    nodes may reject the pod.
+    """
     if not verdict.is_final:
         return earlier + DOUBLINGS
     return earlier if verdict.reason == REJECTED else 0
@@ -152,8 +159,11 @@ def _stage(verdict: Verdict) -> tuple[bool, ...]:
 
 
 def _strands_peers(pod: WatchedPod) -> bool:
-    """Whether a rank of torchrun has gone with its node. That closes no connection, so the others hang for up to
-    30 minutes. Other programs may take in a replacement."""
+    """Return whether a pod ran torchrun and was lost with its node, so that its peers hang.
+
+    A lost node closes no connection, so the other ranks wait for up to 30 minutes. Other programs may accept a
+    replacement.
+    """
     is_lost = pod.status.phase == FAILED and pod.condition(keys.DISRUPTION_TARGET).reason in _SILENT_ENDS
     is_kept = (pod.metadata.annotations or {}).get(keys.KEEP_BROKEN_GANG) == "true"
     return is_lost and not is_kept and any("torchrun" in word for each in pod.spec.containers for word in each.command)

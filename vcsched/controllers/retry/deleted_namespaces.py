@@ -20,11 +20,11 @@ from vcsched.kube.http.errors import ApiError
 log = logging.getLogger(__name__)
 
 LOOK_S = 30.0
-"""The interval at which a namespace is read again while it has such pods."""
+"""How often a namespace is checked for deletion while a Job's finalizer holds one of its deleted pods."""
 
 
 class DeletedNamespaces:
-    """Follows the pods that are deleted and have failed, and wait only for the Job controller."""
+    """Removes the Job's finalizer from failed, deleted pods in a namespace that is being deleted."""
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster

@@ -34,7 +34,10 @@ CRASHED = Verdict("True", "Error")
 
 @dataclass(slots=True)
 class Rank:
-    """A pod of a Job that has not succeeded. `cause` is that of `pod_status.cause_of`."""
+    """What the retry controller knows about one pod of a Job that has not succeeded.
+
+    `cause` is from `pod_status.cause_of`.
+    """
 
     name: str
     uid: str = ""
@@ -61,8 +64,11 @@ def nodes_in_doubt(ranks: Collection[Rank]) -> set[str]:
 
 
 def next_verdicts(ranks: Collection[Rank], nodes: Liveness) -> list[tuple[Rank, Verdict]]:
-    """Return the verdicts to write next. Those on the peers of a pod come before its own, in a call of their own, so
-    that a controller which takes over in between comes to the same result."""
+    """Return the verdicts to write next on the pods of a gang.
+
+    The verdicts on a disrupted pod's peers are returned first, and its own by a later call. A controller that takes
+    over in between then comes to the same result.
+    """
     undecided = sorted((rank for rank in ranks if not rank.verdict.is_final), key=lambda rank: rank.finished_s)
     causes = {rank.cause for rank in undecided}
     unexcused = [rank for rank in undecided if rank.verdict != SURVIVOR and not rank.cause]

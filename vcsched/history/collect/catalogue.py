@@ -15,7 +15,10 @@ from vcsched.model.workloads.membership import Workloads
 
 
 class Catalogue:
-    """Objects by uid and by name. `gangs_from` is the scheduler's."""
+    """The history's index of all watched objects other than pods, by uid and by name.
+
+    `gangs_from` must match the scheduler's flag.
+    """
 
     def __init__(self, gangs_from: tuple[str, ...]) -> None:
         self.workloads = Workloads(gangs_from)
@@ -63,14 +66,17 @@ class Catalogue:
                 self.down_nodes.pop(key_of(obj), None)
 
     def get[T: Object](self, kind: type[T], key: str) -> T | None:
-        """Return an object that owns no pods by its key."""
+        """Return an object by kind and key, or None.
+
+        Workloads, vcjobs and other owners of pods are not indexed by key.
+        """
         return self._by_key.get((kind, key))
 
     def summary(self, uid: str) -> Summary | None:
-        """Return what an owner says about its state; None if it is gone, or of a kind that says nothing."""
+        """Return the status summary of the workload `uid`, or None if it is gone or its kind reports no state."""
         workload = self.workloads.by_uid.get(uid)
         return self._vcjobs.get(uid) or (workload.summary if workload is not None else None)
 
     def controllers(self, obj: Object) -> list[Workload]:
-        """Return the known controller of an object and its controllers, upwards."""
+        """Return the chain of known controllers above an object, nearest first."""
         return controllers_of(obj.metadata, self.workloads.by_uid)

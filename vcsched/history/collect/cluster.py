@@ -12,7 +12,9 @@ _LIMITS = (keys.MAX_GPUS_PER_USER, keys.MAX_JOBS_PER_USER, keys.DEFAULT_TIME_LIM
 
 
 def exported(obj: Object | None) -> dict[str, Any] | None:
-    """Return the fields that a replay reads, which rarely change; None for an object that is left out."""
+    """Return the rarely changing fields of a Node or Queue that a replay reads, or None if the object is
+    not exported.
+    """
     if obj is None:
         return None
     meta = {"name": obj.metadata.name, "uid": obj.metadata.uid, "labels": obj.metadata.labels}

@@ -4,14 +4,14 @@ from vcsched.kube.objects import ResourceSlice
 from vcsched.model.amounts.gpu_types import UNKNOWN, type_of_device
 
 GPU_DRIVERS = "gpu."
-"""How the names of the DRA drivers begin whose devices count as GPUs."""
+"""The name prefix of the DRA drivers whose devices count as GPUs."""
 
 DeviceKey = tuple[str, str, str]
-"""Driver, pool and name."""
+"""The driver, pool and name of a DRA device."""
 
 
 class DeviceTypes:
-    """The types of the GPUs that belong to single nodes."""
+    """The type of each node-local DRA GPU, collected from ResourceSlices."""
 
     def __init__(self) -> None:
         self._nodes: dict[str, str] = {}  # by the uid of a slice

@@ -45,9 +45,11 @@ def gpus_of(known: Catalogue, pod: Pod, request: Mapping[str, float]) -> float:
 
 
 def gpu_type_of(known: Catalogue, pod: Pod) -> str | None:
-    """Return the type of a placed pod's GPUs as the scheduler names it, or several with commas; None if none is stated.
+    """Return the GPU type of a placed pod as the scheduler names it, several joined by commas, or None if none is
+    stated.
 
-    The node's label says it, or else its devices. Only where those differ do the pod's own devices decide.
+    The type comes from the node's label, or else from its DRA devices. If those have several types, the devices that
+    the pod has claimed decide.
     """
     devices = known.device_types.of_node(pod.spec.node_name)
     types = set(devices.values())
@@ -59,7 +61,10 @@ def gpu_type_of(known: Catalogue, pod: Pod) -> str | None:
 
 
 def _renamed(pod: Pod, request: Mapping[str, float]) -> float:
-    """Return the GPUs of a pod that has none under a known name."""
+    """Return how many GPUs a pod requests under custom `nvidia.com/` names.
+
+    This is the fallback if no known name matches.
+    """
     names = [name for name in request if _RENAMED.fullmatch(name) and not _is_no_gpu(name)]
     if keys.NETWORKS in pod.metadata.annotations and not any(map(_NETWORK.search, request)):
         names = [name for name in names if "gpu" in name or name.endswith(".shared")]  # the others may be its cards

@@ -21,12 +21,14 @@ from vcsched.model.workloads.podgroup import Obstacle, chain_of, leaves
 
 @dataclass(slots=True)
 class Identity:
-    """What one object tells about its job.
+    """The job that a pod, PodGroup or workload belongs to, as far as that one object tells.
 
-    `key` is the uid of the object that the job is named after, which stays the same when a controller adds or removes
-    a PodGroup. A gang that has no object to itself has the scheduler's key. `anchors` are the uids of the objects
-    that keep the job without pods, and `owner` is the one among them that tells its state, or "". `steps_of` is
-    the uid of the workflow, or of the owner of an unknown kind, after which this job and maybe others are named.
+    `key` is the uid of the object that the job is named after, which stays the same when a controller adds or removes a
+    PodGroup. A gang without an object of its own has the scheduler's key.
+
+    `anchors` are the uids of the objects that keep the job alive while it has no pods. `owner` is the anchor that
+    reports the job's state, or "". `steps_of` is the uid of the workflow, or of the owner of an unknown kind, after
+    which this job and maybe others are named.
     """
 
     key: str
@@ -83,7 +85,7 @@ def _steps_of(found: Identity, pod: Pod, member: Member | None) -> str:
 
 
 def without_pods(known: Catalogue, obj: Object, scheduler_names: tuple[str, ...]) -> Identity | None:
-    """Return the job that an object is even before it has pods, or None."""
+    """Return the job that a PodGroup or workload stands for even before it has pods, or None if it is not a job."""
     if isinstance(obj, PodGroup) and not is_generated(obj.metadata.name, obj.metadata):
         return _completed(known, _of_group(known, obj), obj)
     if isinstance(obj, Workload) and obj.summary is not None and obj.summary.scheduler in scheduler_names:

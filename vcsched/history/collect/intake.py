@@ -1,4 +1,7 @@
-"""Feeds the tracker with one round of watches. It forgets ended jobs, and reads their records again if needed."""
+"""Feeds the tracker with one round of watches.
+
+Ended jobs are shelved, and their records are read again if they change.
+"""
 
 import time
 from collections.abc import Awaitable, Callable, Sequence
@@ -23,8 +26,11 @@ _SLICE_S = 0.25
 
 
 class Intake:
-    """`unchecked` has the names that the first lists have shelved, and whose jobs may lack a record: they ended during
-    a gap, or before the history was installed."""
+    """Passes watch events to the tracker, and shelves ended jobs to save memory.
+
+    `unchecked` has the names that were shelved during the first lists. Their jobs may lack a record, if they ended
+    during a gap or before the history was installed.
+    """
 
     def __init__(self, tracker: Tracker, read: Read, steady: Callable[[], float] = time.monotonic) -> None:
         self.ended_jobs = EndedJobs(steady, tracker.uids())
@@ -54,7 +60,9 @@ class Intake:
         return batch
 
     async def check_some(self, now: float) -> Batch:
-        """Go on through `unchecked` for a moment, and return the records of the first jobs that had none."""
+        """Check names from `unchecked` against the database for a moment, and return new records for the first jobs
+        that lack one.
+        """
         until, missing = time.monotonic() + _SLICE_S, list[Object]()
         while self.unchecked and not missing and time.monotonic() < until:
             names = self.unchecked[-NAMES_AT_ONCE:]
@@ -69,7 +77,7 @@ class Intake:
         return batch
 
     async def _resume(self, messages: Sequence[Inbound]) -> None:
-        """Give the tracker the records that it has forgotten of these objects."""
+        """Load the stored records of the objects in `messages` into the tracker, if it has dropped them."""
         objects = [each.obj for each in messages if type(each) is Upsert]
         uids = [obj.metadata.uid for obj in objects if _may_have_record(obj) and not self._tracker.knows(obj)]
         if uids:

@@ -29,12 +29,12 @@ FIRST_NOTES, LAST_NOTES = 10, 20
 _ENDINGS = {CANCELLED: "it was deleted or stopped", UNKNOWN: "it disappeared during a gap in the history"}
 _STOPS = {DEADLINE: "it reached its time limit", keys.REASON_IDLE: "it was ended because its GPUs were idle"}
 AFTER_STOP_S = 120.0
-"""A pod that ends so soon after its queue has ended the job was a peer or a replacement, and not a new attempt."""
+"""A pod that ends within this time after its queue has ended the job was a peer or a replacement, not a new attempt."""
 _STATE_AFTER = {EVICTED: FAILED, DELETED: CANCELLED, UNKNOWN: UNKNOWN, COMPLETED: COMPLETED}
 
 
 def refresh(job: JobRecord, pods: Collection[TrackedPod], known: Catalogue, now: float, gap: float | None) -> None:
-    """Update a record. `gap` is the start of the gap that is being caught up, if any."""
+    """Recompute a job's record from its pods and its owner. While catching up after a gap, `gap` is when that began."""
     summary, progress = known.summary(job.progress.owner), job.progress
     if known.restricted_queues:
         _follow_queue(job, pods)
@@ -68,8 +68,10 @@ def refresh(job: JobRecord, pods: Collection[TrackedPod], known: Catalogue, now:
 
 
 def _follow_queue(job: JobRecord, pods: Collection[TrackedPod]) -> None:
-    """Take the queue that the scheduler has recorded on the job's last pod. Pods that ended earlier may have missed a
-    move."""
+    """Set a job's queue to the one that the scheduler recorded on its last pod.
+
+    Pods that ended earlier may have missed a move.
+    """
     recorded = [(pod.run.ended, pod.run.started, pod.queue) for pod in pods if pod.run and pod.queue is not None]
     if recorded:
         ended, _, queue = max(recorded)
@@ -78,7 +80,10 @@ def _follow_queue(job: JobRecord, pods: Collection[TrackedPod]) -> None:
 
 
 def _state(job: JobRecord, pods: Collection[TrackedPod], summary: Summary | None, group: PodGroup | None) -> str:
-    """Return the state, or "" for a job that was removed before its end. Its owner's word comes before its pods'."""
+    """Return a job's state, or "" if it was removed before it ended.
+
+    The owner's status takes precedence over the pods'.
+    """
     progress = job.progress
     if summary is not None and summary.state:
         return summary.state
@@ -139,7 +144,10 @@ def _blame(job: JobRecord, summary: Summary) -> None:
 
 
 def _wait(job: JobRecord, pods: Collection[TrackedPod], group: PodGroup | None, now: float) -> None:
-    """Note the scheduler's reason, if it differs from the last one in more than numbers."""
+    """Record why a pending job waits.
+
+    Add a timeline entry if the scheduler's reason has changed in more than numbers.
+    """
     said: PodCondition | PodGroupCondition | None = next((pod.why for pod in pods if pod.is_waiting and pod.why), None)
     if not pods and group is not None:
         wanted = keys.REASON_UNSCHEDULABLE, "True"
@@ -153,7 +161,10 @@ def _wait(job: JobRecord, pods: Collection[TrackedPod], group: PodGroup | None, 
 
 
 def _note_images(job: JobRecord, pods: Collection[TrackedPod], now: float) -> None:
-    """Note each image that cannot be pulled, once. The time is exact, so that it follows a start in the same second."""
+    """Add a timeline entry, once, for each image that cannot be pulled.
+
+    The entry's time is not rounded, so that it sorts after a start in the same second.
+    """
     for image in sorted({pod.missing_image for pod in pods} - {""}):
         message = f"the image {image} cannot be pulled"
         if all(note.message != message for note in job.notes):
@@ -161,13 +172,16 @@ def _note_images(job: JobRecord, pods: Collection[TrackedPod], now: float) -> No
 
 
 def add_note(job: JobRecord, entry: Entry) -> None:
-    """Add an entry. It is sorted among times of the API, which are in whole seconds."""
+    """Append an entry to a job's timeline notes, keeping only the first `FIRST_NOTES` and the last `LAST_NOTES`.
+
+    The timeline later sorts entries among the API's timestamps, which are in whole seconds.
+    """
     notes = [*job.notes, entry]
     job.notes = notes[:FIRST_NOTES] + notes[FIRST_NOTES:][-LAST_NOTES:]
 
 
 def _measure(job: JobRecord, pods: Collection[TrackedPod], known: Catalogue) -> None:
-    """Keep the largest set of pods that a job had at one time."""
+    """Update a job's recorded size and roles, which describe the largest set of pods that it had at one time."""
     counted = [pod for pod in pods if not pod.is_leaving]
     if not job.roles and len(counted) < job.min_member:  # they ended before they were seen, and some may be retries
         workload = known.workloads.by_uid.get(job.progress.owner)

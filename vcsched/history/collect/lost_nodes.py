@@ -15,7 +15,10 @@ from vcsched.model.work import unix_time
 
 
 def follow(job: JobRecord, pods: Collection[TrackedPod], known: Catalogue, now: float) -> list[RunRecord]:
-    """Note each such node in the timeline. If the job has ended or is gone, end the runs there and return them."""
+    """Add a timeline entry for each node that is not ready and runs a pod of the job.
+
+    If the job has ended or is gone, also end the runs on those nodes, and return them.
+    """
     if not known.down_nodes:
         return []
     summary, ended = known.summary(job.progress.owner), []

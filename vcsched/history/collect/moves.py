@@ -22,7 +22,10 @@ class Moves:
         self._groupless: set[str] = set()  # jobs whose pods name a group that is not known yet
 
     def note_pod(self, key: str, pod: Pod, members: Mapping[str, TrackedPod]) -> None:
-        """Take in a pod that waits or runs. One that names a queue decides for its gang, so it stays the sample."""
+        """Consider a waiting or running pod as the sample of the job `key`.
+
+        A pod that names a queue decides for its whole gang, so it is not replaced by a peer that names none.
+        """
         old = self._samples.get(key)
         if old is None or _names(old) != _names(pod):
             self.stale.add(key)
@@ -31,7 +34,7 @@ class Moves:
             self._samples[key] = pod
 
     def note_edits(self, objects: list[Object], known: Catalogue) -> None:
-        """Take in objects other than pods, before `known` does."""
+        """Mark the jobs whose queue these changed objects may affect. Call this before `known` gets the objects."""
         namespaces = set()
         for obj in objects:
             if (old := known.by_uid.get(obj.metadata.uid)) is None:
@@ -47,7 +50,10 @@ class Moves:
         self.stale.update(self._samples)
 
     def take_queue(self, key: str, job: JobRecord, members: Mapping[str, TrackedPod], known: Catalogue) -> str | None:
-        """Return the queue that a stale job names now. None if it is over, or its owner or group is deleted."""
+        """Derive the queue of a job that is marked as `stale`, and clear the mark.
+
+        Return None if the job is not stale, has ended, or has lost its owner or PodGroup.
+        """
         owner = job.progress.owner
         if key not in self.stale:
             return None

@@ -11,7 +11,10 @@ from vcsched.kube.workloads.summary import summary_of
 
 
 class Terminated(Wire, frozen=True, kw_only=True):
-    """Its message is not read, because it may be a part of the container's log."""
+    """The state of a terminated container.
+
+    Its message is not read, because that may be a part of the container's log.
+    """
 
     exit_code: int = 0
     reason: str = ""
@@ -59,7 +62,7 @@ class Vcjob(VolcanoJob, frozen=True, kw_only=True):
 
     @property
     def summary(self) -> Summary:
-        """Its state, as a `Workload` has it."""
+        """The vcjob's state, in the form that `Workload.summary` has."""
         obj = {"status": self.status}
         return summary_of(obj, vcjob(obj), "", [])
 

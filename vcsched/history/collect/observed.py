@@ -10,14 +10,17 @@ _SILENT_S = 2 * Pace().silence_s  # by then, a watch without bookmarks has been 
 
 
 class Observed:
-    """Follows one round of watches from its lists on."""
+    """Tracks the time up to which one round of watches has certainly observed the cluster, starting from its lists."""
 
     def __init__(self, listed_at: float) -> None:
         self._until = self._asked_at = listed_at
         self._resumed_at = 0.0
 
     def until(self, now: float, *, has_heard: bool) -> float:
-        """Return the time. `has_heard` says that an event or a bookmark has come since the last call."""
+        """Return the time up to which the cluster is known to have been observed.
+
+        `has_heard` says that a watch event or a bookmark has arrived since the last call.
+        """
         if now - self._asked_at > _PAUSE_S:
             self._resumed_at = now
         self._asked_at = now

@@ -34,19 +34,25 @@ def as_text(text: str) -> str:
 
 
 def _is_on_node(pod: DetailedPod) -> bool:
-    """Return whether a scheduler has bound a pod or a kubelet has taken it. Any user can write `nodeName` alone."""
+    """Return whether a scheduler has bound a pod or a kubelet has accepted it.
+
+    `nodeName` alone is no proof, as any user can set it.
+    """
     is_taken = pod.status.start_time is not None or pod.status.phase in ("Running", "Succeeded")
     return bool(pod.spec.node_name) and (is_taken or pod.condition(keys.POD_SCHEDULED) is not None)
 
 
 def _has_exited(pod: DetailedPod) -> bool:
-    """Return whether a kubelet has reported the end of all containers. Others can set the phase of a lost pod."""
+    """Return whether a kubelet has reported the end of all containers.
+
+    The phase is no proof, as others set it on a lost pod.
+    """
     statuses = pod.status.container_statuses
     return bool(statuses) and all(each.state.terminated is not None for each in statuses)
 
 
 class TrackedPod:
-    """A pod of `job`, whose `progress` it updates. `run` is None until it is on a node."""
+    """Follows one pod of `job`, and updates the job's `progress`. `run` is None until the pod is on a node."""
 
     def __init__(self, job: JobRecord, role: str, run: RunRecord | None = None) -> None:
         self.job, self.role, self.run = job, role, run
@@ -76,7 +82,10 @@ class TrackedPod:
         return self.run is None and not self.is_leaving
 
     def update(self, pod: DetailedPod, known: Catalogue, job_of: Callable[[str], str], now: float) -> None:
-        """Take in a version of the pod. `job_of` returns "namespace/name" of the job that has an object's uid."""
+        """Update the records from a new version of the pod.
+
+        `job_of` maps an object's uid to its job's "namespace/name".
+        """
         has_ended, is_deleted = pod.status.phase in ("Succeeded", FAILED), pod.metadata.deletion_timestamp is not None
         self.is_leaving, self.why = has_ended or is_deleted, pod.condition(keys.POD_SCHEDULED, "False")
         was_stopped = self._is_stopped
@@ -115,7 +124,10 @@ class TrackedPod:
             self.run.cause, self.run.beneficiary, self._disrupted = keys.REASON_NODE_LOST, "", since
 
     def end(self, at: float, reason: str) -> None:
-        """End the run or the wait, unless that is done. A pod that is marked as evicted ends as such."""
+        """Record that the pod ended at the time `at`, unless it has ended before.
+
+        If it is marked as evicted, that is the reason.
+        """
         run, progress = self.run, self.job.progress
         if run is not None:
             if not self.is_running:
@@ -156,7 +168,10 @@ class TrackedPod:
             job.resumed = at
 
     def _measure(self, pod: DetailedPod, known: Catalogue) -> None:
-        """Read the pod's amounts until its containers start, since its claims may be seen later than its node."""
+        """Read the pod's requests and GPUs.
+
+        This repeats until the pod leaves Pending, as its claims may be seen after its bind.
+        """
         if not (self.request and self._is_measured):
             with suppress(QuantityError):
                 self.request, self.node_selector = pod_request(pod), pod.spec.node_selector
@@ -168,7 +183,10 @@ class TrackedPod:
                 self._is_measured = pod.status.phase != "Pending"
 
     def _note_stop(self, run: RunRecord, at: float) -> None:
-        """Note that a rule of the queue ends the job. An array that is no gang goes on without the task."""
+        """Record that a rule of the queue ends the whole job.
+
+        An array that is not a gang loses only this pod's task.
+        """
         if run.task is None or self.job.min_member > 1:
             progress = self.job.progress
             progress.stop_reason, progress.stopped = self._stop_reason, max(at, progress.stopped)
@@ -209,7 +227,10 @@ class TrackedPod:
             self.end(at, COMPLETED)
 
     def _note_failure(self, run: RunRecord, at: float, reason: str, exit_code: int | None) -> None:
-        """Keep of the latest attempt what `failed_first` needs: the two earliest failures of each kind."""
+        """Record a pod's failure in its job's progress.
+
+        Only the two earliest failures of each kind in the latest attempt are kept, for `failed_first`.
+        """
         progress = self.job.progress
         new = Failure(run.pod, run.started, at, as_text(reason or "Error"), exit_code, run.task)
         if (old := progress.failure) is None or old.started < run.started >= old.at:

@@ -12,8 +12,11 @@ def user_of(pod: DetailedPod) -> str:
 
 
 def end_if_stopped(pod: DetailedPod) -> Terminated | None:
-    """Return how a session ends if its pod is deleted now: as its server has crashed, or else with exit code 0. None
-    for any other pod, and for a session that has not begun."""
+    """Return how an interactive session ends if its pod is deleted now: as its server crashed, or else with exit code
+    0.
+
+    Return None for any other pod, and for a session that has not started.
+    """
     if not is_session(pod.metadata.labels) or pod.status.phase != "Running":
         return None
     for status in pod.status.container_statuses:

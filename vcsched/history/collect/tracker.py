@@ -30,8 +30,11 @@ MOST_LABELS = 64
 
 
 class Tracker:
-    """Goes on from the records that `store.writes.tracked` returns. Jobs are known by `Identity.key` within their
-    namespace, since an owner that is not watched may be named from any namespace."""
+    """Keeps the records of jobs and pods in memory, and updates them from watch events.
+
+    It starts from the records that `store.writes.tracked` returns. Jobs are indexed by namespace and `Identity.key`,
+    since an owner that is not watched may be named from any namespace.
+    """
 
     def __init__(self, settings: Settings, stored: Batch) -> None:
         self._settings = settings
@@ -68,7 +71,10 @@ class Tracker:
         return ((job, self._members[key].values()) for key, job in self._jobs.items())
 
     def touch(self, job: JobRecord) -> None:
-        """Have the next `take` return a record that the caller has changed, unless the job is forgotten."""
+        """Mark a job's record as changed, so that the next `take` returns it.
+
+        Do nothing if the job is no longer tracked.
+        """
         if _key(job) in self._jobs:
             self._changed.add(_key(job))
 
@@ -81,7 +87,10 @@ class Tracker:
         return obj.metadata.uid in self._pods or obj.metadata.uid in self._anchored
 
     def retire(self, shelved: Sequence[Object], now: float) -> Batch:
-        """Forget ended jobs whose objects still exist. Their records keep all that `resume` needs."""
+        """Stop tracking the ended jobs of the `shelved` objects, and return the changes.
+
+        Their stored records keep all that `resume` needs.
+        """
         uids = dict.fromkeys(obj.metadata.uid for obj in shelved)
         keys = {_key(self._pods[uid].job) for uid in uids if uid in self._pods}
         for key in keys.union(*(self._anchored.get(uid, ()) for uid in uids)):
@@ -95,7 +104,10 @@ class Tracker:
         return self.take([Deleted(type(obj), key_of(obj), obj.metadata.uid) for obj in shelved], now)
 
     def resume(self, stored: Batch, existing: Container[str]) -> None:
-        """Go on with the records of retired jobs. `existing` has the uids of their objects, which are taken in next."""
+        """Track retired jobs again, from their `stored` records.
+
+        `existing` has the uids of their objects, which must be passed to `take` next.
+        """
         stored.jobs = {uid: job for uid, job in stored.jobs.items() if job is not None and job.progress.key}
         for job in filter(None, stored.jobs.values()):
             job.progress.anchors = [uid for uid in job.progress.anchors if uid in existing]
@@ -106,7 +118,10 @@ class Tracker:
         self._load(stored)
 
     def catch_up(self, messages: Sequence[Inbound], now: float, gap: float) -> Batch:
-        """Take in complete lists of all kinds. What they lack has ended unobserved, and counts until `gap` began."""
+        """Apply complete lists of all kinds after a gap, and return the changed records.
+
+        Objects that the lists lack have ended unobserved. They count as having ended at `gap`, the start of the gap.
+        """
         self._known, self._moves = Catalogue(self._settings.gangs_from), Moves()
         listed = {each.obj.metadata.uid for each in messages if type(each) is Upsert}
         for uid in [*self._pods.keys() - listed, *self._anchored.keys() - listed]:
@@ -144,7 +159,7 @@ class Tracker:
         return batch
 
     def _place(self, pod: DetailedPod, now: float) -> None:
-        """Find a pod's job. That can change while the pod waits, but not because its owner is deleted."""
+        """Assign a pod to its job. A waiting pod can move to another job, but not because its owner was deleted."""
         uid = pod.metadata.uid
         old = self._pods.get(uid)
         owner = old.job.progress.owner if old is not None else ""
@@ -231,7 +246,9 @@ class Tracker:
         return f"{found[0].namespace}/{found[0].name}" if found else ""
 
     def _discard_if_unused(self, key: str) -> None:
-        """Delete the record of what has turned out to be no job, because its pods belong to another."""
+        """Delete the record of a job that never started and has no pods, because they turned out to belong to another
+        job.
+        """
         if (job := self._jobs.get(key)) is not None and job.started is None and not self._members[key]:
             self._batch.jobs[job.uid] = None
             self._forget(key)

@@ -27,7 +27,7 @@ _PLAIN: tuple[type[objects.Object], ...] = (
 
 
 class _PodReflector(Reflector[DetailedPod]):
-    """Also notes the events that are not passed on: bookmarks, and those of other schedulers' pods."""
+    """The pod watch, which also sets `has_heard` for events that it drops: bookmarks, and other schedulers' pods."""
 
     has_heard = False
 
@@ -38,10 +38,10 @@ class _PodReflector(Reflector[DetailedPod]):
 
 
 class Watches:
-    """Starts to list at once. Owners are watched for their states, even where they form no gangs.
+    """One round of lists and watches of all kinds, which the constructor starts.
 
-    `is_broken` says that events may have been missed. The caller then starts a new round, because a pod can only be
-    judged together with an equally fresh list of its owners.
+    Owners are watched for their states, even if they form no gangs. `is_broken` says that events may have been missed.
+    The caller then starts a new round, because a pod can only be judged with an equally fresh list of its owners.
     """
 
     def __init__(self, client: Client, settings: Settings) -> None:

@@ -21,8 +21,11 @@ _FULL = {_UTILIZATION: 100.0, _ENGINE: 1.0}
 
 
 class Load(NamedTuple):
-    """The GPUs of one pod that have samples: their number, their mean utilisation from 0 to 1, and whether none of
-    them has worked, for this pod or another."""
+    """The load of one pod's GPUs in a period, as far as they have samples.
+
+    `gpus` is their number, and `utilization` their mean from 0 to 1. `is_idle` says that none of them has worked, for
+    this pod or any other.
+    """
 
     gpus: int
     utilization: float
@@ -30,7 +33,7 @@ class Load(NamedTuple):
 
 
 Loads = dict[tuple[str, str], Load]
-"""By the namespace and name of the pod."""
+"""The load of each pod, by namespace and name."""
 
 
 class _Labels(msgspec.Struct):
@@ -48,7 +51,10 @@ class _Labels(msgspec.Struct):
 
     @property
     def user(self) -> tuple[str, str]:
-        """The pod that holds the GPU. Prometheus renames each label that the exporter's own pod has as a target."""
+        """The namespace and name of the pod that holds the GPU.
+
+        Prometheus adds the prefix `exported_` to labels that clash with those of the exporter's own pod.
+        """
         namespace = self.exported_namespace or self.pod_namespace or self.namespace
         return namespace, self.exported_pod or self.pod_name or self.pod
 
@@ -81,7 +87,11 @@ def read_loads(address: str, since: float, until: float) -> Loads:
 
 
 def _loads(result: list[_Series]) -> Loads:
-    """Judge a shared GPU by all its series: the exporter reports 0 for a pod whose processes it cannot see."""
+    """Compute each pod's load from the DCGM series.
+
+    A shared GPU is idle only if all its series are, because the exporter reports 0 for a pod whose processes it cannot
+    see.
+    """
     working: set[tuple[str, str]] = set()
     means: dict[tuple[str, str], dict[tuple[str, str, str], float]] = defaultdict(dict)
     for series in sorted(result, key=lambda each: each.metric.name == _UTILIZATION):  # the later one counts

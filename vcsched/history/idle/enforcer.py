@@ -33,12 +33,15 @@ from vcsched.model.waiting.words import as_datetime
 log = logging.getLogger(__name__)
 
 MOST_ENDS = 10
-"""So many jobs or tasks are ended in `ENDS_PERIOD_S` at most, since a faulty exporter may report 0 for every GPU."""
+"""The most jobs or tasks that are ended within `ENDS_PERIOD_S`, since a faulty exporter may report 0 for every GPU."""
 ENDS_PERIOD_S = 3600.0
 
 
 class Enforcer:
-    """`ends` are the times at which units were ended before a restart."""
+    """Warns jobs whose GPUs are idle, and marks their pods to be stopped if they stay idle.
+
+    `ends` are the times at which jobs were ended before a restart, which count against `MOST_ENDS`.
+    """
 
     def __init__(
         self, client: Client, tracker: Tracker, meter: Meter, ends: Iterable[float], clock: Callable[[], float]
@@ -50,7 +53,10 @@ class Enforcer:
         self._clock = clock
 
     async def act(self, units: list[Unit], is_current: Callable[[], bool]) -> None:
-        """Warn and end what is due, the longest idle first, as long as the readings and the watches are current."""
+        """Warn or end the idle units that are due, the longest idle first.
+
+        Stop as soon as `is_current` returns False.
+        """
         idle = [(unit, readings) for unit in units if (readings := self._meter.idle_readings(unit))]
         for unit, readings in sorted(idle, key=lambda each: _idle_since(each[1])):
             if not is_current():
@@ -81,7 +87,10 @@ class Enforcer:
         self._tracker.touch(unit.job)
 
     async def _end(self, unit: Unit, readings: list[Reading]) -> None:
-        """Mark the pods that are not marked yet. To finish an earlier attempt does not count against the bound."""
+        """Mark the pods of an idle unit to be stopped.
+
+        Completing an earlier attempt does not count against `MOST_ENDS`.
+        """
         now, pods = self._clock(), [pod for pod in unit.pods if _is_to_mark(pod)]
         self._ends = [at for at in self._ends if at > now - ENDS_PERIOD_S]
         is_first = all(each.stopped is None for each in readings)

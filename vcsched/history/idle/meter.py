@@ -15,12 +15,15 @@ from vcsched.history.idle.units import Unit
 from vcsched.history.records import Batch, Reading, RunRecord
 
 START_S = 600.0
-"""A job is not idle for so long after the containers of its last pod have started."""
+"""The grace period after the containers of a job's last pod have started, during which it never counts as idle."""
 _MIXED_ROW_S, _LONGEST_ROW_S = 3600.0, 86400.0  # a sum over a period takes its share of a row
 
 
 class Meter:
-    """Goes on from the last reading of each pod, as `store.readings.latest` returns them."""
+    """Turns GPU loads into readings for each pod, and tracks how long each pod has been idle.
+
+    It continues from the `stored` readings, as `store.readings.latest` returns them.
+    """
 
     def __init__(self, stored: Iterable[Reading]) -> None:
         self._last = {each.run: each for each in stored}
@@ -28,7 +31,10 @@ class Meter:
         self.until = max((each.until for each in self._last.values()), default=0.0)
 
     def take(self, units: Iterable[Unit], loads: Loads, since: float, until: float) -> None:
-        """Take in a period that begins at `self.until` or later."""
+        """Add the `loads` of the period from `since` to `until` to the units' readings.
+
+        `since` must not be before `self.until`.
+        """
         earlier, self._last, self.until = self._last, {}, until
         for unit in units:
             measured = [(run, load) for run in unit.gpu_runs if (load := _load_of(run, loads, since)) is not None]
@@ -74,7 +80,10 @@ def _started(pod: DetailedPod) -> float:
 
 
 def _continued(last: Reading | None, step: Reading) -> Reading:
-    """Return the last reading with a step added, or the step as a new row. Idleness goes on only without a hole."""
+    """Merge `step` into the reading `last`, or return it as a new row.
+
+    An idle period continues only if there is no gap between them.
+    """
     if last is None or last.until != step.since:
         return step
     step.stopped = last.stopped

@@ -18,16 +18,19 @@ from vcsched.kube.http.plain import AnswerError, TransportError, without_login
 log = logging.getLogger(__name__)
 
 STEP_S = 60.0
-"""The period of one reading. A pod has none unless Prometheus has a sample of each of its GPUs in it."""
+"""The length of one reading's period. A pod gets no reading unless each of its GPUs has a sample in the period."""
 CATCH_UP_STEPS = 10
-"""So many periods are read afterwards, so that a restart or a short outage leaves no hole."""
+"""The most past periods that are read to catch up, so that a restart or a short outage leaves no gap."""
 _LAG_STEPS = 0.25  # a sample has the time at which its scrape began
 _CURRENT_STEPS = 2
 
 
 class Monitor:
-    """`stored` is what `store.readings.latest` returns. `is_recording` says whether the tracker follows the cluster
-    and the database takes changes, and `write` passes changes on to it."""
+    """Reads the load of GPUs from Prometheus each minute, records it, and has idle jobs warned or ended.
+
+    `stored` is what `store.readings.latest` returns. `is_recording` says whether the tracker follows the cluster and
+    the database accepts changes. `write` queues changes for the database.
+    """
 
     def __init__(
         self,
@@ -49,7 +52,10 @@ class Monitor:
         self._trouble = ""
 
     async def run(self) -> None:
-        """Go on until cancelled. A fault here does not stop the recording of jobs."""
+        """Read the load of GPUs until cancelled.
+
+        Errors are only logged, so that they do not stop the recording of jobs.
+        """
         while True:
             await asyncio.sleep(STEP_S * _LAG_STEPS / 2)
             try:
@@ -58,7 +64,7 @@ class Monitor:
                 log.exception("the load of GPUs could not be recorded")
 
     async def catch_up(self) -> None:
-        """Read the periods that are over, and act on the last."""
+        """Record the GPU load of all periods that have ended since the last call, and then warn or end idle jobs."""
         last = int(self._clock() / STEP_S - _LAG_STEPS)
         steps = range(max(round(self._meter.until / STEP_S), last - CATCH_UP_STEPS), last)
         if not steps or not self._is_recording():

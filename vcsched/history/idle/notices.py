@@ -14,7 +14,10 @@ from vcsched.kube.write.events import event_body
 
 
 def warning(unit: Unit, idle_since: float, ends: float | None) -> str:
-    """Return the warning. Its times are absolute, so that it stays true."""
+    """Return the warning for an idle unit that will be ended at `ends`, or never if that is None.
+
+    Its times are absolute, so that it stays true.
+    """
     said = f"{_gpus(unit)} have been idle since {_moment(idle_since)}"
     if ends is None:
         return f"{said}; use them, or end it to free them"

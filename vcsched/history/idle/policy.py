@@ -11,7 +11,7 @@ from vcsched.model.work_kinds import BATCH, INTERACTIVE, work_kind_of
 
 
 def times_of(unit: Unit, known: Catalogue) -> QueueTimes:
-    """Return the settings that apply to a unit. None applies to a service, or to what may be one."""
+    """Return the queue's idle-time settings for a unit. Services, and workloads that may be services, are exempt."""
     if any(work_kind_of(pod.metadata, known.controllers(pod)) not in (BATCH, INTERACTIVE) for pod in unit.pods):
         return QueueTimes()
     name, lineage = unit.job.queue, dict[str, dict[str, str]]()

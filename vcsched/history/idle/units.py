@@ -10,7 +10,10 @@ from vcsched.history.records import JobRecord, RunRecord
 
 
 class Unit(NamedTuple):
-    """The pods that are on nodes, also those without GPUs. `task` is the number in an array."""
+    """The running pods that count as idle only together: those of a job, or of one task of an array.
+
+    `pods` includes those without GPUs. `task` is the number in an array, or None.
+    """
 
     job: JobRecord
     task: int | None

@@ -20,7 +20,10 @@ def failed_tasks(query: Query, job: JobRecord) -> list[int]:
 
 
 def blame_lowest_tasks(query: Query, records: list[JobRecord]) -> list[JobRecord]:
-    """Return the records, each failed array with the last failure of its lowest failed task, as `logs` names it."""
+    """Return `records`, with the cause of each failed array set to the last failure of its lowest failed task.
+
+    `logs` names that task too.
+    """
     if not (uids := [job.uid for job in records if _blames_task(job)]):
         return records
     failed = _failed(uids)

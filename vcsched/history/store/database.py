@@ -57,8 +57,10 @@ def engine_of(text: str) -> Engine:
 
 
 def engine_of_file(path: Path) -> Engine:
-    """Return the engine for the URL in a file. PostgreSQL's is read again for each new connection, so that a rotated
-    password needs no restart. Raises `OSError` and `UnusableDatabaseError`."""
+    """Return the engine for the database URL in a file. Raises `OSError` and `UnusableDatabaseError`.
+
+    For PostgreSQL the file is read again for each new connection, so that a rotated password needs no restart.
+    """
     engine = engine_of(reading.read_text(path, reading.MOST_BYTES, "replace"))
 
     def read_again(_dialect: object, _record: object, _args: object, params: dict[str, Any]) -> None:

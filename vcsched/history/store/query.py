@@ -22,7 +22,7 @@ _KEY = re.compile(r"(?<![\w./-])([a-z0-9-]+)/[\w.:-]*\w")
 
 
 class QueryError(Exception):
-    """A question cannot be answered; `status` is that of HTTP."""
+    """A question to the history cannot be answered. `status` is the HTTP status of the reply."""
 
     def __init__(self, text: str, status: int = 400) -> None:
         super().__init__(text)
@@ -30,10 +30,10 @@ class QueryError(Exception):
 
 
 class Query:
-    """`visible` has the namespaces that the caller may see, or is None for all.
+    """One question to the history's database, with its parameters and the caller's permissions.
 
-    `open_gap` is the cause of a gap that has lasted since the last write, or "". `is_temporary` says that the
-    database is on temporary storage.
+    `visible` has the namespaces that the caller may see, or is None for all. `open_gap` is the cause of a gap that has
+    lasted since the last write, or "". `is_temporary` says that the database is on temporary storage.
     """
 
     def __init__(
@@ -101,7 +101,7 @@ class Query:
         return {"gaps": found, "recorded_since": began or self.now, "temporary_storage": self._is_temporary}
 
     def shown(self, key: str) -> str:
-        """Return "namespace/name" of a job if the caller may see it."""
+        """Return the job key "namespace/name" if the caller may see its namespace, or else `ANOTHER_JOB`."""
         return key if not key or self._visible is None or key.partition("/")[0] in self._visible else ANOTHER_JOB
 
     def redacted(self, sentence: str) -> str:

@@ -14,7 +14,9 @@ _WARNING_S = 600.0  # the warning of a job without a reading for so long is not 
 
 
 def latest(engine: Engine, since: float) -> tuple[list[Reading], list[float]]:
-    """Return the readings that end after a time, oldest first, and the times at which their units were ended."""
+    """Return the readings that end after `since`, oldest first, and the times at which idle jobs among them
+    were ended.
+    """
     statement = select(readings, runs.c.job, runs.c.task).join_from(readings, runs, readings.c.run == runs.c.uid)
     with engine.connect() as db:
         rows = db.execute(statement.where(readings.c.until > since).order_by(readings.c.until)).all()
@@ -23,7 +25,10 @@ def latest(engine: Engine, since: float) -> tuple[list[Reading], list[float]]:
 
 
 def load_sums(gpus: ColumnElement[float], since: float = 0.0, until: float = OPEN) -> list[ColumnElement[Any]]:
-    """Return the measured, busy and idle GPU-hours of readings that overlap a period, each with its share in it."""
+    """Return SQL sums of the measured, busy and idle GPU-hours in a period.
+
+    A reading that overlaps it partly counts in proportion.
+    """
     row = readings.c
     seconds = case((row.until > until, until), else_=row.until) - case((row.since < since, since), else_=row.since)
     share = seconds / (row.until - row.since)

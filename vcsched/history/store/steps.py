@@ -14,7 +14,9 @@ from vcsched.kube.workloads.failures import Exit, failures_text
 
 
 def outcome(query: Query, job: JobRecord) -> Job | None:
-    """Return `Timeline.outcome` for one of an owner's jobs."""
+    """Return `Timeline.outcome`: the overall result of the workflow that `job` is a step of, or None if it is
+    no step.
+    """
     if not job.progress.steps_of:
         return None
     of_owner = jobs.c.progress["steps_of"].as_string() == job.progress.steps_of

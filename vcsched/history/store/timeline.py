@@ -82,7 +82,10 @@ def _with_failures(entry: Entry, first: list[Exit], text: str) -> Entry:
 
 
 def _order(entry: Entry) -> tuple[float, bool]:
-    """The loss of a node's pods is dated to its outage, and follows it."""
+    """Return the sort key of a timeline entry.
+
+    The loss of a node's pods has the time of the outage, and sorts after that.
+    """
     return entry.at, entry.reason == REASON_NODE_LOST
 
 
@@ -100,7 +103,10 @@ def _find(query: Query) -> JobRecord:
 
 
 def _attempts(by_start: list[Run], job: JobRecord, events: list[Entry]) -> Iterator[Entry]:
-    """Yield the start and the first failure of each set of pods. The last entry of a job has its final failure."""
+    """Yield a timeline entry for each set of pods that started together, and one for its first failure.
+
+    The final failure of a failed job is left out, because the job's last entry reports it.
+    """
     for group in _started_together(by_start):
         nodes = sorted({run.node for run in group})
         more = f" and {len(nodes) - _NAMED_NODES:,} more" if len(nodes) > _NAMED_NODES else ""

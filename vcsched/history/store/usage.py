@@ -19,7 +19,7 @@ from vcsched.model.amounts.gpu_types import UNKNOWN
 
 MOST_BUCKETS = 400
 MOST_VALUES = 200_000
-"""Rows times buckets of one answer."""
+"""The most values in one answer, counted as rows times buckets."""
 MOST_GROUPINGS = 5
 _BETWEEN = "\n"  # joins the values of several groupings
 
@@ -28,11 +28,11 @@ _IS_NODE = objects.c.key.startswith("Node/")  # a Queue may have text that only 
 # Grouped, so that the JSON is parsed once for each node and not for each run.
 _NODES = select(objects.c.key, func.max(_PRODUCT).label("gpu_type")).where(_IS_NODE).group_by(objects.c.key).subquery()
 _GPU_TYPE = case((runs.c.gpus > 0, func.coalesce(runs.c.gpu_type, _NODES.c.gpu_type, UNKNOWN)), else_="")
-"""The type of a run's GPUs. One that was recorded without it has the label that its node has now."""
+"""The GPU type of a run. A run that was recorded without a type gets the current label of its node."""
 
 
 class _Rows(dict[str, UsageRow]):
-    """The rows by key. A new one has an empty bucket for each of `starts`."""
+    """The rows of a usage answer by key. A missing row is created, with an empty bucket for each time in `starts`."""
 
     def __init__(self, groupings: int, starts: list[float]) -> None:
         self._groupings = groupings
@@ -213,7 +213,10 @@ def _by_buckets(spans: Subquery, step: float) -> Executable:
 
 
 def _share(sums: Sequence[float], number: int, first: float, last: float, step: float) -> float:
-    """Return the hours that such runs have in one bucket, from their amount and their weighted starts and ends."""
+    """Return the resource-hours in bucket `number` of the runs that start in bucket `first` and end in `last`.
+
+    `sums` has the runs' total amount, and the sums of their starts and of their ends, each weighted by the amount.
+    """
     amount, starts, ends = sums
     begin = starts if number == first else amount * number * step
     end = ends if number == last else amount * (number + 1) * step

@@ -38,13 +38,18 @@ def _put(db: Connection, table: Table, by_key: Mapping[Any, object]) -> None:
 
 @cache
 def _upsert(dialect: str, table: Table) -> Insert:
-    """Return a table's statement, which never changes. Building it takes longer than writing a usual batch."""
+    """Return the upsert statement for a table.
+
+    It is cached, since building it takes longer than writing a usual batch.
+    """
     insert = sqlite.insert(table) if dialect == "sqlite" else postgresql.insert(table)
     return insert.on_conflict_do_update(index_elements=table.primary_key, set_=dict(insert.excluded.items()))
 
 
 def tracked(engine: Engine) -> Batch:
-    """Return the records whose objects were followed at the last write."""
+    """Return the records of the jobs and pods that were still tracked at the last write, and the stored Nodes and
+    Queues.
+    """
     with engine.connect() as db:
 
         def records(table: Table, kind: type) -> dict[str, Any]:
@@ -60,7 +65,7 @@ def tracked(engine: Engine) -> Batch:
 
 
 def of_objects(engine: Engine, uids: Sequence[str]) -> Batch:
-    """Return the runs of the pods among some objects, with their jobs and the jobs that are named after the others."""
+    """Return the stored records for some uids: the runs of pods, their jobs, and the jobs named after other objects."""
     with engine.connect() as db:
         found = _by_uid(db, runs, RunRecord, uids)
         return Batch(jobs=_by_uid(db, jobs, JobRecord, [*{*uids, *(run.job for run in found.values())}]), runs=found)
@@ -75,7 +80,10 @@ def _by_uid(db: Connection, table: Table, kind: type, uids: Sequence[str]) -> di
 
 
 def ends(engine: Engine, uids: Sequence[str]) -> dict[str, float]:
-    """Return when each of some hundred jobs has ended, if it has a record; `OPEN` if that has no end."""
+    """Return the end time of each job in `uids` that has a record, or `OPEN` if it has not ended.
+
+    Pass at most some hundred uids.
+    """
     with engine.connect() as db:
         return {row.uid: row.ended for row in db.execute(select(jobs.c.uid, jobs.c.ended).where(jobs.c.uid.in_(uids)))}
 

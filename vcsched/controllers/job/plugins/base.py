@@ -18,7 +18,10 @@ ENTRY_BYTES = 64  # about the JSON around the names and values of one variable o
 
 @dataclass(frozen=True, slots=True)
 class Companion:
-    """An object that a plugin needs. `data` follows the job's replicas; `generate` adds data once, at creation."""
+    """An object that a job plugin needs beside the pods, such as a Service.
+
+    `data` is updated when the job's replicas change. `generate` adds data only once, at creation.
+    """
 
     resource: Resource
     name: str
@@ -67,7 +70,7 @@ class Flags:
 
 
 class Plugin:
-    """One plugin for one generation of one job."""
+    """The base class of job plugins. An instance serves one generation of one vcjob."""
 
     name: ClassVar[str]
     defaults: ClassVar[Mapping[str, Value]] = {}
@@ -85,7 +88,7 @@ class Plugin:
         return []
 
     def change_pod(self, pod: Obj, task: Task, index: int) -> None:
-        """Add to a pod that is about to be created."""
+        """Add the plugin's variables, volumes and ports to a pod that is about to be created, in place."""
         raise NotImplementedError
 
     def data_bytes(self) -> int:
@@ -114,7 +117,7 @@ class Plugin:
         return f"{hostname}.{task.pod_spec.get('subdomain') or self.job.name}"
 
     def hosts(self, task: Task | None) -> list[str]:
-        """Return the DNS names of a task's pods. A task that sets `hostname` has one."""
+        """Return the DNS names of a task's pods. A task that sets `hostname` has only one name."""
         if task is None or self.all_hosts_bytes > DATA_BYTES:  # an invalid job is still cleaned up
             return []
         return [self.host(task, index) for index in range(host_count(task))]
@@ -153,7 +156,10 @@ def add_volume(pod: Obj, volume: Obj, mount: Obj) -> None:
 
 
 def open_port(containers: list[Obj], name: str, port: int) -> None:
-    """Declare a port on the first container, unless one has it. Twice would be refused with `hostNetwork`."""
+    """Declare a port on the first container, unless a container has it already.
+
+    With `hostNetwork`, a duplicate is refused.
+    """
     declared = [one for container in containers for one in container.get("ports", ())]
     if not any(one.get("containerPort") == port or one.get("name") == name for one in declared):
         containers[0].setdefault("ports", []).append({"name": name, "containerPort": port})

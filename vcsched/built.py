@@ -1,4 +1,4 @@
-"""Which vcsched this is: the version, and for an image when it was built, from what.
+"""The version of vcsched and, for a container image, its build date and git revision.
 
 `deploy/Dockerfile` puts its build arguments into the environment.
 """
@@ -8,7 +8,7 @@ from typing import NamedTuple, override
 
 
 class Built(NamedTuple):
-    """Texts; the revision and the date are "" where nobody has given them."""
+    """The version, git revision and build date of vcsched. The last two are "" if the build has not set them."""
 
     version: str
     revision: str
@@ -22,7 +22,7 @@ class Built(NamedTuple):
 
 
 def built() -> Built:
-    """What runs here."""
+    """Return the build information of the running vcsched."""
     version, revision, date = (os.environ.get(f"VCSCHED_{name}", "") for name in ("VERSION", "REVISION", "DATE"))
     if not version:
         from importlib import metadata  # slow to import, and rarely asked for

@@ -9,8 +9,11 @@ HISTORY = 2
 """The schema of the history's database. Format 2 adds the readings of GPUs."""
 REPORT = 1
 RECORDING = 3
-"""Format 2 begins with a header, and adds HyperNodes, devices and derived gangs. Format 3 adds NUMA reports, and the
-claims that exist at the start with the devices of running pods."""
+"""The format of recordings.
+
+Format 2 begins with a header, and adds HyperNodes, devices and derived gangs. Format 3 adds NUMA reports, and the
+claims that exist at the start with the devices of running pods.
+"""
 
 
 def too_new(found: object, known: int) -> str:

@@ -29,7 +29,7 @@ _OF_CONTAINERS = ("name", "image", "command", "args", "resources")
 _PROGRAMS = ("scheduler", "controllers", "history")
 
 Part = tuple[str, Callable[[], bytes]]
-"""The name of a file in the archive, and what fetches its content."""
+"""One file of the archive: its name, and a function that fetches its content."""
 
 
 @click.command("bug-report", epilog="Example: vcsched bug-report --file report.tar.gz")
@@ -67,7 +67,10 @@ def bug_report(path: str | None, no_dump: bool) -> None:
 
 
 def _own(pod: Obj) -> Obj | None:
-    """Return the container of a pod that runs the scheduler, the controllers or the history."""
+    """Return the container of a pod that runs the scheduler, the controllers or the history.
+
+    Return None for a pod that is not vcsched's.
+    """
     containers, labels = items(pod, "spec.containers"), mapping(pod, "metadata.labels")
     is_ours = labels.get(APPLICATION) == "vcsched" or labels.get("app") == "volcano-scheduler"
     return next((each for each in containers if each["name"] in _PROGRAMS), containers[0]) if is_ours else None
@@ -110,7 +113,10 @@ def _texts(cluster: Cluster, home: str, pods: list[Obj]) -> Iterator[Part]:
 
 
 def _outline(pod: Obj) -> Obj:
-    """Return only fields that are known to hold no secret. Even an annotation can repeat the environment."""
+    """Return those fields of a pod that are known to hold no secret.
+
+    Annotations are left out, as they can repeat the environment.
+    """
     containers = [{key: each[key] for key in _OF_CONTAINERS if key in each} for each in items(pod, "spec.containers")]
     meta = {"name": at(pod, "metadata.name"), "created": at(pod, "metadata.creationTimestamp")}
     return meta | {"node": at(pod, "spec.nodeName"), "containers": containers, "status": pod.get("status")}

@@ -42,12 +42,15 @@ def cancel(**given: Any) -> None:
 
 
 def cancellation() -> Change:
-    """Return the change that deletes a job. It reads the events of each namespace once."""
+    """Return the function that deletes a job for `change_all`. It lists the events of each namespace only once."""
     return partial(_delete, cache(_hit_by_outages))
 
 
 def _hit_by_outages(cluster: Cluster, namespace: str) -> set[str]:
-    """Return the uids of the workloads with a recent event about a node that was down. Users may not read nodes."""
+    """Return the uids of the workloads with a recent event about a node that was down.
+
+    Events are used because users may not read nodes.
+    """
     query = {"fieldSelector": f"reason={REASON_NODE_NOT_READY}"}
     try:
         events = cluster.request("GET", f"/api/v1/namespaces/{namespace}/events", query=query)
@@ -85,7 +88,10 @@ def _delete(
 
 
 def _against_two_writers(found: Found) -> str:
-    """Return the end of the warning. A fence stops the old pod only for a job of the same name."""
+    """Return advice on keeping a new job and the cancelled job's surviving pod from writing the same files.
+
+    The fence of `submit` stops the old pod only if the new job has the same name.
+    """
     if not launcher.is_fenced(found.obj):
         return f", so {_OTHER_PATHS}"
     name = found.obj["metadata"]["name"]
@@ -119,7 +125,10 @@ def _objects_of(cluster: Cluster, found: Found) -> list[Found]:
 
 
 def _remove_replica(cluster: Cluster, found: Found, query: dict[str, str]) -> None:
-    """Scale a LeaderWorkerSet down by its last replica. Its operator would create any other again."""
+    """Cancel one replica of a LeaderWorkerSet by scaling it down.
+
+    Only the last replica can go, as the operator would recreate any other.
+    """
     whole, last = found._replace(replica=None), found.obj["spec"]["replicas"] - 1
     if found.replica != last:
         raise click.ClickException(f"only the last replica can go; cancel {whole}-{last}, or {whole} for all of them")

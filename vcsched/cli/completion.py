@@ -18,7 +18,7 @@ def completion(shell: str) -> None:
 
 
 def for_kubectl() -> None:
-    """The program `kubectl_complete-vcsched`, which kubectl calls with the words so far."""
+    """Print the completions of the command line for kubectl. This is the entry point of `kubectl_complete-vcsched`."""
     *words, begun = sys.argv[1:] or [""]
     found = ShellComplete(main, {}, "kubectl vcsched", "").get_completions(words, begun)
     plain = [each.value for each in found if each.type == "plain"]

@@ -90,7 +90,10 @@ def _lines(namespace: str, answer: dict[str, Any], wide: bool) -> list[str]:
 
 
 def _reason(why: dict[str, str], wide: bool) -> str:
-    """Return the sentence or the code. That of a dependency would not show whether the wait can end."""
+    """Return a reason's sentence if `wide`, or else its code.
+
+    A dependency also gets its first clause, which shows whether the wait can end.
+    """
     if wide:
         return why["sentence"]
     return f"{DEPENDENCY}: {why['sentence'].partition(';')[0]}" if why["stage"] == DEPENDENCY else why["stage"]

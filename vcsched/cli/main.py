@@ -66,7 +66,7 @@ class _WrongUse(click.ClickException):
 
 
 class Commands(click.Group):
-    """Subcommands by name of their module."""
+    """The click group of `vcsched`, which imports the module of a subcommand only when that is used."""
 
     @override
     def list_commands(self, ctx: click.Context) -> list[str]:
@@ -82,7 +82,7 @@ class Commands(click.Group):
 
     @override
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
-        """Move the options that kubectl takes in any place behind the name of the command."""
+        """Parse the arguments, after moving kubectl's global options from before the subcommand's name to after it."""
         at = 0
         while at < len(args) and args[at].partition("=")[0] in _ANYWHERE:
             at += 1 if "=" in args[at] or args[at] in ("-A", "--all-namespaces") else 2
@@ -100,7 +100,7 @@ class Commands(click.Group):
 
     @override
     def invoke(self, ctx: click.Context) -> Any:
-        """Run a command. Wrong use is one line, without the usage text before it."""
+        """Run a subcommand, and report a usage error in one line instead of with the whole usage text."""
         try:
             return super().invoke(ctx)
         except click.UsageError as error:

@@ -81,7 +81,10 @@ def maintenance(
 
 
 def _say_effects(window: Window, names: list[str], daemon: str, token: str) -> None:
-    """Print what the scheduler holds back, and what a drain interrupts. The announcement stands without an answer."""
+    """Print which jobs a maintenance holds back and which it interrupts.
+
+    If the scheduler does not answer, only warn.
+    """
     now = time.time()
     failover.give_up_by(time.monotonic())
     try:
@@ -127,7 +130,7 @@ def _window(start: str, duration: str | None) -> Window:
 
 
 def _chosen(cluster: Cluster, names: tuple[str, ...], selector: str) -> list[Obj]:
-    """Return the nodes. All are read before one is changed, so that a wrong name changes nothing."""
+    """Return the nodes that `names` or `selector` choose. All are read first, so that a wrong name changes nothing."""
     if names:
         checked = dict.fromkeys(checked_name(name.removeprefix("node/"), "node name") for name in names)
         return [cluster.request("GET", NODE.path(name=name)) for name in checked]

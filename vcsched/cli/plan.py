@@ -68,7 +68,10 @@ def plan(
 
 
 def _share(text: str) -> dict[str, str]:
-    """`research.deserved.cpu=500`, or `research.weight=3`. BadParameter for anything else."""
+    """Parse a `--queue` value such as `research.deserved.cpu=500` or `research.weight=3`.
+
+    Raises `click.BadParameter`.
+    """
     place, equals, value = text.partition("=")
     name, _, rest = place.partition(".")
     field, _, resource = rest.partition(".")

@@ -58,7 +58,10 @@ def _settings(rows: list[dict[str, Any]]) -> list[str]:
 
 
 def _table(answer: dict[str, Any], counts: tuple[str, ...], wide: bool = False) -> Iterator[str]:
-    """Yield a table of 80 columns, wider where names are long. `counts` are the columns that count jobs."""
+    """Yield the table of queues for one resource.
+
+    `counts` names the columns that count jobs. It fits 80 characters unless names are long.
+    """
     rows = answer["queues"]
     width = max([len("QUEUE"), *(2 * row["depth"] + len(row["name"]) for row in rows)])
     closed = f", {idle} of them idle on unavailable nodes" if (idle := answer.get("unavailable")) else ""

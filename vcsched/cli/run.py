@@ -12,7 +12,10 @@ from vcsched.daemon.options.flags import log_flags, read_options
 
 
 def vc_scheduler() -> None:
-    """The console script, named as in Volcano's image, so that an existing Deployment only changes its image."""
+    """Run the `vc-scheduler` console script.
+
+    It has the name of Volcano's binary, so that an existing Deployment only needs to change its image.
+    """
     sys.exit(start("vc-scheduler", sys.argv[1:]))
 
 
@@ -28,7 +31,7 @@ def run(flags: tuple[str, ...]) -> None:
 
 
 def start(command: str, arguments: Sequence[str]) -> int:
-    """Read the flags, set up the log, run; the exit code."""
+    """Parse the flags, set up logging, run the scheduler, and return its exit code."""
     options, shown = read_options(command, arguments)
     verbosity = klog.set_up(options.v, logging_format=options.logging_format)
     log_flags(shown)

@@ -85,7 +85,10 @@ def _free_addresses() -> list[str]:
 
 
 def _await_start(scheduler: Program, awaited: dict[Program, str]) -> None:
-    """Return when each program has logged its text. Raises `ClickException` if one ends or takes too long."""
+    """Wait until each program has logged the text that `awaited` gives for it.
+
+    Raises `ClickException` if a program exits or takes too long.
+    """
 
     def have_started() -> bool:
         check_running(*awaited)

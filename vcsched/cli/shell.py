@@ -1,4 +1,6 @@
-"""`vcsched shell`: a terminal by `kubectl exec`, in a running job or in a new one whose pod only sleeps."""
+"""`vcsched shell`: opens a terminal with `kubectl exec`, either in a running job or in a new job whose pod
+only sleeps.
+"""
 
 import shutil
 import signal
@@ -32,7 +34,7 @@ _SHELL = ("sh", "-c", f"{launcher.part('home')}\ncommand -v bash >/dev/null && e
 class _Command(CommandForSlurmUsers):
     @override
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
-        """Options end at COMMAND, but may follow JOB."""
+        """Parse the arguments so that options may stand before or after JOB, but not after the start of COMMAND."""
         values, _, _ = self.make_parser(ctx).parse_args(list(args))
         if "image" not in values and isinstance(words := values.get("command"), tuple) and words[1:]:
             job, *after = words
@@ -115,7 +117,10 @@ def _attach(kubectl: str, pod: Obj, container: str, command: tuple[str, ...]) ->
 
 
 def _delete(found: Found, status: int | None) -> None:
-    """Delete the job. The shell's status, if it has one, is noted first, since no pod reports it to the history."""
+    """Delete the job.
+
+    If the shell has an exit `status`, first record it in an annotation, because no pod reports it to the job history.
+    """
     with connected() as cluster:
         if at(cluster.find(found.path), "metadata.uid") != found.obj["metadata"]["uid"]:
             return
@@ -126,7 +131,10 @@ def _delete(found: Found, status: int | None) -> None:
 
 
 def _leave(number: int, _: object) -> None:
-    """Exit once. A closed terminal may send its signal twice, which would interrupt the deletion."""
+    """Handle a signal by exiting, and ignore repeats of it.
+
+    A closed terminal may send its signal twice, which would interrupt the deletion of the job.
+    """
     signal.signal(number, signal.SIG_IGN)
     raise SystemExit(128 + number)
 

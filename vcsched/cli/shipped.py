@@ -32,7 +32,10 @@ def _container_args(manifest: str) -> list[str]:
 
 
 class ConfigurationPath(click.Path):
-    """The path of a scheduler configuration, or the word `shipped`. A file of that name is `./shipped`."""
+    """A click type for the path of a scheduler configuration.
+
+    The word `shipped` selects the configuration that comes with the package; write `./shipped` for a file of that name.
+    """
 
     def __init__(self, *, allow_dash: bool = False) -> None:
         super().__init__(exists=True, dir_okay=False, allow_dash=allow_dash, path_type=Path)

@@ -27,7 +27,7 @@ from vcsched.simulator.world import World
 
 
 class Address(click.ParamType[tuple[str, int]]):
-    """HOST:PORT; port 0 is any free one."""
+    """A click type for HOST:PORT. Port 0 means any free port."""
 
     name = "HOST:PORT"
 
@@ -111,7 +111,7 @@ def simulate(
 
 
 def read(file: Path) -> list[Obj]:
-    """The objects of a YAML file, those inside `List`s too. ClickException if it is no YAML."""
+    """Return the objects of a YAML file, including the items of `List`s. Raises `ClickException` for invalid YAML."""
     text = read_text(str(file), reading.MOST_DATA_BYTES)
     try:
         documents = list(yaml_text.documents(text, yaml_text.most_aliased_in_objects(text)))

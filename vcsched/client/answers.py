@@ -37,12 +37,12 @@ class Explanation:
 
 
 def status_of(row: Obj) -> Status:
-    """Read a job of a list."""
+    """Convert one row of a job listing to a `Status`."""
     return Status(recorded_job(row), row["queue"], row["state"], *_why(row))
 
 
 def explanation_of(answer: Obj) -> Explanation:
-    """Read the scheduler's answer about a job or a pod, or the history's timeline."""
+    """Build an `Explanation` from the scheduler's answer about a job or a pod, or from the history's timeline."""
     if is_timeline(answer):
         job, lines = answer["job"], list(timeline.lines(answer, False))
     elif "gang" in answer:

@@ -195,7 +195,11 @@ class Client:
         return replace(job, namespace=checked_name(job.namespace, "namespace"), kind=kind)
 
     def _about(self, job: Job) -> Any:
-        """Ask about a job that exists. It may be so new that only an earlier one of its name is known."""
+        """Ask the scheduler about a job that is known to exist.
+
+        Retry for up to `ARRIVAL_S`, because the scheduler may not have seen a new job yet, or may know only an earlier
+        job with the same name.
+        """
 
         def look() -> Any:
             answer = look_up(target_of(job), str(job), job.namespace, self._daemon, self._token, trial="", ended=True)

@@ -56,7 +56,10 @@ _BY_CLASS: tuple[tuple[tuple[type[BaseException], ...], type[Error]], ...] = (
 
 
 def class_of(error: BaseException | None, otherwise: type[Error]) -> type[Error]:
-    """Return the class for a command's error. One that only has a message is judged by the error that it words."""
+    """Return the client's exception class for an error of a command, or `otherwise` if none fits.
+
+    An error that only wraps another in a message is classified by the wrapped error.
+    """
     if isinstance(error, click.BadParameter) and error.param is not None and error.param.name == "kubeconfig":
         return _KubeconfigPathError
     while isinstance(error, click.ClickException | LoginError | OSError):

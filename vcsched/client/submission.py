@@ -63,7 +63,10 @@ def submitted(wanted: Obj) -> Job:
 
 
 def _may_name_a_script(wanted: Obj) -> bool:
-    """For no command, or a bare interpreter, `take_script` would read the standard input of the calling program."""
+    """Return whether the options may name a script file, so that `take_script` is safe to call.
+
+    Without a command, or with a bare interpreter, `take_script` would read the calling program's standard input.
+    """
     words = wanted["command"]
     has_operand = any(not word.startswith("-") for word in words[1:])
     return bool(wanted["script"] or has_operand or (words and is_script(Path(words[0]))))

@@ -125,8 +125,11 @@ def ask(daemon: str, token: str, path: str, query: Mapping[str, str], body: str 
 
 
 def _found(token: str, method: str, target: str, data: bytes | None) -> tuple[int, bytes]:
-    """Find a scheduler and send it a request. A scheduler or simulator on this machine comes before the leader in the
-    kubeconfig's cluster, unless a cluster option is given or the command runs as a kubectl plugin."""
+    """Find a scheduler, send it a request, and return the status and body of the answer.
+
+    A scheduler or simulator on this machine comes before the leader in the kubeconfig's cluster, unless a cluster
+    option is given or the command runs as a kubectl plugin.
+    """
     ctx = click.get_current_context(silent=True)
     is_plugin = ctx is not None and ctx.command_path.startswith("kubectl ")
     is_named = bool(is_plugin or kubectl_flags())

@@ -18,7 +18,7 @@ from vcsched.kube.printable import printable
 
 
 class Cluster:
-    """A connection. Its requests raise `ApiError`."""
+    """A synchronous connection to the API server. Its requests raise `ApiError`."""
 
     def __init__(self, login: Login, runner: Runner) -> None:
         self.client = Client(login)

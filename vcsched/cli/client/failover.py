@@ -15,7 +15,9 @@ from vcsched.kube.printable import printable
 
 STANDBY = "this replica stands by"
 RETRY_S = 60
-"""Long enough for the lease to expire, and for a dead node's pod to leave the Service."""
+"""How long a request is retried by default: enough for the lease to expire, and for a dead node's pod to leave the
+Service.
+"""
 _PAUSE_S = 1.0
 _ANNOUNCED_REPEAT = 3  # after two pauses
 _HISTORY_IS_DOWN = b"the history is unavailable"  # a scheduler has answered, and commands go on without the history
@@ -23,7 +25,7 @@ _GAVE_UP = "vcsched.gave_up"
 _DEADLINE = "vcsched.deadline"
 
 Answer = tuple[int, bytes]
-"""Status and body."""
+"""The HTTP status and body of a response."""
 
 
 class Request(NamedTuple):
@@ -60,7 +62,7 @@ def _is_answered(answer: Answer) -> bool:
 
 
 def give_up_by(deadline: float) -> None:
-    """Repeat no request of the running command after this monotonic time."""
+    """Stop retrying the running command's requests after the monotonic time `deadline`."""
     click.get_current_context().meta[_DEADLINE] = deadline
 
 

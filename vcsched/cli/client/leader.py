@@ -79,7 +79,10 @@ def _replicas(cluster: Cluster, home: str, lease_name: str) -> list[Any]:
 
 
 def ask_pod(login: Login, pod: Any, request: Request, port: int, needs: str) -> Answer:
-    """Ask one pod by port-forward. If it cannot be reached, the status is 502, and the text says what it `needs`."""
+    """Send a request to one pod by port-forward.
+
+    If the pod cannot be reached, return 502 and a text that names the flag it `needs`.
+    """
     name, home = pod["metadata"]["name"], pod["metadata"]["namespace"]
     ports = (each for container in pod["spec"]["containers"] for each in container.get("ports") or ())
     port = port or next((each["containerPort"] for each in ports if each.get("name") == "healthz"), PORT)

@@ -15,7 +15,7 @@ class Runner(Protocol):
 
 @contextmanager
 def new_runner() -> Iterator[Runner]:
-    """Yield a runner whose coroutines all share one new loop."""
+    """Yield a runner with a new event loop. If this thread already runs a loop, the new one runs in another thread."""
     with _OtherThread() if _is_in_a_loop() else asyncio.Runner() as runner:
         yield runner
 

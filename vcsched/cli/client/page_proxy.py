@@ -18,10 +18,12 @@ _PATH = re.compile(r"/|(/[-\w]+)+(\.\w+)?", re.ASCII)  # no "..", which would le
 
 
 class PageProxy(ThreadingHTTPServer):
-    """Passes requests on with `send`, which may raise `click.ClickException`. `own` is the user's namespace.
+    """A local HTTP server that forwards the browser's requests for the web page to the scheduler.
 
-    It asks for the page once before it listens, and raises `click.ClickException` if no scheduler answers. Only that
-    request waits for a failover: the page asks again by itself.
+    `send` forwards one request, and may raise `click.ClickException`. `own` is the user's namespace.
+
+    The constructor fetches the page once before it listens, and raises `click.ClickException` if no scheduler answers.
+    Only that request waits for a failover, since the page retries by itself.
     """
 
     def __init__(self, address: tuple[str, int], send: Callable[[Request], Answer], own: str = "") -> None:
@@ -51,7 +53,7 @@ class _Handler(BaseHTTPRequestHandler):
         self.do_GET()
 
     def _answer(self, path: str) -> tuple[int, bytes]:
-        """Forward a request with the user's credentials. Requests from other websites are therefore refused."""
+        """Forward a browser's request with the user's credentials, unless it comes from another website."""
         host, length = self.headers.get("Host", ""), self.headers.get("Content-Length", "")
         if (
             host.partition(":")[0] not in ("127.0.0.1", "localhost")

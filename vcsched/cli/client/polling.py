@@ -1,4 +1,4 @@
-"""Repeats a look at the cluster until it shows what a command waits for, or time is up.
+"""Polls the cluster until it shows what a command waits for, or until a timeout.
 
 tenacity is imported at the first call, so a command that does not poll does not load it.
 """

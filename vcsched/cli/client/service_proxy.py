@@ -29,13 +29,14 @@ _ASK_FOR_A_GRANT = "ask an administrator to add you to the chart's value user_ac
 
 
 class NoAccessError(click.ClickException):
-    """The user has no grant, or has named a namespace in which no scheduler runs."""
+    """The user may not reach the scheduler's Service, or has named a namespace in which no scheduler runs."""
 
 
 class ServiceProxy:
-    """Sends requests to the scheduler in the namespace `home`. `token` is that of --token, or "" to request one.
+    """Sends requests to the scheduler in the namespace `home`, through the API server's Service proxy.
 
-    A requested token is cached for half of its lifetime, since the scheduler caches its reviews by token.
+    `token` is the value of --token, or "" to request one. A requested token is reused for half of its lifetime, since
+    the scheduler caches its reviews by token.
     """
 
     def __init__(self, login: Login, home: str, token: str) -> None:
@@ -59,7 +60,10 @@ class ServiceProxy:
         return answer
 
     def _ask(self, service: str, token: str, request: Request) -> Answer:
-        """Ask through one Service, again while the proxy picks a pod that says at once that it cannot answer."""
+        """Send a request through one Service.
+
+        Repeat it while the proxy picks a standby or a pod that is still starting.
+        """
         path = f"/api/v1/namespaces/{self._home}/services/{service}/proxy{request.target}"
         # The proxy removes the Authorization header, so the token has a header of its own.
         with connected(replace(self._login, impersonation=(*self._login.impersonation, (TOKEN_HEADER, token)))) as api:

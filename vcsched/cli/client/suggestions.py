@@ -46,7 +46,7 @@ def gpu_types(params: Params, _: str) -> list[str]:
 
 @_completer
 def jobs(params: Params, begun: str) -> list[str]:
-    """Complete NAME or KIND/NAME of a job. Unlike the scheduler, the API server also lists ended ones."""
+    """Complete NAME or KIND/NAME of a job. The API server is asked if possible, because it also lists ended jobs."""
     from vcsched.cli.client.cluster import connected  # slow to import
     from vcsched.cli.workloads.finding import listed_jobs, served_kinds
 

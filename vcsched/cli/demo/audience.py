@@ -17,7 +17,10 @@ _DASH = " — "
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """The present state of a set: `whole` gangs are placed; `broken` ones are partly placed, which must not last."""
+    """The current state of one set of the demo's gangs, as a row of its table.
+
+    `whole` counts the gangs that are fully placed. `broken` counts those that are partly placed, which must not last.
+    """
 
     name: str
     queue: str
@@ -33,7 +36,7 @@ class Row:
 
 
 class Audience:
-    """`take` is given to reflectors of pods and PodGroups."""
+    """Observes the demo's pods and PodGroups through the API, as any user could. Pass `take` to their reflectors."""
 
     def __init__(self, story: Story) -> None:
         self._story = story
@@ -74,7 +77,7 @@ class Audience:
         return has_vcjob and grouped >= self._story.pods - self._story.sets[VCJOB].pods  # its pods follow its admission
 
     def rate(self) -> float:
-        """Binds in the best second, per second."""
+        """Return the highest number of binds that were seen within one second."""
         times, best, first = self.binds, 0, 0
         for last, moment in enumerate(times):
             while moment - times[first] > 1.0:
@@ -83,7 +86,7 @@ class Audience:
         return float(best)
 
     def rows(self) -> list[Row]:
-        """Every set of the story."""
+        """Return the current state of each set of gangs in the demo."""
         members: dict[str, dict[str, list[Pod]]] = defaultdict(lambda: defaultdict(list))
         for pod in self._pods.values():
             gang = pod.metadata.annotations.get(GROUP_NAME) or pod.metadata.name
@@ -116,7 +119,7 @@ class Audience:
 
 
 def _counted(phases: list[str]) -> str:
-    """`Running`, or `12 Running, 6 Pending`."""
+    """Summarise a list of phases, as `Running` if all are equal, or else as `12 Running, 6 Pending`."""
     counts = Counter(phases)
     if len(counts) == 1:
         return next(iter(counts))
@@ -124,7 +127,7 @@ def _counted(phases: list[str]) -> str:
 
 
 def _reason(groups: list[PodGroup]) -> str:
-    """Why the first of these gangs waits, in our sentence."""
+    """Return the scheduler's reason from the first of these PodGroups that is unschedulable, or ""."""
     for group in groups:
         if group.status.phase == "Running":
             continue

@@ -64,7 +64,7 @@ def demo(nodes: int, fast: bool, json_file: Path | None) -> None:
 
 
 async def _perform(story: Story, kubeconfig: Path, stack: ExitStack, console: Console, fast: bool) -> dict[str, Any]:
-    """Play the story and return its summary. `stack` stops the programs, after the event loop has ended."""
+    """Run the demo and return its summary. `stack` stops the programs after the event loop has ended."""
     folder = kubeconfig.parent
     controllers = stack.enter_context(Program("controllers", controllers_arguments(kubeconfig), folder))
     client = Client(Login.load(str(kubeconfig)), qps=100_000, burst=100_000)

@@ -53,7 +53,10 @@ def _local_flags(kubeconfig: Path) -> list[str]:
 
 
 class Program:
-    """A `vcsched` command as a process, until the `with` block ends. Its log is shown only if it ends by itself."""
+    """A `vcsched` command that runs as a subprocess until the `with` block ends.
+
+    Its log is shown only if it exits early.
+    """
 
     def __init__(self, name: str, arguments: Sequence[str], folder: Path) -> None:
         self._name = name
@@ -104,7 +107,7 @@ def check_running(*programs: Program) -> None:
 
 
 async def submit(client: Client, objects: Iterable[Obj]) -> None:
-    """Create the objects, in order up to as many as are under way at once. Raises `ApiError`."""
+    """Create the objects, up to `AT_A_TIME` at once, starting the requests in order. Raises `ApiError`."""
     waiting = iter(objects)
 
     async def work() -> None:

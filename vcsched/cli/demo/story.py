@@ -29,12 +29,15 @@ LEAST_NODES = 50
 
 RESEARCH, BATCH, CAPPED, ASSURED, DEFAULT = "research", "batch", "capped", "assured", "default"
 VCJOB, VCJOB_API = "mpi", "batch.volcano.sh/v1alpha1"
-"""The set that is a vcjob, and its API."""
+"""The name of the set that is a vcjob, and the API version of vcjobs."""
 
 
 @dataclass(frozen=True, slots=True)
 class Set:
-    """Equal gangs, or pods without a gang (`size` 1); between `least` and `most` of them must be placed."""
+    """A set of identical gangs in the demo, of which between `least` and `most` must be placed.
+
+    With `size` 1, they are single pods.
+    """
 
     name: str
     queue: str
@@ -50,7 +53,9 @@ class Set:
 
 
 class Story:
-    """The objects, and the sets by name. The cluster's nodes are in `nodes`, what users submit in `submitted`."""
+    """The scenario of the demo: the cluster's `nodes`, the objects that are `submitted`, and the expected result in
+    `sets`.
+    """
 
     def __init__(self, nodes: int) -> None:
         world = World(start=datetime.now(UTC))

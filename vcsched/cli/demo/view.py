@@ -19,13 +19,13 @@ _COLUMNS = ("job", "queue", "phase", "bound/min/all")
 
 
 class View(Protocol):
-    """Shows the rows each time it is called."""
+    """A display of the demo's progress. `show` is called with the current rows and a status line."""
 
     def show(self, rows: Sequence[Row], line: str) -> None: ...
 
 
 class Terminal:
-    """The table, redrawn in place."""
+    """The view for a terminal: a table that is redrawn in place."""
 
     def __init__(self, console: Console) -> None:
         self._live = Live(console=console, auto_refresh=False)
@@ -44,7 +44,7 @@ class Terminal:
 
 
 class Plain:
-    """Lines for a pipe or a log, for each set that changed."""
+    """The view for a pipe or a log: it prints a line for each set whose state has changed."""
 
     def __init__(self, console: Console) -> None:
         self._console = console
@@ -77,7 +77,7 @@ def view_for(console: Console) -> Terminal | Plain:
 
 
 def table(rows: Sequence[Row], caption: str) -> Group:
-    """The sets as they stand, and below why some wait."""
+    """Return a table of the current state of each set, followed by the reasons why some wait, and the caption."""
     made = Table(box=SIMPLE)
     for name in _COLUMNS:
         made.add_column(name, justify="right" if "/" in name else "left", no_wrap=name != "phase")

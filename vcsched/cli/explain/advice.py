@@ -11,7 +11,10 @@ from vcsched.kube.printable import printable
 
 
 def follow_advice(helps: dict[str, Any], poll: Callable[[], dict[str, Any]], *, wide: bool) -> None:
-    """Poll the trials for a job until they have ended. A terminal shows their progress on stderr."""
+    """Poll the scheduler's trials for a job, and print each helpful change as it is found.
+
+    A terminal shows the progress on stderr.
+    """
     printed = words.helps(helps, wide)
     while helps.get("running"):
         tried = words.number(helps["tried"], "change")

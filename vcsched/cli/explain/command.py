@@ -1,4 +1,4 @@
-"""The command: what is asked about."""
+"""The command `vcsched explain`: it finds the object that the user names, and prints the answer."""
 
 import os
 from contextlib import suppress
@@ -57,8 +57,12 @@ def explain(
 
 
 def look_up(about: Target, word: str, namespace: str, daemon: str, token: str, *, trial: str, ended: bool) -> Any:
-    """Return the scheduler's answer, or the timeline of a job that it does not know. With `ended`, the timeline is
-    also preferred for a job that has ended. Without a `trial`, the answer waits for the advice."""
+    """Return the scheduler's explanation of an object, or the history's timeline of a job that the scheduler does not
+    know.
+
+    With `ended`, the timeline is also preferred for a job that has ended. If `trial` is "", the request waits until the
+    advice is complete; otherwise the caller polls for it under that name.
+    """
     try:
         answer = answer_about(lambda each: _about(each, trial, daemon, token), about, word, namespace, daemon, token)
     except (NotFoundError, NotAllowedError) as unknown:
@@ -83,14 +87,18 @@ def is_timeline(answer: Any) -> bool:
 
 
 def _job_in(answer: Any, about: Target) -> tuple[Any, bool]:
-    """Return the part of the scheduler's answer that is about a job, and whether the target is all of that job."""
+    """Return the part of the scheduler's answer that describes a job, and whether `about` is the whole job rather than
+    one of its pods.
+    """
     job = (answer.get("group") or {}) if about.kind == "pod" else answer
     return job, about.kind != "pod" or job.get("kind") == "Pod"
 
 
 def _explain_one(about: Target, word: str, namespace: str, daemon: str, token: str, output: str) -> None:
-    """Print the scheduler's answer, or the timeline of a job that has ended. JSON and YAML keep the scheduler's form
-    as long as it knows the job, and wait for the advice."""
+    """Print the scheduler's explanation of one object, or the timeline of a job that has ended.
+
+    JSON and YAML output keeps the scheduler's form as long as that knows the job, and waits for the complete advice.
+    """
     is_text = output in ("table", "wide")
     trial = os.urandom(8).hex() if is_text else ""
     answer = look_up(about, word, namespace, daemon, token, trial=trial, ended=is_text)
@@ -112,7 +120,7 @@ def _explain_one(about: Target, word: str, namespace: str, daemon: str, token: s
 
 
 def _add_idle_warning(job: Any, daemon: str, token: str) -> None:
-    """Add the history's warning to the scheduler's answer about a running job."""
+    """Add the history's warning about idle GPUs, if any, to the scheduler's answer about a running job."""
     if job.get("gang", {}).get("placed") and "warnings" in job:
         namespace, _, name = job["name"].partition("/")
         load = running_loads(daemon, token, namespace=namespace, name=name).get((namespace, job.get("kind"), name), {})
@@ -140,7 +148,10 @@ def _failed_job(kind: str, key: str, uid: str, daemon: str, output: str) -> Fail
 
 
 def _about(about: Target, trial: str, daemon: str, token: str) -> Any:
-    """A name without a kind is that of a PodGroup, or else of a job, as for `when`."""
+    """Ask the scheduler to explain an object.
+
+    A name without a kind is tried as a PodGroup and then as a job, as in `when`.
+    """
     query = {"key": about.key, "owner": about.owner, "helps": "yes", "trial": trial}
     try:
         return ask(daemon, token, "/explain", {"kind": about.kind or "podgroup", **query})

@@ -1,4 +1,4 @@
-"""`vcsched explain node`: whether it takes pods, what is free, who is there."""
+"""Formats `vcsched explain node`: whether the node takes pods, what is free, and which jobs run there."""
 
 from typing import Any
 
@@ -6,7 +6,7 @@ from vcsched.cli.explain import words
 
 
 def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
-    """The answer as a person reads it."""
+    """Return the answer about a node as lines of text."""
     outage = answer.get("outage", "")
     against = [outage] if outage in ("not ready", "set aside") else []
     against += [f"maintenance {answer['maintenance']}"] if answer.get("maintenance") else []

@@ -1,4 +1,4 @@
-"""`vcsched explain pod`: where the pod is or why it waits, and how its gang and queue stand."""
+"""Formats `vcsched explain pod`: where the pod runs or why it waits, and the state of its gang and queue."""
 
 from typing import Any
 
@@ -7,7 +7,10 @@ from vcsched.conf.duration import age
 
 
 def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
-    """The answer as a person reads it. A wide one has where each change would lead."""
+    """Return the answer about a pod as lines of text.
+
+    With `wide`, each suggested change also names the nodes it leads to.
+    """
     _, _, name = answer["pod"].partition("/")
     group = answer["group"]
     head = name

@@ -1,4 +1,4 @@
-"""`vcsched explain podgroup`: the gang, the one reason, what stands against it on the nodes, its queue."""
+"""Formats `vcsched explain podgroup`: the gang, why it waits, why nodes reject it, and its queue."""
 
 from typing import Any
 
@@ -9,7 +9,10 @@ SHOWN = 3  # nodes of a reservation that are named
 
 
 def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
-    """The answer as a person reads it. A wide one has every node that is kept, and where each change would lead."""
+    """Return the answer about a PodGroup as lines of text.
+
+    With `wide`, name all reserved nodes and the nodes of each suggested change.
+    """
     _, _, name = answer["name"].partition("/")
     head = f"{name}  queue {answer['queue']}  priority {answer['priority']}"
     head += f"  {answer.get('state') or answer['phase']}" + (f"  phase {answer['phase']}" if wide else "")

@@ -8,7 +8,7 @@ from vcsched.conf.duration import short_duration
 
 
 def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
-    """The answer as a person reads it."""
+    """Return the answer about a queue as lines of text."""
     name, count = answer["queue"], answer["waiting"]["count"]
     if not answer["exists"]:
         shown = [f"queue {name} does not exist; create it, or submit its jobs to another queue"]

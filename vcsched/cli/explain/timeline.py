@@ -41,13 +41,13 @@ def find_timeline(about: Target | None, own_namespace: str, daemon: str, token: 
 
 
 def show_timeline(answer: dict[str, Any], output: str) -> None:
-    """Print a timeline; a wide one has each pod's run."""
+    """Print a job's timeline, and warn about gaps in the history. `-o wide` adds a row for each pod's run."""
     show(answer, output, lines)
     warn_of_gaps(answer, first_submission([answer["job"]]))
 
 
 def lines(answer: dict[str, Any], wide: bool) -> Iterator[str]:
-    """Yield a timeline as a person reads it."""
+    """Yield a job's timeline as lines of text."""
     job, runs = answer["job"], answer["runs"]
     yield f"{job['name']}  queue {job['queue']}  priority {job['priority']}  {job['state']}"
     for entry in answer["entries"]:

@@ -9,7 +9,10 @@ _TITLES = ("NAME", "QUEUE", "AGE", "PODS", "STAGE", "WHY")
 
 
 def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
-    """A table, and how many more there are. A wide one has the stage of each reason."""
+    """Return a table of the waiting jobs, and a line on how many more there are.
+
+    `wide` adds the code of each reason.
+    """
     footer = ["", *answer["stranded"]] if answer.get("stranded") else []
     footer += ["", *words.outside(answer, wide)] if answer.get("outside") else []
     footer += ["", f"Warning: {answer['evictionsPaused']}"] if answer.get("evictionsPaused") else []

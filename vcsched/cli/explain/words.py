@@ -1,4 +1,4 @@
-"""How parts that several answers have are written."""
+"""Formats the parts that several answers of `explain` have in common."""
 
 import sys
 from collections.abc import Sequence
@@ -12,27 +12,27 @@ _OF_PLACED_PODS = ("not started", "not ready")  # kinds of trouble
 
 
 def row(title: str, text: str) -> str:
-    """A line with its title in a column of its own."""
+    """Return a line of `explain` with `title` in its first column."""
     return f"{title:<6} {text}"
 
 
 def number(count: int, one: str) -> str:
-    """`1 pod`, `2,000 pods`."""
+    """Return a count with its noun, such as `1 pod` or `2,000 pods`."""
     return f"{count:,} {one}" if count == 1 else f"{count:,} {one}s"
 
 
 def listed(names: Sequence[str], most: int) -> str:
-    """The first of them, and how many more there are."""
+    """Join the first `most` names with commas, and say how many more there are."""
     return ", ".join(names[:most]) + (f" and {len(names) - most:,} more" if len(names) > most else "")
 
 
 def counted(pods: Sequence[tuple[str, int]], most: int = sys.maxsize) -> str:
-    """Nodes or jobs, each with its number of pods."""
+    """Join the names of nodes or jobs, each with its number of pods, such as `n-0 (8), n-1 (4)`."""
     return listed([f"{name} ({count:,})" for name, count in pods], most)
 
 
 def outside(answer: dict[str, Any], wide: bool) -> list[str]:
-    """A sentence for each device that pods hold outside any queue. A wide one names every namespace."""
+    """Return a sentence for each device that pods hold outside any queue. With `wide`, it names every namespace."""
     held: dict[str, list[str]] = {}
     for each in answer.get("outside", ()):
         where = each["namespace"] or "namespaces that you may not see"
@@ -44,17 +44,17 @@ def outside(answer: dict[str, Any], wide: bool) -> list[str]:
 
 
 def outside_rows(answer: dict[str, Any], wide: bool) -> list[str]:
-    """The same as lines of `explain`."""
+    """Return a `note` line of `explain` for each device that pods hold outside any queue."""
     return [row("note", text) for text in outside(answer, wide)]
 
 
 def sentence(why: dict[str, str] | None) -> str:
-    """The one reason."""
+    """Return the sentence of a job's reason for waiting, or a default if there is no reason."""
     return NOTHING if why is None else why["sentence"]
 
 
 def reason(why: dict[str, str] | None, nodes: dict[str, Any] | None) -> list[str]:
-    """The same in a line of its own; what stands against it on the nodes in a second one, then what plugins remark."""
+    """Return the `why` lines of `explain`: the reason, then why the nodes reject the pod, then the plugins' remarks."""
     before, mark, on_nodes = sentence(why).partition(" nodes: ")
     texts = [f"{before} nodes", on_nodes] if mark else [before]
     if why is not None and nodes is not None:
@@ -63,7 +63,9 @@ def reason(why: dict[str, str] | None, nodes: dict[str, Any] | None) -> list[str
 
 
 def trouble(group: dict[str, Any]) -> list[str]:
-    """The lines about what is wrong with a job apart from scheduling, and about why other pods of it wait."""
+    """Return the lines about a job's problem outside scheduling, such as a failed pod, and about why its other pods
+    wait.
+    """
     if not (found := group.get("trouble")):
         return []
     lines = [row("why", found["sentence"])]
@@ -77,7 +79,7 @@ def trouble(group: dict[str, Any]) -> list[str]:
 
 
 def not_started(group: dict[str, Any]) -> list[str]:
-    """The reason line of a gang that the scheduler has placed but whose pods do not run yet; else nothing."""
+    """Return the `why` line for a gang whose pods are bound but not running yet, or else no line."""
     bound = group["gang"]["statuses"].get("bound", 0)
     if group["why"] is not None or not bound:
         return []
@@ -90,7 +92,9 @@ def warnings(group: dict[str, Any]) -> list[str]:
 
 
 def ahead(found: dict[str, Any] | None) -> list[str]:
-    """Who comes before it, in its queue and in others, and who has passed it."""
+    """Return the lines about the jobs and queues that are ahead of a waiting job, and the jobs that have
+    overtaken it.
+    """
     if found is None:
         return []
     first = (
@@ -106,7 +110,10 @@ def ahead(found: dict[str, Any] | None) -> list[str]:
 
 
 def helps(found: dict[str, Any] | None, wide: bool) -> list[str]:
-    """Changes that would let it start, and who would then be evicted. A wide answer also names its nodes."""
+    """Return a line for each change that would let a job start, with the pods it would evict.
+
+    `wide` also names the job's nodes.
+    """
     if found is None:
         return []
     changes = [f"{each['change']}{_leads_to(each, wide)}" for each in found["found"]]
@@ -122,7 +129,7 @@ def _leads_to(helped: dict[str, Any], wide: bool) -> str:
 
 
 def gang(held: dict[str, Any]) -> str:
-    """How many pods of a gang there are and, unless it has them, how many it needs."""
+    """Return the `gang` line: how many pods are created and placed, and how many are needed if these are too few."""
     failed, succeeded = (held["statuses"].get(status, 0) for status in ("failed", "succeeded"))
     placed = held["placed"] - succeeded
     text = f"{number(held['created'] + failed, 'pod')} created, {placed:,} placed"
@@ -133,7 +140,7 @@ def gang(held: dict[str, Any]) -> str:
 
 
 def queue(name: str, usage: dict[str, Any] | None) -> list[str]:
-    """What a queue holds and may hold, a line for each resource."""
+    """Return the lines about a queue's usage, share and limit of each resource, and about its past use."""
     if usage is None:
         return []
     lines = [

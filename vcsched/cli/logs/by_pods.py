@@ -1,4 +1,6 @@
-"""Finds a job by what its pods say, for a user who may not read its object or gives no kind."""
+"""Finds a job through the labels and owners of its pods, for a user who may not read the job's object or gives
+no kind.
+"""
 
 import re
 from collections import defaultdict
@@ -15,7 +17,7 @@ from vcsched.kube.workloads import kinds
 from vcsched.kube.workloads.outline import Obj, items, mapping
 
 BY_PODS = "pods"
-"""The `family` of such a job's source."""
+"""The `family` in the source of a job that was found through its pods."""
 NAME_LABELS = {
     "job": keys.BATCH_JOB_NAME,
     "vcjob": keys.JOB_NAME,
@@ -28,7 +30,9 @@ _MADE_BY = {
     "raycluster": ("rayjob", r"(.+?)(?:-raycluster)?-\w{5}"),
     "job": ("rayjob", r"(.+)"),
 }
-"""By the kind of a pod's controller: the kind that may have made that, and where its name is in the controller's."""
+"""For the kind of a pod's controller: the kind that may have created that controller, and a pattern that extracts the
+creator's name from the controller's.
+"""
 
 
 def jobs_of(pod: Obj) -> Iterator[tuple[str, str | None]]:
@@ -46,7 +50,10 @@ def jobs_of(pod: Obj) -> Iterator[tuple[str, str | None]]:
 
 
 def find_by_pods(cluster: Cluster, kind: str, namespace: str, name: str) -> Found | None:
-    """Return the job of this name if it has pods. Without a kind, it is the first that has all pods of that name."""
+    """Find a job by name through its pods, or return None.
+
+    Without `kind`, choose the first kind that has all pods of that name.
+    """
     members: dict[str, set[str]] = defaultdict(set)
     for pod in items(cluster.request("GET", KINDS[Pod].path(namespace)), "items"):
         for own_kind, own_name in jobs_of(pod):

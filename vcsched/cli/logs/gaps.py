@@ -14,7 +14,7 @@ _SYNC_S = 10
 
 
 def gaps(job: Progress, seen: Collection[Obj]) -> Iterator[str]:
-    """Yield sentences about what is missing beside the logs of the pods that were `seen`."""
+    """Yield sentences about the logs of a job that are missing, given the pods whose logs were `seen`."""
     if not job.is_indexed:
         yield from _gaps_by_name(job, {pod["metadata"]["name"] for pod in seen})
         return
@@ -49,7 +49,8 @@ def _gaps_by_name(job: Progress, seen: set[str]) -> Iterator[str]:
 def _resumed(job: Progress) -> float:
     """Return when a Job was resumed after a suspension that deleted the pods of all ranks, or infinity.
 
-    That takes two changes of its spec. A Job that is created suspended, for Kueue or `--after`, starts with one.
+    A suspension and a resumption are two changes of the spec. A Job that is created suspended, for Kueue or `--after`,
+    has only one, and has lost no pods.
     """
     if (at(job.obj, "metadata.generation") or 1) > 2 and at(job.obj, "spec.parallelism") == len(job.ranks):
         for each in items(job.obj, "status.conditions"):

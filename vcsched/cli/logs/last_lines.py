@@ -1,6 +1,6 @@
 """The pods that made a job fail and the ends of their logs, for `explain`. They are read with the user's own rights.
 
-The scheduler and the history read no logs, which can tell who failed first, so their answers are restated from here.
+Logs can tell which pod failed first, but the scheduler and the history read none. So their answers are corrected here.
 """
 
 from contextlib import suppress
@@ -18,7 +18,7 @@ from vcsched.kube.workloads.status import FAILED
 
 LINES = 15
 MOST_PODS = 3
-"""Of so many pods that failed together the last lines are shown."""
+"""The most pods whose last lines are shown when several failed together."""
 
 
 class FailedJob:
@@ -35,8 +35,11 @@ class FailedJob:
         }
 
     def restate(self, part: Obj, field: str) -> None:
-        """Make the sentence in a field of a trouble or a timeline's end blame the pods whose lines are shown. A pod
-        that is gone, or that has not failed, keeps the blame."""
+        """Rewrite the sentence `part[field]` so that it blames the pods that the logs show to have failed first.
+
+        `part` is a job's trouble or the last entry of its timeline. The sentence stays if a pod that it blames is gone
+        or has not failed.
+        """
         if self._failed_tasks in part.get(field, "").split("; "):
             self._failed_tasks = ""
         if not (blamed := part.get("failedPods")) or not self._first:
@@ -50,7 +53,10 @@ class FailedJob:
             part["pod"] = self._first[0].pod
 
     def show_last_lines(self) -> None:
-        """Print the ends of the logs. Of a job that is still retried, print only a start error."""
+        """Print the last log lines of the pods that failed first.
+
+        For a job that is still being retried, print only start errors.
+        """
         if self._failed_tasks:
             click.echo(self._failed_tasks)
         if self._has_failed and (self._deleted or not self._first):
@@ -80,7 +86,10 @@ class FailedJob:
 
 
 def read_failed_job(kind: str, namespace: str, name: str, uid: str) -> FailedJob | None:
-    """Return None if the job is gone or cannot be read, or if `uid` is that of an earlier job of its name."""
+    """Read a failed job with its pods and logs from the API server.
+
+    Return None if the job is gone or cannot be read, or if `uid` is given and belongs to an earlier job of that name.
+    """
     with suppress(click.ClickException), connected() as cluster:
         job = Progress(cluster.client, find_one(cluster, served_kinds(cluster), kind.lower(), namespace, name))
         cluster.run(job.refresh())

@@ -18,7 +18,9 @@ _UNREACHABLE = re.compile("no route to host|is unreachable|i/o timeout|timed out
 
 
 class NodeProbes:
-    """Asks silent nodes for an empty log, first those that were checked longest ago."""
+    """Detects dead nodes by requesting an empty log from each node whose followed logs are silent, least recently
+    checked first.
+    """
 
     def __init__(self, job: Progress) -> None:
         self._job = job
@@ -50,5 +52,8 @@ class NodeProbes:
 
 
 def is_node_down(error: ApiError) -> bool:
-    """Return whether the API server cannot reach the kubelet. It may try for longer than the client waits."""
+    """Return whether an error means that the API server cannot reach the kubelet.
+
+    A client timeout counts, as the API server may try for longer.
+    """
     return error.reason == "Timeout" or (error.status >= 500 and bool(_UNREACHABLE.search(error.message)))

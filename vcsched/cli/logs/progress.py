@@ -34,7 +34,7 @@ from vcsched.model.waiting.dependencies import AWAITS_QUOTA, NOT_RESUMED
 from vcsched.model.work import unix_time
 
 POLL_S = 1.0
-"""The time between two lists of up to 100 pods. It grows with their number."""
+"""The time between two polls of a job with up to 100 pods. It grows with the number of pods."""
 OUTAGE_S = 120.0
 """How long a failing request is retried."""
 LOG_FILE = "VCSCHED_LOG_FILE"
@@ -54,7 +54,10 @@ def _index(pod: Obj) -> int | None:
 
 
 class Progress:
-    """A job as of the last `refresh`. `end` is "" until it is one of `_ENDS` or "was deleted"."""
+    """A job and its pods, as last read from the API server by `refresh`.
+
+    `end` is "" while the job goes on, and then "completed", "failed", "was cancelled" or "was deleted".
+    """
 
     def __init__(self, client: Client, found: Found, only_rank: int | None = None) -> None:
         self.client, self.found, self.only_rank = client, found, only_rank
@@ -84,7 +87,10 @@ class Progress:
         return self.is_indexed and keys.JUDGE_FAILURES in annotations and bool(self.variable("PET_NNODES"))
 
     def kept_output(self) -> str:
-        """Return where a job of `submit` keeps its output, or how it could; "" for other jobs."""
+        """Return a sentence on where a job from `submit` stores its output, or on how to store it.
+
+        Return "" for other jobs.
+        """
         if path := self.variable(LOG_FILE):
             if any(_crash(pod).get("exitCode") == _UNPREPARED for pod in self.pods):
                 return f"output may be missing from {path}: a pod exits with {_UNPREPARED} if it cannot write there"
@@ -124,7 +130,7 @@ class Progress:
 
     @property
     def is_array(self) -> bool:
-        """Whether the pods are tasks, which fail one by one or run in turns."""
+        """Whether the job is an array: an indexed Job whose tasks fail independently or do not all run at once."""
         spec = mapping(self.obj, "spec")
         fail_alone = "backoffLimitPerIndex" in spec and spec.get("maxFailedIndexes") != 0
         return self.is_indexed and (fail_alone or 0 < (spec.get("parallelism") or 0) < len(self.ranks))
@@ -134,8 +140,11 @@ class Progress:
         return text(self.obj, "spec.completionMode") == "Indexed"
 
     async def refresh(self, *, follows_update: bool = False) -> None:
-        """After a pause, read the job and then its pods, so that the pods of an ended job are final. With
-        `follows_update`, go on with the job by which `update` has replaced it."""
+        """Wait for the poll interval, and then read the job and its pods again.
+
+        The job is read first, so that the pods of an ended job are final. With `follows_update`, switch to the new job
+        if `vcsched update` has replaced this one.
+        """
         await asyncio.sleep(self._pause_s)
         source = self.found.source
         has_only_pods = source in LABELLED or source.family == BY_PODS
@@ -157,7 +166,10 @@ class Progress:
             await self.compare_logs()
 
     def _judge_by_pods(self, pods: list[Obj], *, has_only_pods: bool) -> None:
-        """Set `end` for a job that has no status but that of its pods. One that was interrupted has not succeeded."""
+        """Set `end` from the phases of the pods, for a job without a status of its own.
+
+        An interrupted pod does not count as succeeded.
+        """
         deciding = [pod for pod in pods if status.is_driver(mapping(pod, "metadata.labels"))] or pods
         phases = {text(pod, "status.phase") for pod in deciding}
         # Of the groups, only Volcano's have a phase for the end.
@@ -181,7 +193,10 @@ class Progress:
             return {}
 
     async def _replacement(self, obj: Obj) -> Obj:
-        """Return the replacement of the deleted job, or an empty object. `obj` has its name now, if any has."""
+        """Return the job by which `vcsched update` has replaced the deleted one, or an empty dict.
+
+        `obj` is the object that now has its name, if any.
+        """
         if self.found.source not in (kinds.JOB, VCJOB):
             return {}
         has_started = any(at(pod, "spec.nodeName") and not at(pod, "metadata.deletionTimestamp") for pod in self.pods)
@@ -235,7 +250,10 @@ class Progress:
         return ""
 
     async def _list_pods(self) -> list[Obj]:
-        """List by label where the kind has one. Pods that a deleted job of the same name has left are skipped."""
+        """List the job's pods, by label if its kind has one.
+
+        Pods that a deleted job of the same name has left are skipped.
+        """
         source, meta = self.found.source, self.obj["metadata"]
         if source.family == BY_PODS:
             pods = items(await self._get(KINDS[Pod].path(self.namespace)), "items")
@@ -269,7 +287,10 @@ class Progress:
         return json.loads(await poll_async(lambda: self.client.get(path, query), OUTAGE_S, POLL_S, despite=is_outage))
 
     def outcome(self) -> tuple[int, str]:
-        """Return the exit status for a Job that has ended, and a sentence. A failed one has that of its failed pod."""
+        """Return the exit status and a closing sentence for a job that has ended.
+
+        A failed job gets the exit code of the pod that failed first.
+        """
         said = f"{self.found} {self.end}"
         if self.end == _ENDS[status.CANCELLED] and (why := self.found.source.status_of(self.obj).message):
             return 1, f"{said}: {why}"
@@ -287,7 +308,7 @@ class Progress:
         return first[0].code or 1, said
 
     def blame(self, first: list[Exit]) -> str:
-        """Return the sentence for `first_failures`, with ranks or task numbers."""
+        """Return a sentence that describes the failures from `first_failures`, naming pods by rank or task number."""
         return failures_text(first, lambda alike: self.called(*map(self.pod_of, alike)))
 
     def pod_of(self, end: Exit) -> Obj:
@@ -303,7 +324,7 @@ class Progress:
         return [index for span in arrays.spans_of(text(self.obj, "status.failedIndexes")) for index in span]
 
     def retried_failures(self) -> list[Exit]:
-        """Return the failures of the pods that a Job replaces. It may wait for minutes before it does."""
+        """Return the failures of the pods that the Job will replace. Its back-off may delay that for minutes."""
         if self.found.source is not kinds.JOB or self.end or self.found.source.status_of(self.obj).state:
             return []
         spec, final = mapping(self.obj, "spec"), set(self._failed_indexes())
@@ -313,8 +334,11 @@ class Progress:
         return list(map(self._exit, failed)) if len(failed) <= spec.get("backoffLimit", 0) else []
 
     def first_failures(self) -> list[Exit]:
-        """Return the failure of an array's lowest failed task. For any other job, return `failed_first` of its last
-        attempt, whose first failure need not be the one that has used up the Job's retries."""
+        """Return the failures that caused the job to fail.
+
+        For an array, this is the failure of its lowest failed task. For any other job, it is `failed_first` of the last
+        attempt, whose first failure need not be the one that used up the Job's retries.
+        """
         failed = [pod for pod in self.pods if at(pod, "status.phase") == "Failed"]
         by_rank = {_index(pod): pod for pod in failed}
         final = [by_rank[each] for each in self._failed_indexes() if each in by_rank]

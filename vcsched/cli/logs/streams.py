@@ -18,10 +18,10 @@ from vcsched.kube.workloads.outline import Obj, at, items, text
 from vcsched.kube.workloads.status import SUSPENDED
 
 MOST_STREAMS = 200
-"""Each is a connection, and macOS allows a process 256 files."""
+"""The most logs that are followed at once. Each takes a connection, and macOS allows a process 256 open files."""
 RETRIES = 5
 SILENCE_S = 3.0
-"""How long a log that has no answer yet holds up the next ones, before its node is reported."""
+"""How long a log without a response holds up the next ones, before its node is reported as not answering."""
 
 _REMOVED = re.compile(
     r'unable to retrieve container logs|failed to try resolving symlinks|in pod ".*" is terminated|pods ".*" not found'
@@ -33,9 +33,10 @@ Write = Callable[[str, str], None]
 
 
 class Logs:
-    """Reads each run of each container once: one after the other, or with `follow` all at once.
+    """Prints the logs of a job's containers: one after the other, or with `follow` all at once.
 
-    `write` gets the rank or pod and each line, which by default are printed.
+    Each run of each container is read once. `write` is called with the rank or pod and each line; by default it prints
+    them.
     """
 
     def __init__(self, job: Progress, *, follow: bool, tail: int | None = None, write: Write | None = None) -> None:
@@ -56,8 +57,12 @@ class Logs:
         self._disrupted: dict[str, Obj] = {}  # by uid, the pods whose disruption was announced
 
     async def print(self, *, waits: bool = True) -> bool:
-        """Wait for the job's start, and print its logs; with `follow`, until its end. Return whether any was read.
-        Without `waits`, a job that has not started counts as read."""
+        """Wait for the job to start and print its logs, with `follow` until it ends.
+
+        Return whether any log could be read.
+
+        With `waits=False`, return True at once if the job has not started.
+        """
         job = self._job
         if self._follow:
             self._readers.append(asyncio.create_task(self._report_dead_nodes()))
@@ -133,7 +138,9 @@ class Logs:
             say(f"{self._job.found}: a disruption stops {self._job.called(*pods)}: {cause}")
 
     def _warn_of_unfinished(self) -> None:
-        """Name the disrupted or deleted pods that an Indexed Job has counted as completed."""
+        """Warn about disrupted or deleted pods that an Indexed Job has counted as completed, because they exited with
+        0.
+        """
         job, stopped = self._job, self._disrupted | self._deleted
         later = {job.rank(pod) for pod in self._seen if pod["metadata"]["uid"] not in stopped}
         later |= {job.rank(pod) for pod in job.pods if not at(pod, "metadata.deletionTimestamp")}  # a refused eviction
@@ -237,7 +244,10 @@ def _no_answer(pod: Obj) -> str:
 
 
 class _Printer:
-    """Prints one log over several connections, and nothing twice. The steps of a progress bar all have one time."""
+    """Prints one log across reconnections, without repeating a line.
+
+    It counts the lines for each timestamp, because all steps of a progress bar share one.
+    """
 
     def __init__(self, write: Callable[[str], None]) -> None:
         self._write = write
@@ -248,11 +258,14 @@ class _Printer:
         self.delay = ""  # the cause that was announced since the last answer
 
     def resume(self) -> None:
-        """Expect a new connection to repeat what has been printed."""
+        """Prepare for a new connection, which will repeat lines that were already printed."""
         self._resumed_at, self._to_skip = self.last, self._count
 
     def print(self, line: str) -> None:
-        """Print a line that begins with its time."""
+        """Print a log line without its leading timestamp, unless it was printed before.
+
+        Keep a line without one as `remark`.
+        """
         if not (found := _STAMPED.match(line)):
             self.remark = line
             return

@@ -99,7 +99,10 @@ class _Reader:
         return found
 
     async def _get(self, path: str, params: dict[str, str]) -> Obj:
-        """Return the answer, or {} for what does not exist or is forbidden; the latter is recorded."""
+        """GET a path and return its JSON, or {} if it does not exist or is forbidden.
+
+        A forbidden path is noted in the report.
+        """
         try:
             answer: Obj = json.loads(await self._client.get(path, params))
         except ApiError as error:

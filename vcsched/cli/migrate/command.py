@@ -102,7 +102,7 @@ def _write(migration: Migration, folder: Path, force: bool, *, is_swap: bool) ->
 
 
 def _lines(answer: dict[str, Any], wide: bool) -> Iterator[str]:
-    """The report; objects with the same difference share an entry."""
+    """Yield the lines of the migration report. Objects with the same difference share an entry."""
     objects: dict[str, list[str]] = {}
     for difference in answer["differences"]:
         objects.setdefault(difference["text"], []).append(difference["about"])

@@ -8,7 +8,9 @@ from vcsched.model.amounts.gpu_types import UNKNOWN, is_gpu
 
 
 class FlavorTypes:
-    """A flavor has the type in its `nodeLabels`, or else the one that all its nodes with the resource have."""
+    """Finds the GPU type of each ResourceFlavor: the one in its `nodeLabels`, or else the one that all its GPU nodes
+    have.
+    """
 
     def __init__(self, flavors: Sequence[Source], nodes: Sequence[Source]) -> None:
         self._selectors = {each.name: each.read(dict[str, str], "spec", "nodeLabels") for each in flavors}

@@ -80,7 +80,7 @@ class _Spec(msgspec.Struct, rename="camel"):
 
 
 class _Types(NamedTuple):
-    """The names of a resource with its GPU types: that of each flavor of one tree, and all that are known."""
+    """The typed names of one GPU resource: the name for each flavor in one tree of queues, and all known names."""
 
     of_flavor: dict[str, str]
     known: list[str]
@@ -152,7 +152,10 @@ def _queues(
     admitted: Mapping[str, set[str]],
     migration: Migration,
 ) -> dict[str, tree.Node]:
-    """Add the Queues; returns those of the ClusterQueues by their old name."""
+    """Add a Queue for each ClusterQueue and cohort to `migration`.
+
+    Return the tree nodes of the ClusterQueues by their old names.
+    """
     names = sorted({source.name for source, _ in cohorts} | {spec.above for _, spec in (*queues, *cohorts)} - {""})
     parents = {name: tree.Node(f"Cohort {name}", name, f"{name}-cohort") for name in names}
     leaves = {source.name: tree.Node(str(source), source.name) for source, _ in queues}
@@ -212,8 +215,10 @@ def _allowed_namespaces(source: Source, admitted: set[str], migration: Migration
 
 
 def _exempt_from_pod_limits(exempt: set[tree.Node], ordered: Sequence[tree.Node], migration: Migration) -> None:
-    """Move the limits on pods from the cohorts above these queues to their other members. Kueue does not count the pods
-    of a ClusterQueue without such a quota, but a capability covers all descendants."""
+    """Move the pod limits of the cohorts above the `exempt` queues down to the cohorts' other members.
+
+    Kueue does not count the pods of a ClusterQueue without a pod quota, whereas a capability covers all descendants.
+    """
     for node in reversed(ordered):
         if node in exempt and node.parent is not None:
             exempt.add(node.parent)
@@ -229,8 +234,11 @@ def _exempt_from_pod_limits(exempt: set[tree.Node], ordered: Sequence[tree.Node]
 def _types(
     specs: Mapping[tree.Node, _Spec], flavors: FlavorTypes, migration: Migration
 ) -> dict[tree.Node, dict[str, _Types]]:
-    """Return the resources that get amounts by type, for the top of each tree. All its flavors must have a type, since
-    a limit of one type would also bind the jobs of a flavor that has several."""
+    """Return, for the top of each tree of queues, the GPU resources whose quotas are translated by GPU type.
+
+    All flavors of the resource in that tree must have a type, since a limit on one type would also bind the jobs of a
+    flavor that has several.
+    """
     used: dict[str, dict[tree.Node, dict[str, str]]] = {}  # the type by resource, top and flavor
     for node, spec in specs.items():
         for flavor, quota in spec.quotas:
@@ -252,7 +260,10 @@ def _types(
 def _take_quotas(
     source: Source, spec: _Spec, node: tree.Node, types: Mapping[str, _Types], migration: Migration
 ) -> Amounts:
-    """Sum the quotas over the flavors, in all and by type; returns the borrowing limits that every flavor has."""
+    """Add the quotas of all flavors to `node`, in total and by GPU type.
+
+    Return the summed borrowing limits of those resources for which every flavor has one.
+    """
     borrowing: Amounts = {}
     unlimited = set(types) if source.kind == "Cohort" else set()  # its members may have types that it does not limit
     summed: dict[str, list[str]] = {}

@@ -1,4 +1,4 @@
-"""What every translation reads and produces."""
+"""The input and output types that the translations of all systems share."""
 
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Mapping

@@ -79,8 +79,11 @@ def _search(value: Any, path: tuple[Any, ...], where: str, as_text: tuple[str, .
 
 
 def _in_place(text: str, nested: Nested) -> str:
-    """Return the values at their lines and columns, so that findings point into the file; "" if they cannot be cut
-    out, as with an alias of something outside them."""
+    """Cut nested chart values out of `text`, padded to keep their lines and columns, so that findings point into the
+    file.
+
+    Return "" if they cannot be cut out, as when they use a YAML alias of something outside them.
+    """
     for node in yaml.compose_all(text, yaml.CSafeLoader):
         with suppress(LookupError, TypeError, AttributeError, yaml.YAMLError):
             for step in nested.path:

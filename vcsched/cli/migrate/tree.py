@@ -18,12 +18,15 @@ from vcsched.kube.keys import SCHEDULING_API
 DEEPEST = 5
 """The levels below root that admission allows by default."""
 _LEAST_LIMIT = {"cpu": Fraction(1, 1000), "memory": Fraction(1)}
-"""Stands for a limit of 0 of these resources, for which a capability of 0 means no limit."""
+"""The capability that stands for a limit of 0 on cpu or memory, since a capability of 0 means no limit for these."""
 
 
 @dataclass(slots=True, eq=False)
 class Node:
-    """A queue to be. `origin` names its source; `longer_name` is tried if `name` is not unique."""
+    """A Queue that the migration will create, in its tree.
+
+    `origin` names its source, and `longer_name` is tried if `name` is not unique.
+    """
 
     origin: str
     name: str
@@ -101,7 +104,10 @@ def spell(resource: str, value: Fraction) -> str:
 
 
 def _fit(node: Node, above: Amounts, migration: Migration) -> Amounts:
-    """Lower a node's and its children's amounts to the limits that hold for it; returns those limits."""
+    """Lower a node's and its children's amounts to its capability and the limits `above` it.
+
+    Return the limits that apply to the node.
+    """
     for name, least in _LEAST_LIMIT.items():
         if node.capability.get(name) == 0:
             migration.note(node.origin, f"pods that request {name} cannot start in it: its limit of 0 is written as "

@@ -111,7 +111,7 @@ def _note_flags(source: Source, migration: Migration) -> None:
 
 
 def _copy(queue: Source) -> Obj:
-    """The queue without what the API server added."""
+    """Return a Queue's manifest without its status and the metadata that the API server and kubectl have added."""
     annotations = {
         key: text for key, text in queue.read(Obj, "metadata", "annotations").items() if key != _LAST_APPLIED
     }

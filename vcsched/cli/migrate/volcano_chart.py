@@ -22,7 +22,10 @@ CARRIED_OVER = frozenset((
     "common_labels", "controller_config_override", "controller_worker_threads", "ignored_provisioners",
     "scheduler_feature_gates", "scheduler_name", "scheduler_pprof_enable", "scheduler_schedule_period",
 ))  # fmt: skip
-"""Keys of `custom`. Images, sizes and the switches of components describe Volcano's own processes."""
+"""The keys under `custom` that mean the same in vcsched's chart.
+
+Images, sizes and component switches do not, as they describe Volcano's own processes.
+"""
 
 
 def is_values(source: Source) -> bool:

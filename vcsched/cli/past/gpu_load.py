@@ -19,7 +19,7 @@ def running_loads(daemon: str, token: str, **query: str) -> dict[tuple[str, str,
 
 
 def load_titles(rows: list[dict[str, Any]]) -> tuple[str, str]:
-    """Return the titles of `load_cells`. They are empty, which hides the columns, unless a row has readings."""
+    """Return the column titles for `load_cells`. If no row has GPU readings they are empty, which hides the columns."""
     return ("GPU-UTIL", "IDLE-GPU-H") if any("gpuUtilization" in row for row in rows) else ("", "")
 
 
@@ -29,7 +29,7 @@ def load_cells(row: dict[str, Any]) -> tuple[str, str]:
 
 
 def load_text(job: dict[str, Any]) -> str:
-    """Return the same as a clause, or "" without readings."""
+    """Return a job's GPU utilisation and idle GPU-hours as a clause, or "" if it has no readings."""
     return "{} GPU utilisation, {} GPU-hours idle".format(*load_cells(job)) if "gpuUtilization" in job else ""
 
 

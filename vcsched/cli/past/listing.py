@@ -18,7 +18,10 @@ from vcsched.history.answers import ENDED
 
 _ROUNDING_S = 2.0
 _PROGRESS = re.compile(r"[\d,]+ of ([\d,]+) tasks succeeded[^;]*")
-"""How the message of an array begins. Its `pods` are only those that it had at one time."""
+"""Matches the task counts that begin an array's message.
+
+They give its real size, as `pods` counts only those that existed at one time.
+"""
 _UNRECORDED: dict[str, Any] = {"uid": "", "exitCode": None, "started": None, "ended": None}
 _UNRECORDED |= dict.fromkeys(("gpus", "cpus", "gpuHours", "cpuHours", "evictions"), 0)
 
@@ -50,9 +53,11 @@ def recorded_jobs(daemon: str, token: str, query: dict[str, str], limit: int) ->
 
 
 def _update(records: list[dict[str, Any]], live: list[dict[str, Any]]) -> list[dict[str, Any]]:
-    """Give open records the scheduler's queue, state and reason. Return a record for each live job that has none.
+    """Copy the scheduler's queue, state and reason into the records of unfinished jobs.
 
-    Names are used again, so a live job is that of an ended record only if it existed before that end.
+    Return new records for the `live` jobs that have none.
+
+    Names are reused, so a live job matches an ended record only if it existed before that record's end.
     """
     latest = {(each["namespace"], each["kind"], each["name"]): each for each in reversed(records)}
     unrecorded = []

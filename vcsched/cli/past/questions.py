@@ -11,7 +11,7 @@ _NAMED_GAPS = 3
 
 
 def paged(daemon: str, token: str, path: str, query: dict[str, str], limit: int = 0) -> Any:
-    """Return the first page with the jobs of the later ones added, at most `limit` unless that is 0."""
+    """Fetch all pages of a history query, and return them as one answer. Stop after `limit` jobs, unless that is 0."""
 
     def page(after: str, read: int) -> Any:
         return ask(
@@ -38,7 +38,10 @@ def gap_notes(answer: dict[str, Any], since: str = "") -> list[str]:
 
 
 def first_submission(jobs: list[dict[str, Any]]) -> str:
-    """Return the start of the period that these jobs span, or "". The API rounds a submission down to the second."""
+    """Return the time of the earliest submission among `jobs` as text, or "".
+
+    A second is added, as the API rounds times down.
+    """
     return str(min(job["submitted"] for job in jobs) + 1) if jobs else ""
 
 

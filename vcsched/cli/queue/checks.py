@@ -28,7 +28,10 @@ _ABOVE_CLUSTER = {
 
 
 def without_effect(fields: Obj, daemon: str, token: str) -> str:
-    """Return why the scheduler would ignore one of these fields, or "". Queues may be created before it runs."""
+    """Return why the scheduler would ignore one of a queue's `fields`, or "".
+
+    If no scheduler answers, only warn, because queues may be created before it runs.
+    """
     amounts = {field: value for field, value in fields.items() if isinstance(value, dict)}
     settings = [(field, name) for field, value in amounts.items() for name in value if value[name] is not None]
     settings += [("weight", "")] if fields.get("weight", 1) != 1 else []
@@ -85,8 +88,11 @@ def fractions(fields: Obj) -> Iterator[str]:
 
 
 def above_capability(made: Obj, changed: Obj, daemon: str, token: str) -> Iterator[str]:
-    """Yield a warning for each guarantee or deserved amount above the queue's own capability, if `changed` has one of
-    these fields. The admission webhook is optional, and does not compare a GPU type with its resource."""
+    """Yield a warning for each guarantee or deserved amount of the queue `made` that exceeds its own capability.
+
+    Nothing is checked unless `changed` has one of these fields. The admission webhook is not enough: it is optional,
+    and does not compare a GPU type with its resource.
+    """
     if not changed.keys() & {"capability", "deserved", "guarantee"}:
         return
     with suppress(QuantityError):  # the scheduler reports an amount that cannot be read
@@ -141,8 +147,12 @@ def _types(resource: str, offered: list[str], groups: list[Obj]) -> set[str]:
 
 
 def tree_flaws(cluster: Cluster, made: Obj, changed: Obj) -> list[str]:
-    """Return how a queue whose amounts or parent are among the `changed` fields conflicts with its relatives. The
-    webhook refuses the same, but it is optional. The depth is left to the controllers, which have its limit."""
+    """Return how the queue `made` conflicts with its relatives, if its amounts or parent are among the `changed`
+    fields.
+
+    The webhook refuses such conflicts too, but it is optional. The depth is not checked, as only the controllers know
+    its limit.
+    """
     queues: dict[str, Obj] = {}
     if changed.keys() & {"parent", "capability", "deserved", "guarantee"}:
         with suppress(ApiError):  # the queue is written, even if the caller may not list the others

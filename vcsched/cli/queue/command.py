@@ -172,8 +172,10 @@ def _spec(given: Obj, force: bool, daemon: str, token: str, allowed_namespaces: 
 
 
 def _covering_guarantee(spec: Obj, deserved: Obj) -> Obj:
-    """Return the spec with `deserved` raised to its guarantee, as the webhooks of vcsched and Volcano require. Both
-    share plugins give a queue that much anyway. Deserved amounts that the spec states are kept."""
+    """Return a queue's spec with `deserved` raised to its guarantee, as the webhooks of vcsched and Volcano require.
+
+    The plugins `proportion` and `capacity` give a queue that much anyway. Deserved amounts that `spec` states are kept.
+    """
     raised = {
         name: amount
         for name, amount in (at(spec, "guarantee.resource") or {}).items()
@@ -227,7 +229,10 @@ def close_queue(name: str, output: str) -> None:
 
 
 def _set_state(name: str, action: str, states: tuple[str, ...], output: str) -> None:
-    """Ask the queue controller, which also changes the queues below. Where none runs, write the state."""
+    """Open or close a queue through a Command to the queue controller, which also changes child queues.
+
+    If no controller runs, write the state directly.
+    """
     path = QUEUE.path(name=name)
 
     def is_set(queue: Obj) -> bool:

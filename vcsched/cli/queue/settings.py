@@ -90,7 +90,7 @@ def take(fields: dict[str, Any]) -> dict[str, str]:
 
 
 def named_gpus(given: Mapping[str, str]) -> Obj:
-    """Return the GPUs that the settings name, as `checks.without_effect` takes amounts."""
+    """Return the GPU amounts in the `given` settings, in the form that `checks.without_effect` takes."""
     return {_flag(keys.MAX_GPUS_PER_USER): _gpu_changes(given.get(keys.MAX_GPUS_PER_USER, NONE))[0] or {}}
 
 

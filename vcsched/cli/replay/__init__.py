@@ -1,4 +1,4 @@
-"""`vcsched replay`: a history runs again, through the scheduler's own sessions on a clock that jumps."""
+"""`vcsched replay`: runs a workload history again through the real scheduler, on a simulated clock."""
 
 from vcsched.cli.replay.command import replay
 

@@ -1,4 +1,4 @@
-"""The command: read a source, run it once a configuration, write the report."""
+"""The command `vcsched replay`: it reads a source, replays it once for each configuration, and writes the report."""
 
 import json
 import math

@@ -1,9 +1,11 @@
-"""The run: jobs come, are placed by real sessions, run for their time and go. Nothing waits for anything real.
+"""Simulates one replay: jobs arrive, are placed by real sessions, run for their time and leave.
 
-The clock goes from one event to the next, `period_s` at least, and a session follows. Where nothing has come or gone
-and the last session changed nothing, none is run, nor while nobody waits. Jobs are diagnosed only at the end.
+The simulated clock jumps from one event to the next, by `period_s` at least, and a session follows. No session runs if
+nothing has arrived or left and the last session changed nothing, nor while no job waits. Jobs are diagnosed only at the
+end.
+
 Some timers, such as those of reservations, do not call `Session.wake_in`. So while jobs wait, sessions also run between
-distant events, in steps that grow with the time since the last one.
+distant events, in steps that grow with the time since the last event.
 """
 
 import dataclasses
@@ -30,17 +32,22 @@ if TYPE_CHECKING:
     from vcsched.framework.registry import Registry
 
 PATIENCE = 1000
-"""So many sessions may come to nothing while nothing else can happen; some plugins ask to be asked again for ever."""
+"""The most consecutive sessions without a decision while no job runs.
+
+Some plugins would ask for another session for ever.
+"""
 STEP_S, STEP = 60.0, 0.1
-"""A step between events is so many seconds or this part of the time since the last event, whichever is more."""
+"""A step between events lasts `STEP_S` seconds or the fraction `STEP` of the time since the last event, whichever is
+more.
+"""
 KEPT_S = 60.0
-"""For so long the pods of a job that has ended stay."""
+"""How long the pods of an ended job remain before they are deleted."""
 MANY = 50_000
-"""A history of more jobs than this is cut into so many periods, if nobody says how long one is."""
+"""A history with more jobs than this is divided into this many session periods, unless `--period` is given."""
 
 
 class Moved(NamedTuple):
-    """Pods of a job that began (1) or ended to hold room (-1)."""
+    """An event of a replay: some pods of a job took (`sign` 1) or released (`sign` -1) their resources."""
 
     at_s: float
     job: int
@@ -50,7 +57,7 @@ class Moved(NamedTuple):
 
 
 class _Job:
-    """One job on its way; `begun` counts its runs, since it may be evicted and begin again."""
+    """The state of one job during a replay. `begun` counts its runs, since it may be evicted and start again."""
 
     __slots__ = ("arrival", "begun", "limit_at_s", "number", "placed", "unbound", "waiting")
 
@@ -65,8 +72,11 @@ class _Job:
 
 
 class Course:
-    """One run of a workload under a configuration. `started_s` and `ended_s` are by the number of the job, as is
-    `cut_s`: the part of its run time that the time limit of its queue took."""
+    """One replay of a workload under one configuration.
+
+    `started_s`, `ended_s` and `cut_s` are indexed by the job's number. `cut_s` is the run time that a job lost to its
+    queue's time limit.
+    """
 
     def __init__(
         self,
@@ -102,7 +112,10 @@ class Course:
             self._put(Upsert(obj))
 
     def run(self, until_s: float = float("inf")) -> Iterator[Moved]:
-        """Let things happen until every job has ended, or this time has come. Gives each move as it happens."""
+        """Run the replay until every job has ended or the time `until_s` is reached.
+
+        Yield each start and end of pods.
+        """
         gc = GcPolicy()
         gc.start()
         try:
@@ -165,7 +178,7 @@ class Course:
     # ------------------------------------------------------------------ parts
 
     def _reporting_session(self) -> None:
-        """Try all pending jobs once more. Plugins explain their refusals only in a session that is not silent."""
+        """Try all pending jobs once more with reporting turned on, because plugins explain their refusals only then."""
         self.cache.drain()
         self.cache.options = dataclasses.replace(self.cache.options, is_silent=False)
         for job in list(self.cache.cluster_state.pending_jobs().values()):
@@ -173,23 +186,29 @@ class Course:
         self.scheduler.run_once()
 
     def _is_worth_it(self) -> bool:
-        """Whether a session could decide anything, learn how long a job ran, or free what was reserved for one.
-        Evictions also follow from what queues asked in the sessions of the last minutes."""
+        """Return whether a session is needed: a job waits or has just ended, or the configuration can evict.
+
+        After a job's end, a session learns its run time and frees its reservation. Evictions also depend on what queues
+        asked for in the sessions of the last minutes.
+        """
         return self._is_owed or self._waits() or self.scheduler.configuration.may_evict
 
     def _waits(self) -> bool:
-        """Whether anybody waits for admission or for a node."""
+        """Return whether any job waits for admission or for a node."""
         cluster_state = self.cache.cluster_state
         return bool(cluster_state.placeable or cluster_state.best_effort or cluster_state.waiting_admission)
 
     def _has_changed(self, before: int) -> bool:
-        """Whether another session may decide otherwise, though nothing has happened since."""
+        """Return whether another session may decide differently without a new event.
+
+        `before` is the change counter before the last session.
+        """
         cluster_state = self.cache.cluster_state
         is_unfinished = bool(cluster_state.stale_contributions) or self.scheduler.search_budget.has_skipped
         return cluster_state.changes != before or is_unfinished
 
     def _session(self) -> list[Bind | Evict]:
-        """One session, and what it did to pods."""
+        """Run one session, acknowledge its writes, and return its binds and evictions."""
         self._is_owed = False
         self.scheduler.run_once()
         self.cache.apply_in_simulation()
@@ -211,7 +230,7 @@ class Course:
             yield from self._answer([Bind(0, "", "", uid, node) for uid, node in job.arrival.placed])
 
     def _answer(self, decided: list[Bind | Evict]) -> Iterator[Moved]:
-        """What was decided comes true at once."""
+        """Apply a session's binds and evictions at once, as the cluster would, and yield the resulting moves."""
         began: dict[int, list[Pod]] = {}
         for message in decided:
             if type(message) is Bind:
@@ -235,7 +254,7 @@ class Course:
             yield Moved(self.now_s, number, tuple(pods), 1)
 
     def _evict(self, uid: str) -> Iterator[Moved]:
-        """A pod leaves, and its owner makes another one, which has all its work to do again."""
+        """Delete an evicted pod and create its pending replacement. The job must then run for its whole time again."""
         job = self._jobs.pop(uid)
         pod = job.placed.pop(uid)
         self.evicted += 1

@@ -1,4 +1,4 @@
-"""What lies free in pieces: on nodes that are in part taken, where a pod that wants a whole node finds no room."""
+"""Measures fragmentation: the free resources on partly used nodes, which a pod that needs a whole node cannot use."""
 
 from array import array
 from collections.abc import Mapping, Sequence
@@ -10,19 +10,19 @@ if TYPE_CHECKING:
     from vcsched.columns.table import FloatArray
 
 Moves = Sequence[tuple[float, float]]
-"""Times and what changed then."""
+"""Pairs of a time and the change of an amount at that time."""
 
 ROUNDING = 1e-6
 
 
 class Fragmentation:
-    """Takes what pods hold and give back, node by node."""
+    """Tracks the use of each node over time, to tell free resources on empty nodes from those on partly used ones."""
 
     def __init__(self) -> None:
         self._moves: dict[str, array[float]] = {}  # when, how much, when, how much …
 
     def take(self, at_s: float, node: str, change: float) -> None:
-        """A pod began (more) or ended (less) to hold room on a node."""
+        """Record that a pod took (`change` > 0) or released (`change` < 0) resources on a node."""
         self._moves.setdefault(node, array("d")).extend((at_s, change))
 
     def free(self, offered: Mapping[str, Moves], times: FloatArray) -> dict[str, FloatArray]:
@@ -38,7 +38,7 @@ class Fragmentation:
         return {"on empty nodes": whole, "on partly used nodes": pieces}
 
     def part_in_pieces(self, offered: Mapping[str, Moves], until_s: float) -> float:
-        """Return which part of the free resources lay on partly used nodes, integrated from 0 to `until_s`."""
+        """Return the fraction of the free resources that was on partly used nodes, integrated from 0 to `until_s`."""
         free = pieces = 0.0
         for node, moves in offered.items():
             held, changes = np.array(self._moves.get(node, ())).reshape(-1, 2), np.array(moves)
@@ -57,6 +57,6 @@ def steps(until_s: float, *moments: FloatArray) -> tuple[FloatArray, FloatArray]
 
 
 def level(moves: FloatArray, times: FloatArray) -> FloatArray:
-    """The sum of all changes up to each of these times."""
+    """Return, for each of `times`, the sum of all changes in `moves` up to that time."""
     held: FloatArray = np.concatenate([[0.0], np.cumsum(moves[:, 1])])
     return held[np.searchsorted(moves[:, 0], times, "right")]

@@ -1,4 +1,4 @@
-"""What a run came to: who used what over time, who waited how long, what lay idle beside waiting jobs."""
+"""Computes the metrics of a replay: usage over time, waiting times, and what was idle while jobs waited."""
 
 import math
 from collections import Counter, defaultdict
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from vcsched.columns.table import FloatArray
 
 POINTS = 240
-"""Points in time of which the report has figures."""
+"""The number of points in each time series of the report."""
 HOUR_S = 3600.0
 
 
@@ -39,7 +39,7 @@ def main_resource(workload: Workload) -> str:
 
 
 class History:
-    """Takes each move of a run; `figures` at its end."""
+    """Collects the metrics of one replay. Pass each move to `take`, and call `figures` at the end."""
 
     def __init__(self, workload: Workload) -> None:
         self._workload = workload
@@ -58,7 +58,7 @@ class History:
         self._type_hours: dict[str, dict[str, float]] = defaultdict(lambda: defaultdict(float))  # by type and queue
 
     def take(self, moved: Moved) -> None:
-        """Pods of a job began or ended to hold room."""
+        """Record that some pods of a job took or released their resources."""
         sizes = [moved.sign * self._of_pod(pod) for pod in moved.pods]
         self._moves[self._queue[moved.job]].append((moved.at_s, sum(sizes)))
         for pod, size in zip(moved.pods, sizes, strict=True):
@@ -85,7 +85,7 @@ class History:
         return sum(self._lost.get(number, 0.0) for number in jobs) / needed if needed else 0.0
 
     def _asked(self, arrival: Arrival) -> float:
-        """How much of the main resource the job asks."""
+        """Return how much of the main resource a job requests."""
         return sum(map(self._of_pod, arrival.pods))
 
     def _of_pod(self, pod: Pod) -> float:
@@ -98,7 +98,7 @@ class History:
     # ------------------------------------------------------------------ the end
 
     def figures(self, course: Course) -> dict[str, Any]:
-        """Plain values, the same for the same run."""
+        """Return the replay's metrics as JSON values. The same run gives the same values."""
         arrivals = self._workload.arrivals
         last_s = arrivals[-1].at_s if arrivals else 0.0
         end_s = max([last_s, *course.ended_s.values()])
@@ -157,7 +157,9 @@ class History:
         ]
 
     def _offered(self) -> dict[str, list[tuple[float, float]]]:
-        """What each node offers: from when, and how much more or less."""
+        """Return, for each node, the changes in its allocatable amount of the main resource, as pairs of time and
+        change.
+        """
         there = {key_of(obj): self._of_node(obj) for obj in self._workload.cluster if type(obj) is Node}
         moves = {name: [(-1.0, amount)] for name, amount in there.items()}
         for change in self._workload.changes:
@@ -176,7 +178,7 @@ class History:
         return resources.amounts(node.status.allocatable).get(self.resource, 0.0) / _unit(self.resource)
 
     def _by_type(self, by_node: dict[str, list[tuple[float, float]]], until_s: float) -> dict[str, dict[str, Any]]:
-        """Return for each GPU type the part that was in use until `until_s`, and all hours that each queue held it."""
+        """Return for each GPU type the fraction that was in use until `until_s`, and the GPU-hours of each queue."""
         found = {}
         for gpu_type in sorted(set(self._types.values())):
             nodes = [name for name, each in self._types.items() if each == gpu_type]
@@ -190,7 +192,9 @@ class History:
         return found
 
     def _by_size(self, course: Course) -> dict[str, dict[str, float]]:
-        """Waits of jobs that ask 1, 2, 3 to 4, 5 to 8 … of the main resource, and how many of them never started."""
+        """Return the waiting times of jobs by size (1, 2, 3 to 4, 5 to 8 … of the main resource), and how many never
+        started.
+        """
         found: dict[int, list[float]] = defaultdict(list)
         jobs: Counter[int] = Counter()
         for number, size in enumerate(self._size):
@@ -206,7 +210,7 @@ class History:
         }
 
     def _by_queue(self, course: Course) -> dict[str, dict[str, float]]:
-        """Of each queue: what it got, and how long its jobs waited compared with how long they ran."""
+        """Return for each queue its started jobs, resource-hours, mean wait and mean slowdown."""
         found: dict[str, list[tuple[float, float, float]]] = defaultdict(list)
         for number, started_s in sorted(course.started_s.items()):
             arrival = self._workload.arrivals[number]
@@ -241,12 +245,14 @@ class History:
 
 
 def _unit(name: str) -> float:
-    """CPUs and devices are counted in thousandths, memory in bytes."""
+    """Return the divisor from a resource's internal amount to the report's unit: GiB for memory, whole CPUs or devices
+    otherwise.
+    """
     return 2.0**30 if name == resources.MEMORY else 1000.0
 
 
 def _largest(by_queue: dict[str, FloatArray], most: int = 8) -> dict[str, FloatArray]:
-    """The queues that used most, and all others as one."""
+    """Return the time series of the `most` queues that used most, and one series for all others together."""
     order = sorted(by_queue, key=lambda name: (-float(by_queue[name].sum()), name))
     shown = {name: by_queue[name] for name in order[:most]}
     if order[most:]:

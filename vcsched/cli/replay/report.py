@@ -36,7 +36,7 @@ h1 { font-size: 1.5rem } h2 { font-size: 1.15rem } h3 { font-size: 1rem }
 
 
 def page(report: Mapping[str, Any]) -> str:
-    """The whole report as one file that needs no other."""
+    """Return the report as one self-contained HTML page."""
     runs = report["runs"]
     first = runs[0]["figures"]
     summary = (
@@ -103,8 +103,10 @@ def _types(by_type: Mapping[str, Any]) -> str:
 
 
 def never_started_lines(figures: Mapping[str, Any]) -> Iterator[str]:
-    """Yield how many jobs were cut short, and why the largest groups of jobs never started. Reports of earlier releases
-    do not say."""
+    """Yield lines on how many jobs a time limit ended early, and why the largest groups of jobs never started.
+
+    Figures from earlier releases lack both, and yield nothing.
+    """
     if cut := figures.get("endedByTimeLimit"):
         yield f"the time limits of queues ended {counted(cut, 'job')} early"
     groups = figures.get("whyNeverStarted", [])
@@ -141,7 +143,7 @@ def _table(head: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
 
 
 def _stack(hours: Sequence[float], levels: Mapping[str, Sequence[float]], most: float) -> str:
-    """Areas on top of each other, with their names below."""
+    """Return a stacked area chart of `levels` as SVG, with its legend below."""
     below = [0.0] * len(hours)
     areas, keys = [], []
     for (name, values), colour in zip(levels.items(), COLOURS, strict=False):

@@ -1,4 +1,4 @@
-"""What is replayed: a cluster, and jobs that come to it, each for its time."""
+"""The input of a replay: a cluster, and the jobs that are submitted to it, each with its run time."""
 
 from collections.abc import Hashable, Iterable, Mapping
 from datetime import UTC, datetime
@@ -22,17 +22,21 @@ from vcsched.kube.objects.scheduling import QueueStatus as QueueState
 from vcsched.model.amounts.gpu_types import UNKNOWN
 
 START = datetime(2026, 1, 1, tzinfo=UTC).timestamp()
-"""When the clock begins where a source has no date."""
+"""The Unix time at which a replay starts if its source has no dates."""
 NAMESPACE = "replay"
 MOST_PODS = 150_000
-"""Of one job of a trace, which is what a Kubernetes cluster holds. It also limits the nodes."""
+"""The limit on the pods of one job and on the nodes of a trace.
+
+It is the number of pods that a Kubernetes cluster supports.
+"""
 MOST_PODS_IN_ALL = 5_000_000
 
 
 class Arrival(NamedTuple):
-    """A job: when it comes, in seconds from the start, and how long its pods run once they all do.
+    """One job of a replay.
 
-    `placed` has the UID and the node of each pod that was running when the history began.
+    It is submitted `at_s` seconds after the start, and runs for `runs_s` seconds once all its pods are running.
+    `placed` has the UID and the node of each pod that was already running when the history began.
     """
 
     at_s: float
@@ -43,14 +47,17 @@ class Arrival(NamedTuple):
 
 
 class Change(NamedTuple):
-    """Something else that happens to the cluster: a node comes or goes, a queue gets another share."""
+    """A change to the cluster during a replay, such as a node that is added or removed, or a queue's new share."""
 
     at_s: float
     news: Inbound
 
 
 class Workload(NamedTuple):
-    """`arrivals` and `changes` in order of time; `start` is a unix time. `notes` say how the source was read."""
+    """The input of a replay: the initial cluster, the jobs that arrive, and other changes to the cluster.
+
+    `arrivals` and `changes` are sorted by time. `start` is a Unix time. `notes` tell the user how the source was read.
+    """
 
     name: str
     cluster: list[Object]
@@ -62,7 +69,7 @@ class Workload(NamedTuple):
 
 
 def node(name: str, amounts: Mapping[str, str | int], labels: Mapping[str, str] | None = None) -> Node:
-    """A node that offers this, and room for many pods."""
+    """Build a Node that offers `amounts` and, by default, room for 1,000 pods."""
     offered: Quantities = {"pods": 1000, **amounts}
     return Node(
         metadata=ObjectMeta(name=name, uid=f"node-{name}", labels=dict(labels or {})),
@@ -71,7 +78,7 @@ def node(name: str, amounts: Mapping[str, str | int], labels: Mapping[str, str] 
 
 
 def queue(name: str, weight: int = 1) -> Queue:
-    """A queue without limits."""
+    """Build an open Queue without limits."""
     return Queue(
         metadata=ObjectMeta(name=name, uid=f"queue-{name}"),
         spec=QueueSpec(weight=weight),
@@ -80,7 +87,10 @@ def queue(name: str, weight: int = 1) -> Queue:
 
 
 class Maker:
-    """Makes arrivals. Jobs that ask the same share a pod spec, which is read once."""
+    """A factory for `Arrival`s.
+
+    Jobs with equal requests share one pod spec object, so the scheduler parses it only once.
+    """
 
     def __init__(self, start: float = START, scheduler: str = "volcano") -> None:
         self._start = start
@@ -99,7 +109,10 @@ class Maker:
         gpu_types: tuple[str, ...] = (),
         user: str = "",
     ) -> Arrival:
-        """A gang of equal pods that asks this for each of them, on nodes of `gpu_types` if it names any."""
+        """Build a gang of identical pods that each request `amounts`.
+
+        If `gpu_types` is not empty, the pods require nodes of one of these types.
+        """
         asked = tuple(sorted(amounts.items()))
         spec = self._specs.get((asked, gpu_types))
         if spec is None:
@@ -161,5 +174,5 @@ def node_types(workload: Workload, resource: str) -> dict[str, str]:
 
 
 def in_order(arrivals: Iterable[Arrival]) -> list[Arrival]:
-    """By time; of those that come together in the order given."""
+    """Sort arrivals by time. Simultaneous arrivals keep their order."""
     return sorted(arrivals, key=lambda arrival: arrival.at_s)

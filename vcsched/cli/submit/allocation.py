@@ -4,7 +4,7 @@ from typing import NamedTuple
 
 
 def _parts(whole: int, size: int) -> int:
-    """Return how many parts of a size hold a whole, or 0 if the size is not stated."""
+    """Return `whole / size` rounded up, or 0 if `size` is 0, which means that it is not stated."""
     return -(-whole // size) if size else 0
 
 
@@ -25,7 +25,7 @@ class Counts(NamedTuple):
         return self.gpus * self.tasks_per_gpu or self.tasks or _parts(self.gpus, self.gpus_per_task)
 
     def pods(self) -> int:
-        """Return the fewest pods that hold all tasks and GPUs. As in Slurm, --nodes adds none that has no task."""
+        """Return the fewest pods that hold all tasks and GPUs. As in Slurm, --nodes never adds a pod without a task."""
         tasks = self._stated_tasks
         gpus = max(self.gpus, tasks * self.gpus_per_task, _parts(tasks, self.tasks_per_gpu))
         least = min(self.least_nodes, tasks or self.least_nodes)
@@ -48,7 +48,9 @@ class Counts(NamedTuple):
         return max(self.gpus_per_node, _parts(self.gpus, pods), *for_tasks)
 
     def pods_with_at_most(self, gpus: int) -> int:
-        """Return the fewest pods that divide the GPUs evenly and have at most so many each, or 0 if there are none."""
+        """Return the fewest pods that divide the job's GPUs evenly with at most `gpus` in each, or 0 if that is
+        impossible.
+        """
         total = self.gpus_of_pod(1)
         sizes = (size for size in range(gpus, 0, -1) if total % size == 0 and self.gpus_of_pod(total // size) == size)
         pods = total // next(sizes, total + 1)

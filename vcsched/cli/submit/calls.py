@@ -30,8 +30,11 @@ _BRANCH = re.compile(r"(?:^|[;&|({]|\b(?:then|do|else)\s)\s*(if|case|fi|esac)\b"
 
 
 class Call(NamedTuple):
-    """`is_code` is false in quotes and here-documents, which may be only text. A call `in_branch` may never run.
-    `start` is the position of the arguments in the script's text."""
+    """One call of a program in a shell script.
+
+    `is_code` is false inside quotes and here-documents, where the call may be mere text. `in_branch` means that the
+    call is inside an `if` or `case`, and so may never run. `start` is the offset of the arguments in the script's text.
+    """
 
     line: int
     folder: str
@@ -43,7 +46,7 @@ class Call(NamedTuple):
 
 
 def calls_in(script: Script) -> list[Call]:
-    """Return the calls in their order."""
+    """Return a script's calls of Slurm's programs and of MPI and DeepSpeed launchers, in order."""
     found, number, document_end, quote, depth = [], 1, "", "", 0
     line_starts = [0, *accumulate(len(each) + 1 for each in script.text.split("\n"))]
     for command in () if script.is_python else re.split(r"(?<!\\)\n", script.code):
@@ -64,16 +67,21 @@ def calls_in(script: Script) -> list[Call]:
 
 
 def names(script: Script, program: str) -> bool:
-    """Return whether a script may call a program, also behind another or as in `LAUNCHER=srun`. Its name in a comment
-    or a message does not count."""
+    """Return whether a script mentions a program and so may call it, even through a wrapper or as in `LAUNCHER=srun`.
+
+    Mentions in comments and printed messages do not count.
+    """
     if script.is_python:
         return bool(re.search(rf"[\"']{program}[\"' ]", script.code))
     return bool(re.search(rf"(?<![\w.]){program}(?![\w.-])", _MESSAGE.sub("", script.code)))
 
 
 def launches(script: Script, pods: int) -> list[loops.Launch]:
-    """Return the calls of `srun` that start one launcher on each node. A branch that tests the pod's rank may keep
-    some pods from their own step, so calls in branches are left out of a script that has such a test."""
+    """Return the calls of `srun` that start one launcher on each node.
+
+    If the script tests the pod's rank anywhere, calls inside branches are left out, because the test may keep some pods
+    from running their own step.
+    """
     if pods == 1 or not script.is_shell:
         return []
     tests_rank = _RANK_TEST.search(script.code)
@@ -83,8 +91,11 @@ def launches(script: Script, pods: int) -> list[loops.Launch]:
 
 
 def unsupported(script: Script, pods: int, tasks: int) -> Iterator[tuple[str, bool]]:
-    """Yield each call of `srun` or `scontrol` that would fail the job, with its place, and whether it may be avoided:
-    in a branch, or as the `scontrol requeue` of a trap."""
+    """Yield a message with file and line for each call of `srun` or `scontrol` that would fail the job.
+
+    Each message comes with a flag that is true if the call may never run: it is inside a branch, or is the `scontrol
+    requeue` of a trap.
+    """
     lines, may_overlap = script.code.split("\n"), "--overlap" in script.code
     launched = {each.start for each in launches(script, pods)}
     for call in calls_in(script):
@@ -127,7 +138,9 @@ def _warning(call: Call, pods: int, tasks: int) -> str:
 
 
 def _runs_beside_another(call: Call, lines: list[str]) -> bool:
-    """Return whether a step starts in the background, and its loop or the next step goes on without a `wait`."""
+    """Return whether an `srun` step may overlap another: it starts in the background, and no `wait` comes before the
+    next loop iteration or the next step.
+    """
     if not re.match(r"[^;|\"']*(?:\"[^\"]*\"[^;|\"']*)*\s&(\s|$)", call.arguments):
         return False
     rest = "\n".join(lines[call.line - 1 :]).partition(" &")[2]
@@ -140,7 +153,10 @@ def _opened_branches(text: str) -> int:
 
 
 def _open_quote(text: str, quote: str) -> str:
-    """Return the quote that is open after a text. Code goes on inside a command substitution."""
+    """Return the quote character that is still open after `text`, or "".
+
+    `quote` is the one that was open before it. The inside of a command substitution counts as unquoted.
+    """
     for mark in re.findall(r"\\.|\$\([^()]*$|[\"']", text):
         if mark.startswith("$("):
             quote = quote if quote == "'" else _open_quote(mark[2:], "")

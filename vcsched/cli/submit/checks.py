@@ -1,4 +1,4 @@
-"""Refuses a job that can never run, and tells when another is expected to start."""
+"""Checks a job before submission: refuses it if it can never run, and otherwise says when it is expected to start."""
 
 import json
 import re
@@ -22,8 +22,11 @@ _BEFORE_PODS = (None, "gang incomplete", "no pods", "suspended")  # the stages o
 
 
 def try_out(job: Obj, wanted: Obj, command: str = "") -> Obj:
-    """Return the scheduler's plan for a Job. If it gives none, the key `unchecked` says why. The advice is in the terms
-    of `command`."""
+    """Ask the scheduler for a dry run of a Job, and return the plan.
+
+    If the scheduler gives no plan, the key `unchecked` says why. The plan's advice names the options of the subcommand
+    `command`.
+    """
     if wanted["array"]:  # one task decides, and thousands would exceed the limits of a plan
         job = job | {"spec": job["spec"] | {"parallelism": 1}}
     try:
@@ -35,7 +38,11 @@ def try_out(job: Obj, wanted: Obj, command: str = "") -> Obj:
 
 
 def with_remedy(never: str, wanted: Obj) -> str:
-    """Return the scheduler's refusal, with the --pods that fit if Slurm would spread a script's GPUs over nodes."""
+    """Return the scheduler's refusal `never`.
+
+    If a Slurm script asks for more GPUs than one node has, append the value of --pods that would divide them among
+    nodes.
+    """
     found = re.search(rf"{re.escape(wanted['gpu_resource'])} \d+; the largest node[^;]*? has (\d+)", never)
     if found and (totals := wanted.get("totals")) and (pods := totals.pods_with_at_most(int(found[1]))) > 1:
         return f"{never}; give --pods {pods} to divide the script's GPUs among nodes"
@@ -43,7 +50,10 @@ def with_remedy(never: str, wanted: Obj) -> str:
 
 
 def obstacles(cluster: Cluster, wanted: Obj, planned: Obj) -> Iterator[str]:
-    """Yield why the job can never run. What the scheduler has not checked is read with the user's own rights."""
+    """Yield the reasons why the job can never run.
+
+    Anything that the scheduler has not checked is looked up in the API server with the user's own permissions.
+    """
     for plural, kind, names in (
         ("persistentvolumeclaims", "PersistentVolumeClaim", {each.name for each in wanted["volumes"]}),
         ("secrets", "Secret", {each.name for each in wanted["secrets"]}),

@@ -145,7 +145,10 @@ def submit(follow: bool, dry_run: bool, output: str, **wanted: Any) -> None:
 
 
 def prepare(wanted: Obj) -> list[Obj]:
-    """Complete the options, whose script is already read, and return the job's objects. Raises `ClickException`."""
+    """Fill in and check the options `wanted`, and return the job's Kubernetes objects.
+
+    The script must already be read. Raises `ClickException`.
+    """
     wanted["log_file"] = ""
     if wanted["script"]:
         warn_of_late_options(wanted["command"])

@@ -32,7 +32,10 @@ def create(objects: list[Obj], wanted: Obj) -> tuple[Found, Obj]:
 
 
 def _check(cluster: Cluster, job: Obj, wanted: Obj) -> Obj:
-    """Fit a Job to its namespace, and return the scheduler's plan. Raises `click.ClickException` if it cannot run."""
+    """Adapt a Job to the policies of its namespace, and return the scheduler's plan for it.
+
+    Raises `click.ClickException` if the Job can never run and --force is not given.
+    """
     refusals = policies.fit(cluster, job)
     planned = checks.try_out(job, wanted, "submit")
     if not (never := "; ".join([*refusals, *checks.obstacles(cluster, wanted, planned)])):
@@ -43,10 +46,11 @@ def _check(cluster: Cluster, job: Obj, wanted: Obj) -> Obj:
 
 
 def post(cluster: Cluster, objects: list[Obj], *, force: bool, checks_queue: bool = False) -> tuple[Found, str]:
-    """Create the Job, then its Service, which it owns. Returns it, and why its pods are refused for now, if they are.
+    """Create the Job and then the Service that it owns. Return the Job, and why its pods are refused for now, or "".
 
-    Raises `click.ClickException` after deleting the Job, if its pods could not meet or will never be created. An
-    interrupt deletes it too, since it may lack its Service, and nobody has been told its name.
+    If the Service is refused, so that the pods could not reach each other, or if the pods will never be created, this
+    deletes the Job and raises `click.ClickException`. An interrupt also deletes the Job, because its Service may be
+    missing and the user has not been told its name.
     """
     job, *services = objects
     name, namespace = job["metadata"]["name"], job["metadata"]["namespace"]
@@ -103,7 +107,10 @@ def user_of(cluster: Cluster) -> str:
 
 
 def name_user(job: Obj, user: str) -> None:
-    """Annotate the pods with their user for caps and the history, because Kubernetes does not record who made a Job."""
+    """Annotate a Job's pods with the submitting user, for per-user caps and the job history.
+
+    Kubernetes does not record who created a Job.
+    """
     if user:
         job["spec"]["template"]["metadata"]["annotations"][keys.USER] = user
 

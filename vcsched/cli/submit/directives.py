@@ -1,4 +1,4 @@
-"""Reads the `#SBATCH` lines of a script, and warns of what it expects from Slurm and does not get here."""
+"""Reads the `#SBATCH` lines of a script, and warns about Slurm features that the script uses and a pod lacks."""
 
 import re
 import shlex
@@ -44,7 +44,7 @@ _ADVICE = {
 
 
 class Directive(NamedTuple):
-    """`place` names the file, the line and the option as it is written."""
+    """One `#SBATCH` option of a script. `place` gives the file, the line and the option as written, for messages."""
 
     place: str
     value: str
@@ -54,7 +54,7 @@ class Directive(NamedTuple):
 
 
 class CommandForSlurmUsers(click.Command):
-    """A command whose error for an option of Slurm names its own option for that."""
+    """A click command that answers an unknown Slurm option with an error that names the equivalent vcsched option."""
 
     @override
     def make_context(self, *args: Any, **more: Any) -> click.Context:
@@ -69,8 +69,11 @@ class CommandForSlurmUsers(click.Command):
 
 
 def read(script: Script) -> tuple[dict[str, Directive], list[str]]:
-    """Return the directives by their long names, and warnings. As for sbatch, the last of a name counts, and none
-    after the first command. Raises `WrongUseError`."""
+    """Return a script's `#SBATCH` directives by their long names, and warnings about ignored ones.
+
+    As in sbatch, the last of repeated directives wins, and directives after the first command are ignored. Raises
+    `WrongUseError`.
+    """
     found, warnings, has_begun = dict[str, Directive](), [], False
     for number, line in enumerate(script.text.split("\n"), 1):
         whole = Directive(f"{script.path}:{number}: #SBATCH", line.removeprefix("#SBATCH"))
@@ -104,7 +107,7 @@ def _options(line: Directive) -> Iterator[tuple[str, Directive]]:
 
 
 def _long_name(option: str) -> str:
-    """sbatch takes any unique beginning of a long option, such as --depend."""
+    """Return the long name of an sbatch option. Like sbatch, accept any unique prefix, such as --depend."""
     meant = [name for name in (*READ, *_ADVICE) if f"--{name}".startswith(option)]
     return _ALIASES.get(option) or (meant[0] if len(meant) == 1 else option.removeprefix("--"))
 

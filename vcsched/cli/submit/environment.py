@@ -1,4 +1,7 @@
-"""Warns of variables that a script would inherit under Slurm. The caller's environment has secrets, and is not sent."""
+"""Warns about environment variables that a script would inherit under Slurm but not in a pod.
+
+The caller's environment is not sent to the pod, because it may contain secrets.
+"""
 
 import os
 import re
@@ -11,7 +14,10 @@ _OF_ANY_POD = re.compile(
     r"PATH|LD_LIBRARY_PATH|HOME|HOSTNAME|(OLD)?PWD|SHLVL|SHELL|IFS|_|RANDOM|E?UID|BASH\w*|JOB_COMPLETION_INDEX"
     r"|SLURMD?_\w*"
 )
-"""What the image, its shell or Kubernetes sets. Slurm's variables have a warning of their own."""
+"""Matches the variables that need no warning: the image, its shell or Kubernetes sets them.
+
+Slurm's variables also match, because they get a separate warning.
+"""
 _PYTHON_USE = re.compile(r"""(?:environ\[|environ\.get\(|getenv\()\s*["'](\w+)["'](?!\]\s*=[^=])""")
 _PYTHON_ASSIGNMENT = re.compile(r"""environ\[\s*["'](\w+)["']\]\s*=[^=]""")
 _SHELL_USE = re.compile(r"\$\{?#?([A-Za-z_]\w*)")
@@ -19,7 +25,9 @@ _SHELL_ASSIGNMENT = re.compile(r"(?<![\w$/{-])([A-Za-z_]\w*)=|\b(?:for|read(?:\s
 
 
 def _left_behind(script: Script, sent: Collection[str]) -> list[str]:
-    """Return the variables that are set here and not sent, and that a script reads before it assigns them."""
+    """Return the variables that a script reads before assigning them, and that are set in the caller's environment but
+    not `sent` to the pod.
+    """
     use, assignment = (_PYTHON_USE, _PYTHON_ASSIGNMENT) if script.is_python else (_SHELL_USE, _SHELL_ASSIGNMENT)
     known, read = set(sent), set[str]()
     for statement in re.split(r"[\n;]|&&", script.code):
@@ -29,7 +37,10 @@ def _left_behind(script: Script, sent: Collection[str]) -> list[str]:
 
 
 def variable_warnings(script: Script | None, container: Obj) -> Iterator[str]:
-    """Yield a warning that names such variables, and never their values."""
+    """Yield a warning that names the local environment variables that the script reads and the pod will lack.
+
+    It never shows their values.
+    """
     if script and (names := _left_behind(script, [each["name"] for each in container["env"]])):
         unless = "the image or a --secret has them" if "envFrom" in container else "the image has them"
         yield (

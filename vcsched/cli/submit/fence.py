@@ -1,7 +1,8 @@
-"""Decides whether a pod on an unreachable node may be force-deleted, and where the fence against it is kept.
+"""Decides whether a job's pod on an unreachable node may be force-deleted, and where the job's fence keeps its record.
 
-Such a pod may still run, and write to a volume, a bucket or a database. The launcher's fence (`sh/fence.sh`) stops
-it before its successor starts the program. Without a fence, only `--force-delete` allows a successor.
+A pod on an unreachable node may still be running and writing to a volume, a bucket or a database. The launcher's fence
+(`sh/fence.sh`) stops the old pod before its replacement starts the user's program. Without a fence, the pod is replaced
+only with `--force-delete`.
 """
 
 import re
@@ -19,9 +20,11 @@ _HOW = "if the image has sh, add --log-dir to get a fence that stops the old cop
 
 
 def decide(wanted: Obj) -> str:
-    """Set `fence` to each volume's folders for the record, and `no_force_delete` without a fence or `force_delete`.
+    """Decide what happens to the job's pods on an unreachable node, and store the decision in `wanted`.
 
-    Returns a sentence on what applies, or "" if the job has no writable volume. Raises `click.UsageError`.
+    `wanted["fence"]` maps each writable volume to the folders that may hold the fence's record.
+    `wanted["no_force_delete"]` is set if the job has neither a fence nor `force_delete`. Returns a sentence that tells
+    the user the decision, or "" if the job has no writable volume or has --no-force-delete. Raises `click.UsageError`.
     """
     wanted["fence"] = {}
     if wanted["force_delete"] and wanted["no_force_delete"]:
@@ -45,9 +48,11 @@ def decide(wanted: Obj) -> str:
 
 
 def _folders(volume: PurePosixPath, wanted: Obj) -> list[str]:
-    """Return a volume's top folder and those on the way to each path that the job names, as the top may be root's.
+    """Return the folders of a volume that may hold the fence's record, shallowest first.
 
-    Higher ones come first. The job cannot make a new one above the first that it may write to, so all pods agree on it.
+    They are the volume's top folder, which may be writable only by root, and the folders on the way to each path that
+    the job mentions. The pods use the first one that they can write to. All pods agree on that folder, because the job
+    cannot create a new folder above it.
     """
     script = wanted["script"].text if wanted["script"] else ""
     texts = (wanted["log_file"], wanted["workdir"], *wanted["command"], *wanted["env"].values(), script)

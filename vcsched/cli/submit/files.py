@@ -1,8 +1,9 @@
-"""Packs the local files that go with a job.
+"""Packs the local files that are sent with a job.
 
-They travel in its pod template, so they go away with it and need no further right. One to create ConfigMaps can reach
-beyond the namespace, where a tool of the cluster loads labelled ConfigMaps from all of them. The price is
-a copy in each pod, so the size is limited for all pods together.
+The files are embedded in the job's pod template, so they are deleted with the job and need no extra permission.
+ConfigMaps are avoided because the permission to create them can reach beyond the namespace, if some tool in the cluster
+loads labelled ConfigMaps from all namespaces. The cost is a copy in each pod, so the size limit applies to all pods
+together.
 """
 
 import io
@@ -16,7 +17,7 @@ from vcsched.cli.client.asking import WrongUseError
 from vcsched.kube.printable import printable
 
 FOLDER = "/vcsched"
-"""Where a container has the script and the files."""
+"""The folder of the container that holds the script and the files."""
 MOST_BYTES, MOST_BYTES_IN_ALL = 256 << 10, 16 << 20
 FREE_BYTES = 8 << 10
 """The size that is allowed for any number of pods."""
@@ -28,7 +29,9 @@ class _TooLargeError(Exception):
 
 
 class _Bounded(io.BytesIO):
-    """Stops the packing early, as a folder may hold a whole data set."""
+    """A buffer that raises `_TooLargeError` beyond `MOST_BYTES`, so that packing a folder with a whole data set stops
+    early.
+    """
 
     @override
     def write(self, data: Any) -> int:
@@ -38,7 +41,10 @@ class _Bounded(io.BytesIO):
 
 
 def place_of(name: str) -> Path:
-    """Return where a local path is below `FOLDER`: as it is below the current directory, or else by its last part."""
+    """Return the path under `FOLDER` that a local file gets in the container.
+
+    A file under the current directory keeps its relative path. Any other file keeps only its base name.
+    """
     path = Path(os.path.normpath(Path.cwd() / name))
     return path.relative_to(Path.cwd()) if path.is_relative_to(Path.cwd()) else Path(path.name)
 

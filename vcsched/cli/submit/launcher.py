@@ -1,7 +1,8 @@
-"""Builds the program in POSIX shell that prepares a container and then starts the user's command.
+"""Builds the launcher: a POSIX shell program that prepares a container and then starts the user's command.
 
-The program consists of the files in `sh` that the job needs, each after the variables that it reads. Its supervisor
-turns the exit code 0 of a stopped command into 143. A job gets no program if its image may have no shell.
+The launcher is joined from those files in `sh/` that the job needs, each preceded by the variables that it reads. If
+the command is told to stop and exits with 0, the launcher's supervisor reports 143 instead. A job gets no launcher if
+its image may lack a shell.
 """
 
 import base64
@@ -22,10 +23,14 @@ from vcsched.kube.workloads.outline import Obj, items
 
 TASK_ID = "SLURM_ARRAY_TASK_ID"
 RANK = "{rank}"
-"""Stands for the rank or task number in the path of a log file. `{rank:03}` pads it with zeros to three digits."""
+"""The placeholder for the rank or task number in the path of a log file.
+
+`{rank:03}` pads it with zeros to three digits.
+"""
 RANKS = re.compile(r"\{rank(?::(0[0-9]+))?\}")
 HOME, USER = f"{FOLDER}-home", "vcsched"
-"""The home and name of a user whose id `submit` sets, since the image may not know that id."""
+"""The home directory and user name for a user ID that `submit` sets, because the image may have no account for that ID.
+"""
 _ARRAY_ID = "SLURM_ARRAY_JOB_ID"
 _DEFAULT_GRACE_S = 30  # that of Kubernetes
 _LONGEST_VARIABLE = 100_000  # Linux limits a variable to 128 KiB
@@ -34,8 +39,9 @@ _WORK = f"{FOLDER}/.work"
 _PYTHON = re.compile(r"python[0-9.]*")
 _PYTHON_TOOLS = ("torchrun", "accelerate", "deepspeed")
 _HAS_PYTHON = re.compile(r"(.*/)?([^/]*venv|[^/]*conda[0-9]*|envs/[^/]+)/bin/?|/usr/bin/?")
-"""Folders that have `python3` beside their tools. pip also installs tools into ~/.local/bin and /usr/local/bin, for a
-Python that is elsewhere."""
+"""Matches the folders in which `python3` lies next to the tools that pip installs. ~/.local/bin and /usr/local/bin do
+not match, because pip also installs tools there for a Python that is elsewhere.
+"""
 _FIND_SHELL = """\
 import os, sys
 is_plain = all(name.replace("_", "a").isalnum() and not name[0].isdigit() for name in os.environ)
@@ -46,17 +52,24 @@ except OSError:
     if "VCSCHED_JOB" in os.environ:
         os.write(2, ("vcsched: this pod has no fence, since the image has no %s\\n" % shell[0]).encode())
     os.execvp(sys.argv[4], sys.argv[4:])"""
-"""Takes the arguments of `sh -c`, and runs the command by itself in an image that has Python and no shell. Only bash
-passes on variables with names such as `api-key`. Only a job with a fence has `VCSCHED_JOB`."""
+"""A Python program that stands in for `sh -c` in an image that is only known to have Python.
+
+It runs a shell if there is one, and otherwise runs the user's command directly. It needs bash if a variable has a name
+such as `api-key`, because other shells drop those. It warns of a missing shell only if `VCSCHED_JOB` is set, which
+marks a job with a fence.
+"""
 
 POLL_S = 5.0
 """The interval at which a pod reads the record of its fence."""
 PATIENCE = 5
-"""The polls for which such a read may hang before the program is paused."""
+"""The number of polling intervals for which reading the fence's record may hang before the user's program is paused."""
 WAIT_S = 35.0
-"""How long a pod waits for an earlier one that has not recorded its end. By then that one is killed or paused."""
+"""How long a new pod waits for its predecessor if the predecessor has not recorded its end.
+
+After this time, the predecessor has been killed or paused.
+"""
 LOOKUPS = 60
-"""How often a pod looks up the address of another, once a second, before it uses that one's name."""
+"""How many times a pod tries to resolve another pod's address, once a second, before it uses the host name instead."""
 _TRAITS = {  # of a script, for its prelude
     "looks_up": r"\b(getent|nslookup|dig|ping|gethostbyname)\b|[(`]host ",
     "sets_path": r"\bPATH=(?!.*\$\{?PATH\b)|/etc/profile",
@@ -64,14 +77,20 @@ _TRAITS = {  # of a script, for its prelude
 
 
 def part(name: str, **inputs: str) -> str:
-    """Return a file of `sh` without its comments, since every pod stores it, after assignments of its inputs."""
+    """Return the shell code of `sh/<name>.sh`, preceded by assignments of `inputs`.
+
+    Comments are stripped, because every pod stores the code.
+    """
     source = resources.files("vcsched.cli.submit").joinpath("sh", f"{name}.sh").read_text(encoding="utf-8")
     code = [line for line in map(str.strip, source.splitlines()) if line and not line.startswith("#")]
     return "\n".join([*(f"_{each}={shlex.quote(value)}" for each, value in inputs.items()), *code])
 
 
 def command(wanted: Obj) -> list[str]:
-    """Return the container's command. A script is one of its words, where the controller `retry` looks for torchrun."""
+    """Return the container's command: the launcher, if the job gets one, followed by the user's command.
+
+    The text of a script is passed as one argument, which the `retry` controller searches for torchrun.
+    """
     script = wanted["script"]
     if _needs_shell(wanted):
         parts = [part("fail"), part("home"), *_preparation(wanted), *_start(wanted)]
@@ -90,7 +109,10 @@ def command(wanted: Obj) -> list[str]:
 
 
 def shell_for(wanted: Obj) -> list[str]:
-    """Return the words that start a shell and need no more of the image than the job does; none if there are none."""
+    """Return the command that starts a shell in the job's image, or an empty list if the image may have none.
+
+    The command relies only on programs that the job itself needs.
+    """
     if _needs_shell(wanted):
         return ["sh"]
     first = wanted["command"][0] if wanted["command"] else ""
@@ -109,7 +131,7 @@ def shell_for(wanted: Obj) -> list[str]:
 
 
 def own_fields(wanted: Obj) -> dict[str, str]:
-    """Return the variables by which the program knows its pod, each with the path of the pod's field."""
+    """Return the environment variables that tell the launcher about its pod, each with its downward API field path."""
     fields = {"VCSCHED_POD": "metadata.name"} if wanted["fence"] or wanted["log_file"] else {}
     if wanted.get("signal"):
         fields["VCSCHED_TIME"] = f"metadata.annotations['{keys.RUNNING_ESTIMATE}']"
@@ -122,13 +144,15 @@ def own_fields(wanted: Obj) -> dict[str, str]:
 
 
 def is_fenced(job: Obj) -> bool:
-    """Return whether a Job has a fence, by which a later job of its name stops its pods."""
+    """Return whether a Job has a fence, through which a later job with the same name can stop this Job's pods."""
     containers = items(job, "spec.template.spec.containers")
     return any(each["name"] == "VCSCHED_JOB" for container in containers for each in items(container, "env"))
 
 
 def variables(wanted: Obj) -> dict[str, str]:
-    """Return the variables that carry the files, and those from which `logs` learns what the program does."""
+    """Return the environment variables that carry the packed files, and those that tell `vcsched logs` about the job's
+    task numbers and log file.
+    """
     found = _packed_files(wanted)
     if wanted["array"] and wanted["array"].is_renumbered:
         found[arrays.VARIABLE] = wanted["array"].text
@@ -138,7 +162,9 @@ def variables(wanted: Obj) -> dict[str, str]:
 
 
 def session(job: Progress, words: tuple[str, ...]) -> tuple[str, ...]:
-    """Return a command for `kubectl exec` that has the task numbers and directory of the container's own command."""
+    """Wrap `words` for `kubectl exec`, so that they run with the same task numbers and working directory as the
+    container's own command.
+    """
     has_ids = job.is_submitted and job.variable(_ARRAY_ID) and job.variable("SLURM_JOB_ID")
     lines = [part("job_id")] if has_ids and job.variable("SLURM_NNODES") in ("", "1") else []
     if job.variable(arrays.VARIABLE):
@@ -173,7 +199,9 @@ def _preparation(wanted: Obj) -> Iterator[str]:
 
 
 def _start(wanted: Obj) -> Iterator[str]:
-    """Run the command under the supervisor, with the fence, the timer and the log file that the job has."""
+    """Yield the shell code that runs the command under the supervisor, with the job's fence, signal timer and
+    log file.
+    """
     log_file, fence, signal = wanted["log_file"], wanted["fence"], wanted.get("signal")
     yield from (part("processes"), part("terminate"))
     if fence:
@@ -195,7 +223,7 @@ def _start(wanted: Obj) -> Iterator[str]:
 
 
 def _with_rank(path: str) -> str:
-    """Return a word of the shell for a path that may contain `RANK`."""
+    """Quote a path for the shell, replacing each `RANK` placeholder with an expression for the pod's rank."""
     return "".join(
         f'"$(printf %{each or ""}d "$JOB_COMPLETION_INDEX")"' if position % 2 else shlex.quote(each)
         for position, each in enumerate(RANKS.split(path))
@@ -203,7 +231,10 @@ def _with_rank(path: str) -> str:
 
 
 def _stand_ins(wanted: Obj) -> Iterator[str]:
-    """Give a script for Slurm its nodes, `srun` and `scontrol`. It may call them through other scripts or programs."""
+    """Yield the shell code that gives a Slurm script its node list and stand-ins for `srun` and `scontrol`.
+
+    The stand-ins also work when the script calls them through other scripts or programs.
+    """
     script, layout, signal = wanted["script"], wanted["layout"], wanted.get("signal")
     yield part("nodes", job=wanted["name"], pods=str(wanted["pods"]), calls_srun="1" * layout.calls_srun)
     of_job = {"tasks": str(layout.tasks), "script": posixpath.join(FOLDER, script.path), "tries": str(LOOKUPS)}
@@ -231,7 +262,10 @@ def _has_prelude(script: Script) -> bool:
 
 
 def _with_prelude(script: Script) -> str:
-    """Return the text of a script for Slurm. Its shell first reads `sh/prelude.sh`; its lines keep their numbers."""
+    """Return the text of a Slurm script, changed to source `sh/prelude.sh` first if it needs that.
+
+    Line numbers stay the same.
+    """
     at = script.text.find("\n") + 1 if script.text.startswith("#!") else 0
     return script.text[:at] + f". {FOLDER}/.slurm/prelude; " * _has_prelude(script) + script.text[at:]
 

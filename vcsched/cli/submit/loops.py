@@ -1,7 +1,8 @@
-"""Finds the loops of a script for Slurm that start one launcher on each node: `srun -w "$node" … &`, then `wait`.
+"""Finds the loops of a Slurm script that start one launcher on each node: `srun -w "$node" … &`, then `wait`.
 
-A pod runs the step for its own node and skips the others. That is right only for steps that run side by side, and a
-program cannot tell whether its shell waits for it. So `submit` marks these calls, and `srun` refuses unmarked ones.
+Each pod runs the step for its own node and skips the others. This is correct only for steps that run in parallel, and
+at run time `srun` cannot tell whether its shell waits for it. So `submit` marks these calls in the script, and the
+`srun` stand-in refuses unmarked ones.
 """
 
 import re
@@ -17,7 +18,9 @@ _WAIT = re.compile(r"(?:^|[;&|({]|\b(?:do|then|else|if|time)\s)[\s!]*(wait)\b(\s
 
 
 class Launch(NamedTuple):
-    """Has the positions in the script's text after `srun`, after its `&`, and of the `wait` that follows."""
+    """A background call of `srun` in a script, as three offsets in the script's text: after `srun`, after its `&`, and
+    at the following `wait`.
+    """
 
     start: int
     end: int
@@ -39,8 +42,11 @@ def launches(script: Script, starts: Iterable[int]) -> list[Launch]:
 
 
 def with_marks(script: Script, found: list[Launch]) -> Script:
-    """Return the script with the line of its `wait` in each launch. The shell itself records that it has passed the
-    `&`, since it may end before `srun` has started. `sh/stand_ins_end.sh` reads that."""
+    """Return the script with each launch marked with the line number of its `wait`.
+
+    A command is also inserted after each `&`, with which the shell records that it got there, because the shell may
+    exit before `srun` has started. `sh/stand_ins_end.sh` reads that record.
+    """
     text, marks = script.text, list[tuple[int, str]]()
     for start, end, wait in found:
         line = text.count("\n", 0, wait) + 1

@@ -1,4 +1,4 @@
-"""The objects of a job: a plain Indexed Job, and the headless Service that gives its pods names."""
+"""Builds the objects of a job: a plain Indexed Job, and the headless Service that gives its pods DNS names."""
 
 import math
 
@@ -35,7 +35,9 @@ def interactive_job(wanted: Obj) -> Obj:
 
 
 def run_as(pod: Obj, user: int, group: int) -> None:
-    """Give a pod's container a user, as most images have root, and a context that Pod Security `restricted` admits.
+    """Make a pod's container run as a non-root user, with a security context that Pod Security `restricted` admits.
+
+    Most images would run as root.
 
     The user gets a home and a name unless the container states them. Without these, programs write their caches to
     `/`, and Python's `getpass.getuser` fails.
@@ -59,7 +61,11 @@ def run_as(pod: Obj, user: int, group: int) -> None:
 
 
 def _job(wanted: Obj) -> Obj:
-    """The gang is said on the pod template, so that it holds whatever the scheduler's --gangs-from is."""
+    """Build the Indexed Job for the options `wanted`.
+
+    The gang is declared in annotations of the pod template, so that it applies regardless of the scheduler's
+    --gangs-from.
+    """
     name, pods, time_s = wanted["name"], wanted["pods"], wanted["time_s"]
     annotations = {
         keys.GROUP_MIN_MEMBER: str(pods),
@@ -129,20 +135,31 @@ def _job(wanted: Obj) -> Obj:
 
 
 def _short_names(wanted: Obj) -> Obj:
-    """Let the pods of a script for Slurm find each other by their host names, as its nodes do."""
+    """Return the `dnsConfig` that lets the pods of a Slurm script reach each other by short host name, as Slurm's nodes
+    do.
+
+    It is empty for other jobs.
+    """
     has_peers = wanted.get("layout") and wanted["pods"] > 1
     return {"searches": [f"{wanted['name']}.{wanted['namespace']}.svc.cluster.local"]} if has_peers else {}
 
 
 def _tolerations(wanted: Obj) -> list[Obj]:
-    """A pod is not force-deleted while it tolerates the outage, which by Kubernetes' default is for five minutes."""
+    """Return the pod's tolerations: one for GPU nodes, and one of 60 seconds for an unreachable node.
+
+    The second shortens Kubernetes' default of five minutes, because a pod is not force-deleted while it tolerates the
+    outage.
+    """
     gpus = {"key": wanted["gpu_resource"], "operator": "Exists", "effect": "NoSchedule"}
     outage = {"key": keys.TAINT_UNREACHABLE, "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 60}
     return [gpus] * bool(wanted["gpus"]) + [outage] * (not wanted["no_force_delete"])
 
 
 def _volumes(wanted: Obj) -> tuple[list[Obj], list[Obj]]:
-    """Return the volumes and their mounts. A claim is one volume however often it is mounted, as kubelets require."""
+    """Return the pod's volumes and their mounts.
+
+    A claim that is mounted several times is still one volume, as the kubelet requires.
+    """
     shm = _set({"medium": "Memory", "sizeLimit": wanted["shm_size"]})
     volumes: dict[str, Obj] = {"": {"name": "shm", "emptyDir": shm}}
     mounts = [{"name": "shm", "mountPath": "/dev/shm"}]  # the default of 64 MiB is too small for NCCL
@@ -158,7 +175,12 @@ def _volumes(wanted: Obj) -> tuple[list[Obj], list[Obj]]:
 
 
 def _environment(wanted: Obj) -> list[Obj]:
-    """torchrun takes the default of each option --x from PET_X. The other names are for programs that do without it."""
+    """Return the container's environment variables: the rendezvous settings, the launcher's variables and the user's
+    own.
+
+    torchrun reads the default of each option --x from PET_X. MASTER_ADDR, MASTER_PORT and NODE_RANK are for programs
+    that do not use torchrun.
+    """
     name = wanted["name"]
     first = f"{name}-0.{name}" if wanted["pods"] > 1 else "localhost"
     values = {"PET_NNODES": str(wanted["pods"]), "PET_NPROC_PER_NODE": str(wanted["gpus"] or 1)}
@@ -176,7 +198,7 @@ def _environment(wanted: Obj) -> list[Obj]:
 
 
 def service(wanted: Obj) -> Obj:
-    """Return the Service of the job that has this `name` and `namespace`."""
+    """Return the headless Service for the job that `wanted["name"]` and `wanted["namespace"]` identify."""
     spec = {"clusterIP": "None", "publishNotReadyAddresses": True, "selector": {keys.BATCH_JOB_NAME: wanted["name"]}}
     meta = {"name": wanted["name"], "namespace": wanted["namespace"]}
     return {"apiVersion": "v1", "kind": "Service", "metadata": meta, "spec": spec}

@@ -1,4 +1,4 @@
-"""Makes `mpirun` work in a script for Slurm that has one node. It cannot reach the other pods of a job."""
+"""Makes `mpirun` work in a single-node Slurm script. `mpirun` cannot reach the other pods of a job."""
 
 _ON_ITS_OWN = {
     # Open MPI 4 and 5. Other pods share the node's cores, so ranks are not bound to the first of them.
@@ -12,8 +12,12 @@ _AS_ROOT = {"OMPI_ALLOW_RUN_AS_ROOT": "1", "OMPI_ALLOW_RUN_AS_ROOT_CONFIRM": "1"
 
 
 def mpi_variables(pods: int, tasks: int) -> dict[str, str]:
-    """Return the variables with which `mpirun` starts a rank for each task by itself. With several pods it is left to
-    ask `srun` for the other nodes. That fails the job, where each pod would otherwise repeat the whole run."""
+    """Return the environment variables that configure `mpirun` in a pod.
+
+    In a single pod, they make `mpirun` start one local rank for each task, without Slurm. With several pods, `mpirun`
+    still asks `srun` for the other nodes, which fails the job. That is intended: otherwise each pod would silently
+    repeat the whole run.
+    """
     if pods > 1:
         return dict(_AS_ROOT)
     return _AS_ROOT | _ON_ITS_OWN | (dict.fromkeys(_SLOTS, str(tasks)) if tasks > 1 else {})

@@ -1,4 +1,5 @@
-"""Keeps a new job from running beside the pods of a deleted job of the same name, which write to the same paths.
+"""Keeps a new job from running at the same time as the pods of a deleted job with the same name, which write to the
+same paths.
 
 This covers the pods that the API server still has. One that was force-deleted is stopped by its fence.
 """
@@ -15,12 +16,18 @@ from vcsched.kube.workloads.kinds import JOB
 from vcsched.kube.workloads.outline import Obj, at, items
 
 STOP_S = 45.0
-"""How long `submit` waits for those pods to stop; somewhat more than the default grace period."""
+"""How long `submit` waits for the pods of a deleted job with the same name to stop.
+
+It is somewhat more than the default grace period.
+"""
 
 
 def await_end(cluster: Cluster, wanted: Obj) -> None:
-    """Wait until no pod of a deleted job of this name may run. Raises `click.ClickException` if one remains, unless
-    the user accepts two copies with `force_delete`."""
+    """Wait until no pod of a deleted job with the new job's name can still be running.
+
+    Raises `click.ClickException` if such a pod remains after `STOP_S`, unless the user accepts two copies with
+    `force_delete`.
+    """
     name, namespace = wanted["name"], wanted["namespace"]
     query = {"labelSelector": f"{keys.BATCH_JOB_NAME}={name}"}
 

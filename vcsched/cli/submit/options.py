@@ -26,7 +26,10 @@ _LABEL_KEY = re.compile(r"([-a-z0-9.]{1,253}/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[
 
 
 class Mount(NamedTuple):
-    """A claim or Secret. A Secret without a path becomes environment variables."""
+    """A PersistentVolumeClaim or Secret to mount in the container.
+
+    A Secret without a `path` becomes environment variables.
+    """
 
     name: str
     path: str
@@ -197,8 +200,10 @@ POD = together(
 
 
 def gpu_types(asked: str, wanted: Obj) -> tuple[set[str], set[str]]:
-    """Return the cluster's GPU types that a name may mean, such as NVIDIA-A100-SXM4-80GB for a100, and all of them.
-    Both are empty if the scheduler does not answer."""
+    """Return the cluster's GPU types that the name `asked` may mean, and all of the cluster's types.
+
+    For example, a100 may mean NVIDIA-A100-SXM4-80GB. Both sets are empty if the scheduler does not answer.
+    """
     answer: Obj = {"groups": []}
     with suppress(click.ClickException):
         answer = ask(wanted["daemon"], wanted["token"], "/nodes", {})
@@ -214,7 +219,10 @@ def _words(gpu_type: str) -> set[str]:
 
 
 def expand_gpu_type(wanted: Obj) -> None:
-    """Replace --gpu-type with the one type that it means. With --force it may name nodes that do not exist yet."""
+    """Replace the value of --gpu-type with the full name of the type, if exactly one type matches.
+
+    With --force the value is kept, because it may refer to nodes that do not exist yet.
+    """
     if wanted["gpu_type"] and not wanted["force"] and len(meant := gpu_types(wanted["gpu_type"], wanted)[0]) == 1:
         wanted["gpu_type"] = meant.pop()
 

@@ -1,6 +1,7 @@
-"""Warns of paths in a job's command or script that name a local file, and do not lead to it in the container.
+"""Warns about paths in a job's command or script that name a local file which will not be at that path in the
+container.
 
-It splits shell code into words without running it, so it sees neither variables nor what follows a change of directory.
+Shell code is split into words without being run, so variables and anything after a change of directory are not checked.
 """
 
 import os
@@ -19,7 +20,10 @@ _LEAVES = re.compile(r"""(?:^|[\s;&|(])(?:cd|pushd)\s+(?!\s|["']?\$\{?SLURM_SUBM
 
 
 def path_warnings(wanted: Obj) -> Iterator[str]:
-    """Yield at most one warning for each path. The options are complete."""
+    """Yield at most one warning for each path in the job's command and script.
+
+    `options.complete` must have run on `wanted`.
+    """
     script, texts = wanted["script"], list(wanted["command"])
     if script and not script.is_python:
         texts.append(script.code)
@@ -36,7 +40,10 @@ def path_warnings(wanted: Obj) -> Iterator[str]:
 
 
 def _warning(word: str, workdir: str, sent: Sequence[str]) -> Iterator[str]:
-    """Yield what to do about a relative path, if anything. `workdir` is "" for that of the image."""
+    """Yield a warning if the relative path `word` means a local file that the container will not find there.
+
+    `workdir` is "" for the image's own working directory. `sent` has the values of --file.
+    """
     if files.source_of(_joined(workdir, word), sent):
         return
     places = [_joined(files.FOLDER, word), *_places(word, sent)]
@@ -54,7 +61,10 @@ def _warning(word: str, workdir: str, sent: Sequence[str]) -> Iterator[str]:
 
 
 def _is_own(path: str) -> bool:
-    """Return whether an absolute path is below the current directory or the home. Any other may be the image's."""
+    """Return whether an absolute path is under the user's current or home directory.
+
+    Any other path may refer to a file of the image.
+    """
     folders = {os.getcwd(), os.path.expanduser("~")} - {"/"}
     return not Path(path).is_relative_to(files.FOLDER) and any(map(Path(path).is_relative_to, folders))
 

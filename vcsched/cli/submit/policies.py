@@ -1,7 +1,8 @@
-"""Fits a Job to the Pod Security level, the LimitRanges and the ResourceQuotas of its namespace.
+"""Adapts a Job to the Pod Security level, the LimitRanges and the ResourceQuotas of its namespace.
 
-These refuse pods and not Jobs, and a user may not create a pod, even in a dry run. So the rules are applied here, as
-far as the user may read them. `refusal_of_pods` catches the rest after the Job is created.
+These policies refuse pods rather than Jobs, and a user may lack the permission to create a pod, even in a dry run. So
+this module evaluates the policies itself, as far as the user may read them. `refusal_of_pods` catches the remaining
+refusals after the Job is created.
 """
 
 from collections.abc import Iterator
@@ -35,7 +36,10 @@ _OPTIONS = {keys.CPU: "--cpu", keys.MEMORY: "--memory"}
 
 
 def fit(cluster: Cluster, job: Obj, *, is_update: bool = False) -> list[str]:
-    """Add the security context and the limits that the namespace requires. Return why it still refuses the pods."""
+    """Add to a Job the security context and the limits that its namespace requires.
+
+    Return the reasons why the namespace would still refuse the Job's pods.
+    """
     home, pod = f"/api/v1/namespaces/{job['metadata']['namespace']}", job["spec"]["template"]["spec"]
     container, meta = pod["containers"][0], mapping(_read(cluster, home), "metadata")
     is_restricted = mapping(meta, "labels").get(keys.POD_SECURITY_LEVEL) == "restricted"
@@ -52,7 +56,9 @@ def fit(cluster: Cluster, job: Obj, *, is_update: bool = False) -> list[str]:
 
 
 def quota_refusal(cluster: Cluster, namespace: str, pod: Obj) -> str:
-    """Return which ResourceQuota could never hold a pod of this spec, or ""."""
+    """Return a message that names a ResourceQuota too small ever to hold one pod with the spec `pod`, or "" if there is
+    none.
+    """
     ranges, quotas = _rules(cluster, f"/api/v1/namespaces/{namespace}", pod)
     return quota.too_small(quotas, _spec(ranges, pod), 1)
 
@@ -91,7 +97,10 @@ def _spec(ranges: list[Obj], pod: Obj) -> PodSpec:
 
 
 def _add_limit(resources: Obj, name: str, ranges: list[Obj], quotas: dict[str, ResourceQuota], is_update: bool) -> str:
-    """Limit a resource to its request, if the pods would be refused otherwise. Return what the user must add, or ""."""
+    """Set the limit of the resource `name` to its request, if the namespace would otherwise refuse the pods.
+
+    If there is no request to copy, return a message that says which option the user must give. Otherwise return "".
+    """
     if name in mapping(resources, "limits"):
         return ""
     request, limit = (_admitted(resources, ranges)[side].get(name) for side in ("requests", "limits"))
@@ -130,8 +139,11 @@ def _breaches(rule: Obj, admitted: Obj) -> Iterator[str]:
 
 
 def refusal_of_pods(cluster: Cluster, found: Found, *, checks_queue: bool) -> str:
-    """Wait for the first pod of a new Job, and return the API server's words if it refuses that. With `checks_queue`,
-    also wait for the pod's first condition, where a scheduler that could not be asked names a forbidden queue."""
+    """Wait for the first pod of a new Job. Return the API server's message if it refuses to create the pod, or else "".
+
+    With `checks_queue`, also wait for the pod's first condition, and return its message if it says that the namespace
+    may not use the queue. That is for when the scheduler could not be asked beforehand.
+    """
     meta = found.obj["metadata"]
     home = f"/api/v1/namespaces/{meta['namespace']}"
     pods = {"labelSelector": f"{keys.BATCH_JOB_NAME}={meta['name']}", "limit": "20"}
@@ -155,5 +167,8 @@ def refusal_of_pods(cluster: Cluster, found: Found, *, checks_queue: bool) -> st
 
 
 def is_lasting(refusal: str) -> bool:
-    """Return whether a refusal is about the pod itself, unlike that of a full quota or of a webhook that is down."""
+    """Return whether the refusal of a pod is permanent because it is about the pod itself.
+
+    A full quota or a webhook that is down is temporary.
+    """
     return "exceeded quota" not in refusal and any(sign in refusal for sign in _LASTING)

@@ -1,7 +1,7 @@
-"""Checks the address and the port at which the pods of a script for Slurm meet.
+"""Checks the rendezvous address and port of a Slurm script that runs in several pods.
 
-Slurm runs a line that picks a port once, and here each pod would draw its own. A pod has its own network, so any port
-is free.
+Under Slurm, a line that picks a random port runs once. Here every pod runs it and would pick a different port. A fixed
+port is safe instead, because each pod has its own network.
 """
 
 import re
@@ -26,7 +26,10 @@ def address_warnings(script: Script, job: str) -> list[str]:
 
 
 def with_fixed_ports(script: Script) -> tuple[Script, list[str]]:
-    """Return the script with a number for each drawn port that has a line of its own, and a warning for each."""
+    """Return the script with each randomly picked port replaced by a fixed number, and a warning for each such port.
+
+    An assignment that shares its line with other code only gets the warning.
+    """
     lines, warnings = script.text.split("\n"), list[str]()
     for at, code in enumerate(script.code.split("\n")):
         if (found := _ASSIGNMENT.fullmatch(code)) and _DRAWN.search(value := found[2]):

@@ -28,7 +28,10 @@ _LONG_LIST = re.compile(r"^(#SBATCH.*?[ =\[])[-0-9,:]{200,}", re.MULTILINE)
 
 
 def apply_directives(wanted: Obj) -> None:
-    """Set the options that the command line has not, from the script. Raises `WrongUseError`."""
+    """Fill in the options that the command line does not give from the script's `#SBATCH` lines.
+
+    Raises `WrongUseError`.
+    """
     if (script := wanted["script"]) is None:
         return
     found, warnings = directives.read(script)
@@ -48,7 +51,10 @@ def apply_directives(wanted: Obj) -> None:
 
 
 def _check_steps(wanted: Obj) -> list[str]:
-    """Fit a script to pods that each run all of it, and return warnings. Raises `WrongUseError` if it must fail."""
+    """Adapt a Slurm script to the fact that every pod runs all of it, and return warnings.
+
+    Raises `WrongUseError` if the script is certain to fail.
+    """
     script, layout, warnings = wanted["script"], wanted["layout"], list[str]()
     if wanted["pods"] > 1 and script.is_shell and layout.calls_srun:
         wanted["script"], warnings = ports.with_fixed_ports(script)
@@ -64,7 +70,11 @@ def _check_steps(wanted: Obj) -> list[str]:
 
 
 class _Translation:
-    """A directive is read only if no option replaces it, so an option also gets around one that cannot be read."""
+    """The translation of one script's `#SBATCH` directives into options of `submit`.
+
+    A directive is parsed only if the command line does not give the matching option. So an option can also override a
+    directive that cannot be parsed.
+    """
 
     def __init__(self, found: dict[str, Directive], wanted: Obj, warnings: list[str]) -> None:
         self._found, self._wanted, self._warn = found, wanted, warnings.append
@@ -75,7 +85,10 @@ class _Translation:
         self._only_task: int | None = None  # of an array that runs as a gang
 
     def run(self) -> None:
-        """Set the options. Later ones are computed from earlier ones."""
+        """Set the options from the directives.
+
+        The order matters, because later options are computed from earlier ones.
+        """
         wanted = self._wanted
         self._set("name", lambda name: options.name_after(self._value(name)), "job-name")  # Slurm's names may repeat
         self._set("queue", self._queue, "partition")
@@ -109,7 +122,11 @@ class _Translation:
         return self._ctx.get_parameter_source(option) is ParameterSource.DEFAULT
 
     def _set(self, option: str, translate: Callable[[str], object], *names: str) -> None:
-        """Give an option the translation of the first of these directives, checked as on the command line."""
+        """Set `option` by translating the first of the directives `names` that the script has, unless the command line
+        gives the option.
+
+        The value is validated as on the command line.
+        """
         name = next((each for each in names if each in self._found), "")
         if not name or not self._is_open(option):
             return
@@ -151,7 +168,10 @@ class _Translation:
         return self._counts.tasks_of_pod(self._wanted["pods"])
 
     def _layout(self) -> steps.Layout:
-        """Tasks share all GPUs of their pod if --gpus has left too few to give each its own."""
+        """Return how Slurm's tasks are laid out in the pods.
+
+        If --gpus leaves too few GPUs to give each task its own, the tasks share all GPUs of their pod.
+        """
         counts, wanted = self._counts, self._wanted
         own, sharing = counts.gpus_per_task or min(1, counts.tasks_per_gpu), counts.tasks_per_gpu or 1
         binding = self._value("gpu-bind").removeprefix("verbose,")
@@ -164,7 +184,10 @@ class _Translation:
         return steps.Layout(counts.all_tasks(wanted["pods"]), own, sharing, calls.names(wanted["script"], "srun"))
 
     def _array(self, name: str) -> str:
-        """In Slurm, the list may be in brackets, and a single number is that of a task."""
+        """Translate Slurm's --array into the syntax of `submit`.
+
+        In Slurm, the list may be in brackets, and a single number is a task's ID rather than a count.
+        """
         listed = re.sub(r"^\[(.*)\](%|$)", r"\1\2", self._value(name))
         return re.sub(r"^(\d+)(%|$)", r"\1-\1\2", listed)
 
@@ -250,7 +273,10 @@ class _Translation:
         return (self._count("cpus-per-task") or 1) * self._tasks()
 
     def _memory(self, name: str) -> str:
-        """Slurm's units are binary, and a bare number is in MiB."""
+        """Translate a memory directive into a Kubernetes quantity for one pod.
+
+        Slurm's units are binary, and a bare number is in MiB.
+        """
         if not (found := re.fullmatch("([0-9]{1,12})(?:([KMGT])I?B?)?", self._value(name).upper())):
             raise click.BadParameter(f"{self._value(name)!r} is no size; write 500M or 16G")
         if not int(found[1]):
@@ -260,7 +286,10 @@ class _Translation:
         return f"{math.ceil(int(found[1]) * times[name])}{found[2] or 'M'}i"
 
     def _workdir(self, name: str) -> str:
-        """A folder of the Slurm cluster that is on no volume would be created empty in the container."""
+        """Return the path of --chdir if it is on a volume; otherwise warn and return "".
+
+        A folder that is on no volume would be created empty in the container.
+        """
         path = PurePosixPath(posixpath.normpath(self._value(name)))
         if any(path.is_relative_to(each.path) for each in self._wanted["volumes"]):
             return str(path)
@@ -268,7 +297,10 @@ class _Translation:
         return ""
 
     def _log_file(self) -> str:
-        """Return the path for a pattern, or "" if it is on no volume. Pods never share a file."""
+        """Return the log file's path for the pattern of Slurm's --output, or warn and return "" if it cannot be used.
+
+        The rank is added to a path that several pods would otherwise share.
+        """
         wanted, name = self._wanted, re.sub("%([0-9]{0,9})(.)", self._symbol, self._value("output"))
         path, place = posixpath.join(wanted["workdir"], name), self._found["output"].place
         if "%u" in name or not options.is_on_volume(path, wanted):
@@ -289,8 +321,11 @@ class _Translation:
         return symbols.get(found[2], found[0])
 
     def _variables(self) -> dict[str, str]:
-        """Frameworks take SLURM_PROCID and SLURM_NTASKS to mean that srun starts the processes. So they are set only
-        for a script that calls it or names them."""
+        """Return the SLURM_* environment variables of the job's pods.
+
+        SLURM_PROCID and SLURM_NTASKS are set only if the script calls `srun` or mentions them, because frameworks take
+        them to mean that `srun` starts the processes.
+        """
         wanted = self._wanted
         cpus = math.ceil(exact(wanted["cpu"] or "1"))
         values = {

@@ -20,14 +20,20 @@ from vcsched.kube.printable import printable
 from vcsched.kube.workloads.outline import Obj
 
 MOST_BYTES = 100 << 10
-"""The script is one argument of the container's command, and Linux limits each to 128 KiB."""
+"""The size limit of a script.
+
+The script is one argument of the container's command, and Linux limits each argument to 128 KiB.
+"""
 _SUFFIXES = (".sh", ".bash", ".py", ".slurm", ".sbatch")
 _READS_INPUT = re.compile(r"(\S*/)?((ba|da|a|z|k)?sh( -[elsuvx]+)*|python[0-9.]*( -[uBO]+)*)( -)?")
 
 
 class Script(NamedTuple):
-    """`path` is relative to `files.FOLDER`. `word` is the command that named the script, if that may also mean a
-    program of the container, which then runs instead."""
+    """A local script that is sent with a job.
+
+    `path` is where the container has it, relative to `files.FOLDER`. `word` is the command word that named the script,
+    if that word could also name a program in the container; such a program then runs instead of the script.
+    """
 
     path: str
     text: str
@@ -36,22 +42,22 @@ class Script(NamedTuple):
 
     @property
     def is_python(self) -> bool:
-        """Whether Python runs it, so that its words are not those of a shell."""
+        """Whether the script is run by Python, and so must not be parsed as shell code."""
         return self.path.endswith(".py") or "python" in (self.interpreter or self.text.split("\n"))[0]
 
     @property
     def is_shell(self) -> bool:
-        """Whether a shell of the Bourne family runs it."""
+        """Whether the script is run by a shell of the Bourne family."""
         return bool(re.search(r"\b(ba|da|a|z|k)?sh\b", (self.interpreter or self.text.split("\n"))[0]))
 
     @property
     def code(self) -> str:
-        """The text without its comments, in the same lines."""
+        """The script's text with comments removed. Line numbers stay the same."""
         return "\n".join(re.sub(r"(^|\s)#.*", "", line) for line in self.text.split("\n"))
 
     @property
     def aligned_code(self) -> str:
-        """The text with spaces for its comments, so that each word keeps its position."""
+        """The script's text with comments replaced by spaces, so that each word keeps its offset."""
         return "\n".join(map(str.ljust, self.code.split("\n"), map(len, self.text.split("\n")), strict=False))
 
 
@@ -80,7 +86,10 @@ def take_script(wanted: Obj) -> Script | None:
 
 
 def warn_of_late_options(arguments: tuple[str, ...]) -> None:
-    """Warn of a script's arguments that are long options of the running command, unless that has got them too."""
+    """Warn about script arguments that look like misplaced long options of the vcsched command.
+
+    There is no warning for an option that the vcsched command was given too.
+    """
     ctx, words = click.get_current_context(), {each.partition("=")[0] for each in arguments if each.startswith("--")}
     for each in ctx.command.params:
         if ctx.get_parameter_source(each.name or "") is ParameterSource.DEFAULT:
@@ -89,7 +98,9 @@ def warn_of_late_options(arguments: tuple[str, ...]) -> None:
 
 
 def _is_absent(word: str, sent: tuple[str, ...]) -> bool:
-    """Return whether a command looks like a local file, but is neither here nor among those of --file."""
+    """Return whether a command word looks like the path of a local file, but the file neither exists locally nor is
+    sent with --file.
+    """
     path = PurePosixPath(word)
     if path.is_absolute() or not ("/" in word or path.suffix in _SUFFIXES) or os.path.lexists(word):
         return False
@@ -97,7 +108,9 @@ def _is_absent(word: str, sent: tuple[str, ...]) -> bool:
 
 
 def _sent_with_directives(wanted: Obj) -> Script | None:
-    """Return the file of --file that the command gives to a shell or Python, if it has `#SBATCH` lines."""
+    """Return the script that the command passes to a shell or to Python, if it is sent with --file and has `#SBATCH`
+    lines.
+    """
     words = wanted["command"]
     at = next((at for at, word in enumerate(words) if at and not word.startswith("-")), 0)
     reads_input = any(flag == "-" or "s" in flag for flag in words[1:at])
@@ -127,7 +140,10 @@ def is_script(path: Path) -> bool:
 
 
 def _input_is_script() -> bool:
-    """Look at standard input without consuming it: it may be the list that a loop around `submit` reads."""
+    """Return whether standard input is a file that starts with `#!`, and warn if it is another file or a pipe.
+
+    The input is not consumed, because it may be the list that a shell loop around `submit` is reading.
+    """
     if sys.stdin is None or sys.stdin.isatty():
         return False
     with suppress(OSError):

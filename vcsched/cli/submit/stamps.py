@@ -1,6 +1,7 @@
-"""Gives the pods of a script for Slurm the same time stamps: those of the submission.
+"""Makes all pods of a Slurm script use the same timestamp in names: the time of submission.
 
-Slurm runs `OUT=runs/$(date +%H%M%S)` once. Here each pod would read its own clock, and write to a folder of its own.
+Under Slurm, `OUT=runs/$(date +%H%M%S)` runs once. Here each pod would read its own clock and write to a different
+folder.
 """
 
 import re
@@ -22,8 +23,11 @@ _FUNCTION = re.compile(
 
 
 def with_fixed_stamps(script: Script) -> tuple[Script, list[str]]:
-    """Return the script with the present time in each `date` that makes a name, and a warning for each that cannot
-    have it. The pod still formats that time, in its own time zone; GNU and BusyBox both read `-d @SECONDS`."""
+    """Return the script with the current time fixed in each `date` call that builds a name, and a warning for each such
+    call that cannot be fixed.
+
+    The pod still formats the time, in its own time zone. GNU and BusyBox both accept `-d @SECONDS`.
+    """
     code, option = script.aligned_code, f" -d @{int(time.time())}"
     functions = [range(*each.span()) for each in _FUNCTION.finditer(code)]
     text, warnings, assigned = script.text, list[str](), set[tuple[str, str]]()
@@ -57,8 +61,11 @@ def with_fixed_stamps(script: Script) -> tuple[Script, list[str]]:
 
 
 def _makes_a_name(code: str, statement: str, variable: str, arguments: str) -> bool:
-    """Return whether a `date` reads the clock for a variable or a part of a word, and not for a timer or a message.
-    `statement` is the text of its command before it."""
+    """Return whether a `date` call reads the clock to build a name (a variable or part of a word), rather than for a
+    timer or a message.
+
+    `statement` is the text of the enclosing command up to the call.
+    """
     own_time = _OWN_TIME.search(arguments)
     if not _FORMAT.search(arguments) or (own_time and re.search(r"[$@]|-u?r\b|--ref", own_time[0])):
         return False
@@ -71,8 +78,11 @@ def _makes_a_name(code: str, statement: str, variable: str, arguments: str) -> b
 
 
 def _is_timer(code: str, statement: str, variable: str, arguments: str) -> bool:
-    """Return whether a `date` is in a sum, is read by another `date`, or counts seconds that are not part of a name
-    such as `run-$(date +%s)`."""
+    """Return whether a `date` call seems to measure elapsed time.
+
+    It does if it is used in arithmetic, if another `date` reads its result, or if it prints seconds that are not part
+    of a name such as `run-$(date +%s)`.
+    """
     if statement.count("((") > statement.count("))") or re.search(r"\b(let|expr)\s", statement):
         return True
     if variable and re.search(rf"\bdate\s[^)`\n]*\$\{{?{variable}\b[^)`\n]*%s", code):

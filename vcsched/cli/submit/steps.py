@@ -1,4 +1,7 @@
-"""Describes the forms of `srun` and `scontrol` that a pod's stand-ins run, for them and for the checks of `submit`."""
+"""Defines which arguments the pod's stand-ins for `srun` and `scontrol` accept.
+
+The stand-ins and the checks of `submit` both use these definitions.
+"""
 
 import re
 from collections.abc import Sequence
@@ -34,14 +37,20 @@ TASK_VARIABLES = frozenset(
         "STEP_GPUS", "LAUNCH_NODE_IPADDR", "SRUN_COMM_HOST",
     )
 )  # fmt: skip
-"""What only the tasks of `srun` have."""
+"""The environment variables that are set only in tasks that `srun` starts."""
 NODE_VARIABLES = frozenset(("SLURM_JOB_NODELIST", "SLURM_NODELIST", "SLURM_NODEID"))
-"""What the launcher sets, since it differs between the pods of a job or an array."""
+"""The environment variables that the launcher sets at run time, because they differ between the pods of a job or an
+array.
+"""
 _OPTION = re.compile(r"(--[^=]+|-[^-])=?(.*)", re.DOTALL)
 
 
 class Layout(NamedTuple):
-    """The tasks of a plain `srun`. With `gpus_per_task`, each `tasks_per_gpu` of them see only their own GPUs."""
+    """How an `srun` without options distributes Slurm's tasks.
+
+    `tasks` is the total in all pods. If `gpus_per_task` is not 0, each group of `tasks_per_gpu` tasks sees only its own
+    `gpus_per_task` GPUs.
+    """
 
     tasks: int
     gpus_per_task: int
@@ -50,15 +59,19 @@ class Layout(NamedTuple):
 
 
 def names_a_node(words: Sequence[str]) -> bool:
-    """Return whether the arguments of `srun` may run a program other than `hostname` on one node that they name."""
+    """Return whether the arguments of `srun` name a single node and run a program other than `hostname` on it."""
     given, rest = _options(words)
     is_one = given.get("nodes", "1") in ("1", "1-1") and not re.search(r"[,\[]|NODELIST", given.get("nodelist", ""))
     return is_one and bool({"nodelist", "relative"} & given.keys()) and bool(rest) and not _is_hostname(rest)
 
 
 def flaw_of_srun(words: Sequence[str], pods: int, tasks: int, *, is_launch: bool = False) -> str:
-    """Return why the stand-in would refuse these arguments, or "" if it would not or a variable decides that. A call
-    that `is_launch` belongs to a loop over the nodes."""
+    """Return why the pod's `srun` stand-in would refuse these arguments.
+
+    Return "" if it would accept them, or if that depends on a shell variable.
+
+    `is_launch` means that the call is part of a loop that starts one step on each node.
+    """
     if ":" in words:  # Slurm splits the line there, also among the program's arguments
         return "`srun … : …`, a heterogeneous step, is not supported; start one program that tests $SLURM_PROCID"
     given, rest = _options(words)
@@ -82,7 +95,10 @@ def flaw_of_srun(words: Sequence[str], pods: int, tasks: int, *, is_launch: bool
 
 
 def flaw_of_scontrol(words: Sequence[str]) -> str:
-    """Return why the stand-in would refuse these arguments, or "" if it would not or a variable decides that."""
+    """Return why the pod's `scontrol` stand-in would refuse these arguments.
+
+    Return "" if it would accept them, or if that depends on a shell variable.
+    """
     named = " ".join([word for word in words if not word.startswith("-d")][:2])
     if re.fullmatch(r"show (hostnames?|job|jobid)|(show )?\S*\$.*", named):
         return ""

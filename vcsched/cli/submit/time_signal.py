@@ -15,7 +15,10 @@ _SIGNALS = {  # by their numbers on Linux
 
 
 class TimeSignal(NamedTuple):
-    """In a script for Slurm the signal goes to the tasks of `srun`, unless it `is_for_script`."""
+    """The value of --signal: a signal that is sent `lead_s` seconds before the job's time limit.
+
+    In a Slurm script, the signal goes to the tasks of `srun`, or to the script itself if `is_for_script`.
+    """
 
     name: str
     lead_s: int
@@ -33,7 +36,7 @@ def parse(_: click.Context, __: click.Parameter, text: str | None) -> TimeSignal
 
 
 def signal_warnings(wanted: Obj) -> Iterator[str]:
-    """Yield why the signal would reach nobody. The options are complete."""
+    """Yield a warning if --signal would reach no process. `options.complete` must have run on `wanted`."""
     if not (signal := wanted.get("signal")):
         return
     if not wanted["time_s"]:

@@ -21,7 +21,9 @@ def say(message: str) -> None:
 
 @contextmanager
 def notes_to(receive: Callable[[str], None]) -> Iterator[None]:
-    """Pass what this thread and its tasks `say` to a function."""
+    """Within the context, pass the messages that this thread and its asyncio tasks `say` to `receive` instead of
+    printing them.
+    """
     token = _receiver.set(receive)
     try:
         yield

@@ -30,7 +30,9 @@ def secrets_in(configuration: bytes) -> Iterator[bytes]:
 
 
 def redacted(text: bytes, secrets: Collection[bytes] = ()) -> bytes:
-    """Return a text without these secrets, the values of secret keys and flags, and the users and queries of URLs."""
+    """Return `text` with sensitive parts replaced by `MARK`: the given `secrets`, the values of keys and flags with
+    names like `password`, and the user info and query of URLs.
+    """
     for secret in sorted((each for each in secrets if len(each) >= _SHORTEST), key=len, reverse=True):
         text = text.replace(secret, MARK)
     text = _USER_IN_URL.sub(MARK, _VALUE.sub(rb"\1" + MARK, text))

@@ -130,7 +130,10 @@ def _as_yaml(name: str, text: str) -> str:
 
 
 def _json_stream(text: str) -> list[object]:
-    """Return the objects of a JSON stream, or none. With tabs or several objects it is not YAML."""
+    """Return the objects of a stream of JSON objects, or an empty list if `text` is something else.
+
+    JSON with tabs or with several objects is not valid YAML, so it needs its own parser.
+    """
     documents, decoder, at = [], json.JSONDecoder(), 0
     while text.startswith("{", at := _after_space(text, at)):
         try:

@@ -22,7 +22,9 @@ SOURCES = tuple(_MUTABLE)
 
 
 class TimeChange(NamedTuple):
-    """The value of --time. With a `sign`, + or -, it changes the present limit, as for `scontrol update`."""
+    """The value of --time: a new time limit, or with a `sign` (+ or -) a change to the current limit, as in `scontrol
+    update`.
+    """
 
     sign: str
     seconds: int
@@ -73,7 +75,10 @@ def summary(found: Found, old: Obj, new: Obj) -> str:
 
 
 def _settings(found: Found, job: Obj) -> dict[str, str | None]:
-    """Return what a manifest states in the fields that `changed` writes. A vcjob has a time limit for each task."""
+    """Return the queue, priority class and time limit of a manifest.
+
+    For a vcjob, the different limits of its tasks are joined by slashes.
+    """
     spec, pods = job["spec"], [each["spec"] for each in templates(job)]
     queue, priority = spec.get("queue"), spec.get("priorityClassName")
     if found.source is JOB:

@@ -67,7 +67,10 @@ def _update(given: Obj, cluster: Cluster, found: Found, dry_run: dict[str, str])
 
 
 def _waiting(cluster: Cluster, found: Found) -> Progress:
-    """Return the job as it is now. Raises `click.ClickException` unless it waits, and is of a kind that can change."""
+    """Fetch the job's current state.
+
+    Raises `click.ClickException` unless the job is still waiting and is of a kind that `update` supports.
+    """
     if (owner := controller_of(found.obj)) and owner[0] not in ("cronjob", "jobflow"):
         raise click.ClickException(f"it is a part of {'/'.join(owner)}; change that")
     if found.source not in changes.SOURCES:
@@ -88,9 +91,12 @@ def _waiting(cluster: Cluster, found: Found) -> Progress:
 
 
 def _check(cluster: Cluster, job: Progress, old: Obj, new: Obj, given: Obj, *, is_replaced: bool) -> None:
-    """Ask the scheduler and the API server about the changed job, under a free name. Raises if one refuses it.
+    """Validate the changed job with the scheduler and the API server, as a dry run under an unused name.
 
-    An obstacle that the job has already gives only a warning, unless a replacement would get no pods because of it.
+    Raises if either refuses it.
+
+    A problem that the job already had before the change gives only a warning, unless it would leave a replacement job
+    without pods.
     """
     refusals = []
     if job.is_submitted and is_replaced:
@@ -118,7 +124,11 @@ def _check(cluster: Cluster, job: Progress, old: Obj, new: Obj, given: Obj, *, i
 
 
 def _runnable(job: Progress, trial: Obj) -> Obj:
-    """Return a manifest that gives pods, since the scheduler checks their requests and their priority class."""
+    """Return a version of the manifest `trial` that yields pods in a dry run, because the scheduler checks the pods'
+    requests and priority class.
+
+    A Job is unsuspended, and a PodGroup gets copies of its pods.
+    """
     if job.found.source is JOB:
         return trial | {"spec": trial["spec"] | {"suspend": False}}
     if job.found.source is not changes.POD_GROUP:

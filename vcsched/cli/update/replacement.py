@@ -1,4 +1,4 @@
-"""Replaces a Job or vcjob by a changed one of the same name, where the fields are immutable."""
+"""Changes immutable fields of a Job or vcjob by deleting it and creating a changed copy with the same name."""
 
 import copy
 import json
@@ -26,7 +26,10 @@ _GENERATED_LABELS = ("controller-uid", "job-name", keys.BATCH_CONTROLLER_UID, ke
 
 
 def check_replaceable(job: Progress, *, is_allowed: bool) -> None:
-    """Raise `click.ClickException` if a replacement could lose something. `is_allowed`: the user has asked for it."""
+    """Raise `click.ClickException` if replacing the job could lose something.
+
+    A job that `submit` did not create is also refused unless `is_allowed`, which means that the user gave --replace.
+    """
     if owners := items(job.obj, "metadata.ownerReferences"):
         raise click.ClickException(f"it belongs to {owners[0]['kind'].lower()}/{owners[0]['name']}; change that")
     if at(job.obj, "status.succeeded") or at(job.obj, "status.failed"):
@@ -57,7 +60,9 @@ def as_submitted(found: Found) -> Obj:
 
 
 def drop_met_dependencies(cluster: Cluster, job: Progress, submitted: Obj) -> None:
-    """Leave only the unmet dependencies in a Job's manifest. The scheduler's record does not pass to a new Job."""
+    """Remove the dependencies that are already met from the manifest `submitted`, because the scheduler's record of met
+    dependencies does not carry over to a replacement Job.
+    """
     places = [mapping(each, "metadata.annotations") for each in (submitted, *templates(submitted))]
     if not (places := [each for each in places if keys.AFTER in each]):
         return
@@ -74,7 +79,10 @@ def drop_met_dependencies(cluster: Cluster, job: Progress, submitted: Obj) -> No
 
 
 def replace(cluster: Cluster, job: Progress, old: Obj, new: Obj) -> None:
-    """Delete the Job and create the new one, or else the old one again. Until one exists, a file has the old one."""
+    """Delete the job and create it from the manifest `new`. If that is refused, create it again from `old`.
+
+    Until one of the two exists, a temporary file holds the old manifest, so that the user can restore the job.
+    """
     found, uid = job.found, job.obj["metadata"]["uid"]
     has_service = job.is_submitted and at(old, "spec.template.spec.subdomain")
     services = [manifest.service(old["metadata"])] if has_service else []
@@ -104,7 +112,11 @@ def replace(cluster: Cluster, job: Progress, old: Obj, new: Obj) -> None:
 
 
 def _await_collection(cluster: Cluster, job: Progress) -> None:
-    """Let the pods of a deleted Job go. Once its name is taken again, they lose the gang and the wait that it gave."""
+    """Wait until the pods of a deleted Job are gone.
+
+    If a new Job took the name earlier, the leftover pods would lose the gang and the dependencies that they had from
+    the old Job.
+    """
     selector = ",".join(map("=".join, mapping(job.obj, "spec.selector.matchLabels").items()))
     path, query = KINDS[Pod].path(job.namespace), {"labelSelector": selector, "limit": "1"}
     with suppress(ApiError):

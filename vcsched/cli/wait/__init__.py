@@ -1,4 +1,4 @@
-"""`vcsched wait`. `vcsched.client` shares all of it but the printing."""
+"""`vcsched wait`. `vcsched.client` uses the same code, except for the printing."""
 
 from vcsched.cli.wait.command import wait
 

@@ -19,7 +19,7 @@ from vcsched.history.answers import COMPLETED, RUNNING
 from vcsched.kube.printable import printable
 
 TIMED_OUT = 124
-"""The status of `timeout` in coreutils."""
+"""The exit status when the time is up, the same as that of `timeout` in coreutils."""
 
 
 @click.command(epilog="Example: vcsched wait job/train job/evaluate --timeout 2h")
@@ -69,7 +69,10 @@ def wait(
 
 
 def _status(code: int | None) -> int:
-    """Return a status that is not 0. A process has only 8 bits for it, but a container on Windows has more."""
+    """Convert a failed container's exit code to an exit status from 1 to 255.
+
+    A missing or larger code, as Windows containers can have, becomes 1.
+    """
     return code if code is not None and 0 < code < 256 else 1
 
 

@@ -15,7 +15,10 @@ from vcsched.kube.workloads.kinds import STEPS
 from vcsched.kube.workloads.outline import Obj, at, mapping, number_in, text
 
 _STATES = {"completed": COMPLETED, "failed": FAILED, "was cancelled": CANCELLED, "was deleted": UNKNOWN}
-"""By `Progress.end`. A job may have ended in any way between the last look at it and its deletion."""
+"""Maps `Progress.end` to the state of a result.
+
+A deleted job's state is unknown, because it may have ended in any way between the last poll and its deletion.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,7 +38,10 @@ class Result:
 
 
 def live_result(live: Progress) -> Result:
-    """Return the state of a job as of its last refresh. This also notes the `end` of a failed PodGroup."""
+    """Return the result of a job as of its last refresh.
+
+    As a side effect, this sets `live.end` for a PodGroup that has failed.
+    """
     job = job_of(live.found._replace(obj=live.obj))
     if live.found.source in GROUPS and _has_failed_group(live):
         live.end = "failed"
@@ -50,7 +56,9 @@ def live_result(live: Progress) -> Result:
 
 
 def failed_step(live: Progress) -> Result | None:
-    """Return the failure of a pod, if only the pods tell the result of the job. Any of them may be a step."""
+    """Return a failed result if a pod has failed in a job whose pods may be the steps of a workflow (see `has_steps`);
+    otherwise None.
+    """
     if not (has_steps(live) and (first := live.first_failures())):
         return None
     job = job_of(live.found)
@@ -58,7 +66,9 @@ def failed_step(live: Progress) -> Result | None:
 
 
 def has_steps(live: Progress) -> bool:
-    """Return whether a job is of an unknown kind, or is a workflow whose object may not be read."""
+    """Return whether a job's pods may be the steps of a workflow: the job is of an unknown kind, or is a workflow whose
+    object the user may not read.
+    """
     kind = job_of(live.found).kind
     if any(kind == each.name for each in STEPS):
         return live.found.source.family == BY_PODS
@@ -93,7 +103,10 @@ def _has_started(live: Progress) -> bool:
 
 
 def _has_failed_group(live: Progress) -> bool:
-    """Return whether the pods of a group are over, and one has failed. A PodGroup calls that Completed, if anything."""
+    """Return whether all pods of a pod group have ended and at least one has failed.
+
+    A PodGroup's own status shows this as Completed, or not at all.
+    """
     phases = {text(pod, "status.phase") for pod in live.pods}
     is_final = live.end == "completed" or not (live.end or any(map(controller_of, live.pods)))
     return is_final and "Failed" in phases and phases <= {"Succeeded", "Failed"} and not live.found.source.label

@@ -28,7 +28,7 @@ from vcsched.kube.workloads.outline import text
 from vcsched.model.work import unix_time
 
 GOALS = {"end": ENDED, "start": (RUNNING, *ENDED)}
-"""The states that end a wait."""
+"""For each value of --for, the job states that end the wait."""
 HISTORY_S = 30.0
 """How long the history may lack a deleted job, or be unavailable, before the result counts as unknown."""
 JOBS_PER_POLL = 10
@@ -89,7 +89,11 @@ async def _next_round(jobs: list[_Awaited], timeout_s: float | None) -> None:
 
 
 class _Awaited:
-    """One job. `live` reads its objects, and is None once they have no more to say."""
+    """One job that is being waited for.
+
+    `live` polls the job's objects in the API server. It is None once the objects are gone or cannot tell the result,
+    and the job history is asked instead.
+    """
 
     def __init__(
         self, cluster: Cluster, versions: dict[Source, str], job: Job, daemon: str, token: str, *, has_timeout: bool
@@ -136,7 +140,7 @@ class _Awaited:
         self.result = Result(fallback.job, PENDING, None, f"the history has not yet recorded the end of {fallback.job}")
 
     def ask_history(self) -> None:
-        """Read the record of a job whose objects are gone, or whose failed pods are."""
+        """Update the result from the job history, if the job's objects or its failed pods are gone."""
         if self._missing is not None:
             self._find_latest(self._missing)
         if self._fallback is not None:
@@ -149,7 +153,9 @@ class _Awaited:
             self._doubt_success()
 
     def _doubt_success(self) -> None:
-        """Make the result unknown if a step has failed. The status of an unknown kind is read only by convention."""
+        """Change a successful result to unknown if one of the job's pods has failed, because the status of an unknown
+        kind is interpreted only by convention and may be misread.
+        """
         failure = self._failed_step
         with suppress(click.ClickException):
             failure = failure or self._record(self.result.job)
@@ -179,7 +185,10 @@ class _Awaited:
         return recorded_result(answer.get("outcome") or answer["job"])
 
     def _find_latest(self, missing: click.ClickException) -> None:
-        """Go on with the latest job of the name that the history has. Raises `click.ClickException`."""
+        """Look up the latest job with the awaited name in the history, and wait for that job from now on.
+
+        `missing` is the error from the search for a live object. Raises `click.ClickException`.
+        """
         job = self.result.job
         absent = f"there is no {job.kind or 'job'} {job.name} in namespace {job.namespace}"
         try:

@@ -54,7 +54,10 @@ def confirmed(cluster: Cluster, job: Obj) -> Obj:
 
 
 def set_suspended(cluster: Cluster, job: Obj, query: dict[str, str], *, value: bool) -> None:
-    """Suspend or resume a deferred Job. A resumed one gets no pods while it waits for other jobs or for quota."""
+    """Suspend or resume a deferred Job.
+
+    After a resume, the Job still gets no pods while it waits for other jobs or for quota.
+    """
     patch = deferred.RESUME
     if value:
         patch = {"metadata": {"labels": {keys.AUTO_RESUME: "false"}}, "spec": {"suspend": True}}

@@ -34,7 +34,7 @@ POD = kinds.Source("pod", "Pod", "", ("v1",), "pods")
 PLAIN = (POD, kinds.Source("deployment", "Deployment", "apps", ("v1",), "deployments"), *kinds.REPLICATED)
 """Kinds that every cluster has, and that are found only by kind and name."""
 _SERVICES = ("cronjob", "rayservice", "leaderworkerset", "revision", "podgang", "notebook", "devworkspace")
-"""Kinds that are no jobs. They are changed only if their kind is named."""
+"""The kinds of workload that are not batch jobs. A command changes them only if the user names the kind."""
 _ENDS = {status.COMPLETED: "completed", status.FAILED: "failed", status.CANCELLED: "been cancelled"}
 
 WORKLOADS = together(
@@ -84,7 +84,10 @@ def end_of(found: Found) -> str:
 
 
 def is_replacement(source: kinds.Source, obj: Obj) -> bool:
-    """Return whether `update` has made a job. Which one it replaces says little, as there may have been several."""
+    """Return whether `vcsched update` created this job as a replacement.
+
+    The replaced UID is not compared, because the job may have been replaced several times.
+    """
     carrier = obj if source is VCJOB else mapping(obj, "spec.template")
     return keys.REPLACED_JOB in mapping(carrier, "metadata.annotations")
 
@@ -130,7 +133,10 @@ def change_all(change: Change, done: str, /, **given: Any) -> None:
 
 
 def named(words: Sequence[str], selector: str) -> tuple[str, list[tuple[str, str]]]:
-    """Return the kind that is given for all, and each name with its kind; "" stands for any kind."""
+    """Parse the arguments that name workloads.
+
+    Return the kind given for all of them, and a (kind, name) pair for each name. The kind "" means any kind.
+    """
     is_name = len(words) == 1 and not selector and words[0] in SHORT_NAMES
     kind = kind_of(words[0]) if words and "/" not in words[0] and not is_name else ""
     names = []
@@ -149,8 +155,10 @@ def named(words: Sequence[str], selector: str) -> tuple[str, list[tuple[str, str
 def listed_jobs(
     cluster: Cluster, versions: dict[kinds.Source, str], kind: str, namespace: str, query: dict[str, str]
 ) -> Iterator[Found]:
-    """Yield the workloads that match a query. Without a kind, those of all kinds that the user may list, but none that
-    belongs to another that is found."""
+    """Yield the workloads that match a list query, except those that are owned by another match.
+
+    If `kind` is "", search all kinds of job that the user may list.
+    """
     found = []
     for source, version in versions.items():
         if source.name == kind or (not kind and source.name not in _SERVICES):

@@ -1,4 +1,6 @@
-"""Tells a job from an earlier or later one of its name, and finds it among the objects or in the history."""
+"""Identifies a job, so that it is not confused with an earlier or later job of the same name, and finds it in the
+cluster or in the history.
+"""
 
 from dataclasses import dataclass
 from typing import Any, override
@@ -10,7 +12,10 @@ from vcsched.cli.workloads.targets import Target
 from vcsched.kube.workloads import kinds
 
 _RECORDED_BY_UID = (kinds.JOB.name, VCJOB.name)
-"""The history may record any other kind under the key of its gang."""
+"""The kinds that the history always records under the object's UID.
+
+It may record any other kind under the key of its gang.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,7 +40,10 @@ def job_of(found: Found) -> Job:
 
 
 def same_job(job: Job, found: Found) -> Found:
-    """Return the object of a job's name if it is that job, or what `update` made of it. Raises `NotFoundError`."""
+    """Return `found` if it is the object of `job`, or a replacement that `vcsched update` created.
+
+    Raises `NotFoundError` if another job has taken the name.
+    """
     if job.uid not in ("", job_of(found).uid) and not is_replacement(found.source, found.obj):
         raise NotFoundError(f"{job} was deleted from namespace {job.namespace}, and another job has its name")
     return found
@@ -50,7 +58,7 @@ def timeline_of(job: Job, daemon: str, token: str) -> Any:
 
 
 def target_of(job: Job) -> Target:
-    """Return a job as the scheduler is asked about it."""
+    """Convert a job to the `Target` by which the scheduler is asked about it."""
     key = f"{job.namespace}/{job.name}"
     return Target(job.kind, key) if job.kind in ("", "podgroup", "pod") else Target("job", key, job.kind)
 

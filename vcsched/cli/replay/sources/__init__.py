@@ -1,4 +1,4 @@
-"""Where histories come from, one file a format."""
+"""The sources of a replay, with one module for each format."""
 
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 
 def read(path: Path, nodes: Path | None, queues: Path | None = None) -> Workload:
-    """The workload in a file, whose name says what it is. SourceError if it cannot be read."""
+    """Read a workload from a file, choosing the format by the file's name. Raises `SourceError`."""
     workload = _read(path, nodes, queues)
     if not workload.arrivals:
         raise SourceError(f"{path}: it has no jobs")

@@ -1,6 +1,6 @@
-"""A dump of the scheduler's cluster state (`reporting.dump`): everything that was there, as it was last seen.
+"""Reads a dump of the scheduler's cluster state (`reporting.dump`) as the source of a replay.
 
-Its jobs are replayed as `objects` says. Each is in it with its pods, also with those that had ended.
+A dump has each job with all its pods, including ended ones. The module `objects` turns them into arrivals.
 """
 
 from contextlib import suppress
@@ -70,7 +70,7 @@ class _Version(msgspec.Struct, rename="camel"):
 
 
 def read(path: Path) -> Workload:
-    """A file that the daemon wrote: snapshot-….json."""
+    """Read a workload from a dump that the daemon wrote (`snapshot-….json`)."""
     lines = text_of(path).rstrip().encode().splitlines()
     with suppress(msgspec.DecodeError, RecursionError):
         if lines and (flaw := too_new(msgspec.json.decode(lines[-1], type=_Version).format_version, DUMP)):

@@ -2,4 +2,4 @@
 
 
 class SourceError(Exception):
-    """A source that cannot be read, and why, in one line."""
+    """The source of a replay cannot be read. The message says why, in one line."""

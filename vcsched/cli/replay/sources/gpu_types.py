@@ -11,7 +11,10 @@ _LONGEST_LABEL = 63
 
 
 class TraceTypes:
-    """The types of the nodes, each in its first spelling. Letter case and separators make no difference."""
+    """The GPU types of a trace's nodes.
+
+    Spellings that differ only in case or separators count as the first one seen.
+    """
 
     def __init__(self) -> None:
         self._labels: dict[str, str] = {}  # by `_key`
@@ -22,7 +25,10 @@ class TraceTypes:
         return label and self._labels.setdefault(_key(model), label)
 
     def of_job(self, sheet: Sheet, row: Row) -> tuple[str, ...]:
-        """Return the types that a job accepts, or none for any. One that no node has is noted and left out."""
+        """Return the GPU types that a job's row accepts, or an empty tuple for any.
+
+        A type that no node has is noted and left out.
+        """
         text = sheet.text(row, "gpu type")
         found = set()
         for name in re.split("[|,;]", text) if text else slurm.types_of(sheet, row):

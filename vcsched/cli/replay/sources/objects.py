@@ -1,7 +1,7 @@
-"""Objects as Kubernetes writes them, in YAML: what `vcsched simulate --load` takes, or `kubectl get -o yaml` gives.
+"""Reads Kubernetes objects in YAML as the source of a replay, as from `kubectl get -o yaml` or for `simulate --load`.
 
-Each job comes when its last pod was made, whether or not it ran when the file was written. How long it runs is its
-annotation `simulator.vcsched.io/run-seconds`, its `activeDeadlineSeconds`, or else an hour.
+Each job arrives when its last pod was created, whether or not it was running when the file was written. Its run time is
+its annotation `simulator.vcsched.io/run-seconds`, its `activeDeadlineSeconds`, or else an hour.
 """
 
 import json
@@ -38,13 +38,13 @@ from vcsched.simulator.fragments import RUN_SECONDS
 
 ELSE_S = 3600.0
 FOREIGN = ("", "default-scheduler")
-"""Pods of these are part of the cluster."""
+"""The scheduler names whose pods are not replayed as jobs, but stay on their nodes as part of the cluster."""
 _KIND_OF = {(resource.api_version, resource.kind): kind for kind, resource in KINDS.items()}
 _NOT_STATE = (ConfigMap, Lease)
 
 
 def read(path: Path) -> Workload:
-    """A file of documents or lists."""
+    """Read a workload from a file of Kubernetes objects, as YAML documents or Lists."""
     try:
         text = text_of(path)
         documents = yaml_text.documents(text, yaml_text.most_aliased_in_objects(text))
@@ -59,9 +59,9 @@ def read(path: Path) -> Workload:
 
 
 def workload_of(name: str, objects: list[Object]) -> Workload:
-    """The cluster as it is, with the pods that others run there, and its jobs as arrivals.
+    """Split objects into a workload: the cluster with other schedulers' bound pods, and the jobs as arrivals.
 
-    Of pods of one name in a group only the first counts: the others were made in its place.
+    Of several pods of one name in a group only the first counts, since the others replaced it.
     """
     groups = {(obj.metadata.namespace, obj.metadata.name): obj for obj in objects if type(obj) is PodGroup}
     pods: dict[tuple[str, str], dict[str, Pod]] = defaultdict(dict)
@@ -105,7 +105,7 @@ def _read(document: Any) -> Iterator[Object]:
 
 
 def _made(pods: list[Pod]) -> float:
-    """When the last of them was made: until then the gang is not whole."""
+    """Return the unix time at which the last of a gang's pods was created. Until then the gang is incomplete."""
     times = [pod.metadata.creation_timestamp for pod in pods]
     return max((time.timestamp() for time in times if time is not None), default=START)
 
@@ -123,8 +123,9 @@ def _lacks_claims(pod: Pod, claims: Container[tuple[str, str]]) -> bool:
 
 
 def _waiting(pod: Pod, claims: Container[tuple[str, str]]) -> Pod:
-    """The pod before anybody placed it, free to go: without gates, and without the volumes whose claims are not in the
-    source."""
+    """Return a pod as it was before it was scheduled, without scheduling gates and without the volumes whose claims are
+    not in `claims`.
+    """
     volumes = tuple(
         volume
         for volume in pod.spec.volumes

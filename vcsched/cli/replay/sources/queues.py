@@ -120,7 +120,7 @@ def _queue(manifest: dict[str, Any]) -> Queue:
 
 
 def _check(spec: QueueSpec) -> None:
-    """Raise `ValueError` for a share that the scheduler could not use."""
+    """Raise `ValueError` if a queue's weight or one of its amounts is invalid."""
     if not 0 <= spec.weight <= _MOST_WEIGHT:  # 0 is unset
         raise ValueError(f"spec.weight is {spec.weight}; it must be from 1 to {_MOST_WEIGHT:,}")
     limits = {"capability": spec.capability, "deserved": spec.deserved, "guarantee.resource": spec.guarantee.resource}

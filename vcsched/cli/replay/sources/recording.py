@@ -1,8 +1,8 @@
-"""A recording: what `vcsched record` had the daemon write, a line an event, compressed with gzip.
+"""Reads a recording of `vcsched record` as the source of a replay. It has one event on each line, compressed with gzip.
 
-What comes from outside is replayed: nodes, queues, and jobs as they were made. Pods that ran when the recording began
-stay on their nodes. What the scheduler decided later is not replayed, but it tells how long each job ran. A job that
-had not ended runs for its stated length, or else for an hour, and at least to the end of the recording.
+External events are replayed: nodes, queues, and jobs as they were created. Pods that ran when the recording began stay
+on their nodes. The scheduler's later decisions are not replayed, but they tell how long each job ran. A job that had
+not ended runs for its stated length, or else for an hour, and at least to the end of the recording.
 """
 
 import gzip
@@ -34,12 +34,14 @@ LONGEST_EVENT = 16 << 20
 MOST_UNPACKED_BYTES = 16 << 30
 _KINDS = {resource.kind: kind for kind, resource in KINDS.items()}
 _OF_JOBS = (Pod, PodGroup, ResourceClaim, ResourceClaimTemplate)
-"""Kinds whose objects are needed for as long as a job takes in the replay, whenever they were deleted."""
+"""The kinds whose recorded deletions are ignored, because a job needs these objects for as long as it takes in the
+replay.
+"""
 _ENDED = ("Succeeded", "Failed")
 
 
 def read(path: Path) -> Workload:
-    """A file with the ending .rec.gz."""
+    """Read a workload from a recording (`.rec.gz`)."""
     there: dict[tuple[type, str], Object] = {}
     changes: list[Change] = []
     began: dict[str, float] = {}  # pods by uid
@@ -117,7 +119,10 @@ def read(path: Path) -> Workload:
 
 
 def _with_claims_of(running: Pod | None, pod: Pod, claims: Container[str]) -> Pod:
-    """Return a pod that names the recorded claims which were made for it from templates, if it ran at the start."""
+    """Return `pod` with the generated ResourceClaims that it had when the recording began.
+
+    `running` is the pod as it ran then, or None. Only claims whose keys are in `claims` are named.
+    """
     statuses = running.status.resource_claim_statuses if running is not None else ()
     known = tuple([each for each in statuses if f"{pod.metadata.namespace}/{each.resource_claim_name}" in claims])
     return replace(pod, status=replace(pod.status, resource_claim_statuses=known)) if known else pod
@@ -131,7 +136,9 @@ def _gaps_before_format_3(objects: Iterable[Object], running: dict[str, Pod]) ->
 
 
 def _note_gang(gangs: dict[str, Gang], seen: Gang) -> None:
-    """Keep all pods of a derived gang, and its PodGroup as it was when the last of them came."""
+    """Merge a recorded line into `gangs`: keep all pods of the derived gang, and its PodGroup from when the last pod
+    arrived.
+    """
     known = gangs.setdefault(seen.group.metadata.uid, seen)
     if not seen.roles.keys() <= known.roles.keys():
         known.group = seen.group

@@ -22,9 +22,10 @@ _TOTAL = re.compile(r"(grand |sub)?(totals?|sum|summe|gesamt|average|mean)\b:?",
 
 
 class Role(NamedTuple):
-    """What a column can mean. `names` are separated by spaces, the preferred one first.
+    """A meaning that a column of a table can have, with the titles that stand for it.
 
-    Where no column has the role, one that contains a word of `hints` is refused, since it was probably meant.
+    `names` are separated by spaces, the preferred one first. If no column has the role, a column whose title contains a
+    word of `hints` is refused, since it was probably meant.
     """
 
     names: str
@@ -49,7 +50,10 @@ class NoHeaderError(SourceError):
 
 
 class Sheet:
-    """One table. `columns` are by role; `rows` has neither titles, comments nor totals."""
+    """A parsed table from a delimited file.
+
+    `columns` are indexed by role, and `rows` leaves out titles, comments and totals.
+    """
 
     def __init__(self, path: Path, roles: Mapping[str, Role]) -> None:
         self.path = path
@@ -85,7 +89,7 @@ class Sheet:
             raise self.error(row, role, str(error)) from None
 
     def note_empty(self, row: Row, roles: Iterable[str], assumed: int) -> None:
-        """Note each empty cell in these columns, and the number that stands for it."""
+        """Add a remark for each of a row's cells in `roles` that is empty, saying that it counts as `assumed`."""
         for role in roles:
             if role in self.columns and not self.text(row, role):
                 self.remarks.add(row.line, f"with no value for {self.columns[role].title}, counted as {assumed}")
@@ -125,7 +129,10 @@ class Sheet:
         return [title for position, title in enumerate(self._titles) if title and position not in taken]
 
     def _header(self, lines: list[str]) -> tuple[int, str, list[str]]:
-        """Return the line and the separator that give the most known column names, and the names."""
+        """Find the header, as the line and separator that give the most known column titles.
+
+        Return line number, separator and titles.
+        """
         best: tuple[int, str, list[str]] = (0, "", [])
         most = 0
         for number, line in enumerate(lines[:_HEADER_WITHIN], 1):
@@ -199,7 +206,7 @@ class Sheet:
 
 
 _TWINS = ({"elapsed", "elapsedraw"}, {"ncpus", "alloccpus"}, {"nnodes", "allocnodes"})
-"""Columns of sacct that say the same."""
+"""Pairs of sacct columns that have the same meaning, so that a table may have both."""
 
 
 def _key(title: str) -> str:

@@ -32,12 +32,12 @@ class _Job(NamedTuple):
 
     @property
     def processors(self) -> int:
-        """What was requested, else what was allocated."""
+        """The number of processors that the job requested or, if that is unknown, was allocated."""
         return self.requested if self.requested > 0 else self.allocated
 
 
 def read(path: Path) -> Workload:
-    """A file with the ending .swf, which may be compressed."""
+    """Read a workload from a file in the Standard Workload Format (`.swf`), which may be compressed."""
     header, lines = _parse(path)
     remarks = Remarks(path)
     jobs = []

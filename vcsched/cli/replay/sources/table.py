@@ -54,7 +54,7 @@ _NODES = {
 
 
 class _Job(NamedTuple):
-    """`runs_s` is None for a job that had not ended."""
+    """One job of a trace, as read from its row. `runs_s` is None for a job that had not ended."""
 
     row: Row
     at_s: float
@@ -64,7 +64,7 @@ class _Job(NamedTuple):
 
 
 def read(path: Path, nodes: Path | None) -> Workload:
-    """The trace, its clock set back so that the first job comes at 0."""
+    """Read a trace and its file of nodes, and shift the times so that the first job is submitted at 0."""
     sheet = Sheet(path, _JOBS)
     beside = nodes or next(
         (each for each in sorted(path.parent.glob("[Nn]ode*.[ctCT][sS][vV]*")) if each != path), None
@@ -124,7 +124,9 @@ def _check_columns(sheet: Sheet) -> None:
 
 
 def _refuse_serial_dates(sheet: Sheet, jobs: list[_Job]) -> None:
-    """A spreadsheet may export a date as days since 1900, which would pass for seconds."""
+    """Raise `SourceError` if the submit times look like a spreadsheet's days since 1900, which would be mistaken for
+    seconds.
+    """
     times = [job.at_s for job in jobs]
     is_near_today = _SERIAL_DAYS[0] <= min(times) and max(times) <= _SERIAL_DAYS[1]
     are_days = is_near_today and max(times) - min(times) < 1_000 and any(time % 1 for time in times)
@@ -134,7 +136,10 @@ def _refuse_serial_dates(sheet: Sheet, jobs: list[_Job]) -> None:
 
 
 def _is_alibaba(sheet: Sheet) -> bool:
-    """In that trace, a pod that was never scheduled still counts, from its creation to its deletion."""
+    """Return whether the sheet is Alibaba's trace.
+
+    In that trace, a pod that was never scheduled still counts as running from its creation to its deletion.
+    """
     return "end" in sheet.columns and sheet.columns["end"].title == "deletion_time"
 
 
@@ -194,16 +199,17 @@ def _queue(sheet: Sheet, row: Row) -> str:
 
 
 def queue_name(text: str) -> str:
-    """Return the name of a queue. Kubernetes has lower-case names only, so other spellings are the same queue.
+    """Return the Kubernetes queue name for a queue or partition of a trace.
 
-    A slash becomes a dash, because the scheduler would take what precedes it for a namespace.
+    The name is lower-cased, so spellings that differ only in case are one queue. A slash becomes a dash, because the
+    scheduler would take the part before a slash for a namespace.
     """
     name = unicodedata.normalize("NFKC", text)
     return name.lower().rstrip(".").replace("/", "-") or "default"
 
 
 def _amounts(sheet: Sheet, row: Row, memory_unit: str = "") -> dict[str, str | int]:
-    """What is requested or offered. A part of a GPU counts as a whole one."""
+    """Return the resources that a job's row requests or a node's row offers. Fractions of a GPU are rounded up."""
     values = sheet.values
     sheet.note_empty(row, _AMOUNTS, 0)
     found: dict[str, str | int] = {}

@@ -1,4 +1,4 @@
-"""Numbers, durations, times and sizes as people write them. What can be read in two ways raises `ValueError`."""
+"""Parses numbers, durations, times and sizes as people write them. Ambiguous text raises `ValueError`."""
 
 import re
 from collections.abc import Iterable
@@ -19,7 +19,7 @@ BYTES = {"b": "", "bytes": ""} | {
     for binary in ("", "i")
     for end in ("", "b")
 }
-"""Units of memory, and the suffix that Kubernetes has for each."""
+"""Maps each spelling of a memory unit to the suffix of a Kubernetes quantity."""
 
 _MOST = 1e18
 _PLAIN = re.compile(r"\+?(\d+\.?\d*|\.\d+)(e[-+]?\d+)?", re.IGNORECASE)
@@ -39,7 +39,10 @@ _NAMED_MONTH = [
 
 
 class Values:
-    """Reads the cells of one file. Its unambiguous cells decide the decimal mark and the order of day and month."""
+    """A parser for the cells of one file.
+
+    It infers the file's decimal mark and the order of day and month from the cells that can be read in only one way.
+    """
 
     def __init__(self, cells: Iterable[str], delimiter: str) -> None:
         marks: set[str] = set()
@@ -81,7 +84,11 @@ class Values:
         return int(count)
 
     def duration(self, text: str, unit: str = "", *, slurm: bool = False) -> float:
-        """Return seconds. A bare number has `unit`, or is seconds; Slurm writes MM:SS below an hour."""
+        """Parse a duration and return it in seconds.
+
+        A bare number is in `unit`, by default seconds. With `slurm`, a time with two parts is MM:SS, as Slurm writes
+        durations below an hour.
+        """
         seconds = self._seconds(text.lower(), unit, slurm)
         if seconds > LONGEST_S:
             raise ValueError("that is more than 100 years; if it is in milliseconds, add (ms) to the column's name")
@@ -123,7 +130,7 @@ class Values:
         return datetime.fromisoformat(f"{year:04}-{month:02}-{day:02}T{hour:02}{time[2]}{time[4] or 'Z'}").timestamp()
 
     def cpu(self, text: str, unit: str = "") -> float:
-        """Return cores."""
+        """Parse an amount of CPU and return it in cores."""
         is_milli = text.endswith("m") or unit == "milli"
         return self.number(text.removesuffix("m")) / (1000 if is_milli else 1)
 

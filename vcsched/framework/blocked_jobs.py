@@ -24,8 +24,10 @@ MANY_CONDITIONS = 32
 
 
 class Lines:
-    """The jobs that are blocked on one condition: `of` has a line for each queue, and `rows` is the bit set of those
-    queues' rows."""
+    """The jobs that are blocked on one retry condition, grouped by queue.
+
+    `of` maps each queue to its ordered line of jobs, and `rows` is the bit set of those queues' rows.
+    """
 
     def __init__(self) -> None:
         self.of: dict[Queue, Line[Job]] = {}
@@ -159,9 +161,12 @@ class BlockedJobs:
         self._cluster_state.untried.pop(job, None)
 
     def _size_class(self, conditions: list[RetryCondition]) -> list[RetryCondition]:
-        """Return the conditions under which to index a job: a size class if the job waits only for one node, or else
-        its own. While a class fits a node, its jobs are checked one by one. A class therefore takes only one job of
-        each condition, and none while it already fits."""
+        """Return the retry conditions under which to index a blocked job.
+
+        A job that waits only for one node to fit its request is indexed under a size class, which similar requests
+        share. Any other job keeps its own conditions. While a class fits a node, its jobs are checked one by one. A
+        class therefore takes only one job of each condition, and none while it already fits.
+        """
         if len(conditions) != 1 or (request := conditions[0].request) is None or conditions[0] in self._in_size_class:
             return conditions
         size_class = self.shared(size_class_hint(self._cluster_state, request))
@@ -191,7 +196,7 @@ class BlockedJobs:
         return [each for known in self._waiting.values() for lines in known.values() for each in lines.of.items()]
 
     def sorted_by(self, basis: object) -> None:
-        """Record `basis`, the inputs of job sort keys. If it has changed, drop the cached order of blocked jobs."""
+        """Record the values that the jobs' sort keys depend on. If `basis` has changed, drop the cached job order."""
         if self._sorted_by not in (None, basis):
             for conditions in self._waiting.values():
                 for lines in conditions.values():

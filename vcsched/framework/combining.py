@@ -40,7 +40,7 @@ class Registered:
 
 
 class Opening(NamedTuple):
-    """The plugin entry that is being opened: its name, its tier, and whether a switch is on."""
+    """The plugin entry of the configuration that is being opened: its name, its tier, and a test of its switches."""
 
     plugin: str
     tier: int
@@ -62,7 +62,7 @@ class Point[F: Callable[..., Any]]:
         self._turn = turn
         self._switches = switches
         self.registered: list[Registered] = []
-        self.functions: list[Any] = []  # theirs alone, for points that are asked for every placement
+        self.functions: list[Any] = []  # only the functions, for speed at points that every placement calls
 
     def add(self, plugin: Named, function: F) -> None:
         """Register a plugin's function at this extension point. It replaces an earlier one of the same plugin."""
@@ -131,7 +131,7 @@ class Explained(Point[Callable[..., bool]]):
 
     @property
     def all_give_hints(self) -> bool:
-        """Whether every registered function gives retry hints. One without may depend on anything, such as a name."""
+        """Whether every registered function gives retry hints. A function without hints may depend on anything."""
         return all(entry.function in self._hints for entry in self.registered)
 
     def speaker(self, *args: Any) -> Callable[[], str | Why] | None:
@@ -213,7 +213,9 @@ class Vote[T](Point[Callable[[T], int]]):
 
     @property
     def may_be_overruled(self) -> bool:
-        """Whether an earlier tier could start to permit a rejected job without unblocking it."""
+        """Whether a plugin of an earlier tier could start to permit a rejected job without triggering the job's
+        retry.
+        """
         # A limit that unblocks its own jobs cannot be overruled, so its tier does not count.
         registered = [r for r in self.registered if r.plugin not in self._limits or r.plugin not in self._unblocking]
         return any(each.tier != registered[-1].tier and each.plugin not in self._unblocking for each in registered)

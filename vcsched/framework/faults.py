@@ -71,7 +71,7 @@ class Faults:
 
 
 def _origin(error: BaseException) -> tuple[str, int] | None:
-    """Return the file and line that raised an error. Unlike its message, which may name a job, these are few."""
+    """Return the file and line that raised an error. They group errors better than a message, which may name a job."""
     frames = list(walk_tb(error.__traceback__))
     return (frames[-1][0].f_code.co_filename, frames[-1][1]) if frames else None
 

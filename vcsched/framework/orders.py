@@ -141,8 +141,11 @@ def queue_less(points: Points, a: Queue, b: Queue) -> bool:
 
 
 def queue_of_queues(points: Points, queues: Collection[Queue], *, all_move: bool = False) -> Waiting[Queue]:
-    """Return a priority queue of the given queues, in queue order. Unless `all_move` is set, it assumes that a queue's
-    position changes only while that queue is popped."""
+    """Return a priority queue of the given scheduling queues, in queue order.
+
+    The result assumes that a queue's position changes only between its pop and its next push. Set `all_move` if any
+    position can change at any time.
+    """
     if not all_move and (own := points.queue_order.waiting(queues)) is not None:
         return own
     key = points.queue_order.sort_key() if not all_move else None
@@ -198,8 +201,10 @@ _LAST: Final = _Last()
 
 
 def _with_defaults(key: Callable[[Job], tuple[Any, ...]], faults: ObjectFaults) -> Callable[[Job], tuple[Any, ...]]:
-    """Return a sort key for jobs: the plugins' `key`, then creation time and job key. A job whose key raises an error
-    is stopped, and comes last."""
+    """Return a sort key for jobs: the plugins' `key`, then creation time and job key.
+
+    If `key` raises an error for a job, the job is recorded in `faults` and sorted last.
+    """
 
     def place(job: Job) -> tuple[Any, ...]:
         last: tuple[Any, ...] = job.created, job.key

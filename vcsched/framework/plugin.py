@@ -52,8 +52,10 @@ if TYPE_CHECKING:
 
 
 class PastUse(NamedTuple):
-    """The average amount of a resource that a namespace has held in a queue; "" stands for all namespaces together.
-    What was held `half_life_s` ago counts half."""
+    """The average amount of a resource that a namespace has held in a queue.
+
+    The namespace "" stands for all namespaces together. Usage from `half_life_s` seconds ago has half the weight.
+    """
 
     namespace: str
     resource: str

@@ -49,7 +49,7 @@ if TYPE_CHECKING:
 
 
 class EvictionContext(NamedTuple):
-    """Describes the preemptor to `unified_evictable`. `task` is None for "gangpreempt" and "gangreclaim"."""
+    """The preemptor that `unified_evictable` is asked about. `task` is None for "gangpreempt" and "gangreclaim"."""
 
     kind: str  # "gangpreempt", "gangreclaim", "preempt" or "reclaim"
     job: Job
@@ -59,7 +59,7 @@ class EvictionContext(NamedTuple):
 
 @mypyc_attr(native_class=False)  # Session.let_go needs an instance dictionary
 class Points:
-    """All extension points of one session, in the order of their first use."""
+    """All extension points of one session, in the order in which a session first uses them."""
 
     def __init__(self, *, victim_restart: bool = False) -> None:
         turn = self.turn = CurrentPlugin()

@@ -95,8 +95,10 @@ class Refusals:
         )
 
     def by_fault(self, job: Job, error: BaseException) -> None:
-        """Record that a plugin raised an error about a job, in place of the job's other reasons. An error of the
-        scheduler itself stops the job."""
+        """Record that a plugin raised an error about a job, in place of the job's other reasons.
+
+        If the error came from the scheduler's own code, the job is recorded in `object_faults` and retried later.
+        """
         job.fit_errors = {}
         if not self._ssn.faults.culprit(error):
             self._ssn.cluster.object_faults.add(job, error)
@@ -137,9 +139,11 @@ class Refusals:
             job.refusal.text = refusal.text if refusal is not None else ""
 
     def _find_limited_nodes(self, job: Job) -> None:
-        """Add to a job's fit errors the free nodes that its queue's limits forbid, and retry it when anything is freed.
-        The search names only the first filter that refuses a node, such as a reservation, which may outlast the
-        limit."""
+        """Add to a job's fit errors the free nodes that its queue's limits forbid.
+
+        The node search names only the first filter that refuses a node, such as a reservation, which may outlast the
+        limit. If any node is added, the job is also retried whenever resources are freed.
+        """
         ssn, revised = self._ssn, {}
         for fit, uid in {fit: uid for uid, fit in job.fit_errors.items() if uid in job.pending}.items():
             if rows := sorted(fit.closed_to_job):

@@ -94,8 +94,11 @@ type VictimFunction = Callable[[Any, Sequence[Task]], tuple[Sequence[Task], int]
 
 
 class Limit(NamedTuple):
-    """A limit that holds a task back: the queues whose pods count against it, and the resource columns in which it is
-    reached. `covers` says which jobs of those queues count, if not all do."""
+    """A resource limit that keeps a task from being placed.
+
+    The pods of `queues` count against the limit, and `columns` are the resources in which it is reached. `covers` says
+    which jobs of those queues count, if not all do.
+    """
 
     queues: Collection[Queue]
     columns: Collection[int]
@@ -125,12 +128,12 @@ class Spares(NamedTuple):
 
 
 class TakesBack(NamedTuple):
-    """A plugin's prediction of whether a victim's queue could reclaim its resources back. It could if `claims` and
-    `owes` both hold.
+    """A plugin's tests of whether a victim's queue could later reclaim the resources that it loses.
 
-    `claims(home, victim)`: the victim's queue would be entitled to such a pod once it is evicted. `owes(queue,
-    request)`: the reclaiming queue would exceed its share with one more such pod. `lacks(home, victim)`: without the
-    pod, its queue would be below its share of some resource that the pod requests.
+    The queue could if `claims` and `owes` both hold. `claims(home, victim)`: after the eviction, the victim's queue
+    would be entitled to a pod with the victim's request. `owes(queue, request)`: the reclaiming queue would exceed its
+    share with one more pod of that request. `lacks(home, victim)`: without the victim, its queue would be below its
+    share of some resource that it requests.
     """
 
     claims: Callable[[Queue, Request], object]
@@ -170,11 +173,11 @@ class Victims(Point[VictimFunction]):
         super().__init__(turn, *switches)
         self._restart = restart
         self._traits: dict[str, VictimPolicyTraits] = {}
-        self.weighs_queues = False  # whether a plugin in force does
-        self.judges_alike = True  # whether all of them do
-        # those who know of whole jobs, by tier; the last tier that votes comes last
+        self.weighs_queues = False  # whether any registered plugin has this trait
+        self.judges_alike = True  # whether all registered plugins have this trait
+        # The plugins' `could_lose` functions, in one list for each tier that votes.
         self._objectors: list[list[Callable[[Job], object]]] = []
-        self._listed: list[Callable[[], Iterable[Job]]] = []  # who could lose a pod, of tiers where that is known
+        self._listed: list[Callable[[], Iterable[Job]]] = []  # `losers` of each tier that has such a function
         self._protectors: list[Callable[[Any, Sequence[Task]], Sequence[Task]]] = []
 
     def protect(self, plugin: Named, function: Callable[[Any, Sequence[Task]], Sequence[Task]]) -> None:
@@ -207,7 +210,7 @@ class Victims(Point[VictimFunction]):
         """Return whether the plugins could allow any pod of the job as a victim now, that is, whether some tier has no
         objection to the job as a whole."""
         if self._restart:
-            return True  # one that lets others go may be overruled about this one
+            return True  # under `victimRestart`, a plugin's objection to this job may be overruled
         for tier in self._objectors:
             for could in tier:  # asked for every job of a queue: loops cost a third of any() and all()
                 if not could(job):

@@ -25,7 +25,7 @@ LEAST_STEPS: Final = 4_000.0
 STEPS_PER_S: Final = 1_000.0
 """Steps earned per second between sessions, so that a replay with a long period searches as much as the daemon."""
 RECENT_S: Final = 60.0
-"""How long a search counts as repeated after its last failure. It does so for at least one round."""
+"""The seconds for which a search counts as repeated after its last failure. The minimum is one round."""
 _NEW, _BURST, _REPEATED = range(3)
 
 

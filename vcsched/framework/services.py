@@ -1,7 +1,7 @@
-"""What reservations and autoscaling offer to the rest of a session.
+"""The interfaces through which reservations and autoscaling serve the rest of a session.
 
 Each base class is the default, and does nothing. The one plugin that implements it replaces `Session.reservations` or
-`Session.scale_ups` in its `open`. `queues.shares` has the third such interface, that of `Session.queue_shares`.
+`Session.scale_ups` in its `open`. `queues.shares` defines a third interface of this kind, for `Session.queue_shares`.
 """
 
 from typing import TYPE_CHECKING, ClassVar, Final
@@ -25,7 +25,9 @@ class Reservations:
 
     def __init__(self) -> None:
         self.moved_jobs: set[Job | None] = set()
-        """The jobs that a reprieve is placing again. Single nodes ignore their reservations meanwhile."""
+        """The jobs whose pods a victim search is placing again to spare a victim. Per-node checks ignore their
+        reservations.
+        """
 
     def reserved_for_others(self, ask: Ask, rows: IntArray) -> BoolArray:
         """Return which of these nodes a pod may not use, whatever is evicted from them."""
@@ -40,7 +42,10 @@ class Reservations:
         return True
 
     def reserved_in(self, queues: Container[str], task: Task) -> tuple[dict[int, float], str]:
-        """Return by column what a pod must leave of these queues' limit, and the key of the first job that needs it."""
+        """Return how much of these queues' limit is reserved for other jobs than the task's.
+
+        The result is the amounts by resource column, and the key of the first job for which they are reserved.
+        """
         return {}, ""
 
     def end_used(self) -> None:
@@ -48,7 +53,7 @@ class Reservations:
 
 
 class NodeScaling:
-    """The attempts of waiting jobs to get nodes from an autoscaler."""
+    """The interface to jobs' requests for nodes from an autoscaler. This default requests none."""
 
     is_on: ClassVar[bool] = False
 
@@ -65,7 +70,7 @@ class NodeScaling:
         return False
 
     def note_reservation(self, job: Job, awaited: Iterable[Task]) -> None:
-        """Note that a job has a reservation which waits for these pods to end."""
+        """Record that a job has a reservation that waits for the `awaited` pods to end."""
 
     def judge(self, job: Job) -> None:
         """Decide whether a job that has changed asks for nodes. Call it when the session closes."""

@@ -119,8 +119,8 @@ class Session(Points):
         self.journal: list[Op] = []
         self.conditions = Conditions(uid, self.now)
         self.placed: dict[str, Job] = {}
-        self.pre_filtered: set[str] = set()  # uids of nominated pods that want others to go
-        self.assumed: dict[float, int] = {}  # when pods were created that are bound now
+        self.pre_filtered: set[str] = set()  # uids of nominated pods whose pre-filters ran in a victim search
+        self.assumed: dict[float, int] = {}  # the pods bound in this session, counted by creation time
         self.domain_decisions: dict[str, tuple[str, dict[str, str]]] = {}
         self.wake: float | None = None
         self._has_offered = False  # whether a job was passed over, which frees admission capacity
@@ -138,7 +138,7 @@ class Session(Points):
         self.limited.over_capabilities = self.diagnoser.over_capabilities
         self.reservations: Reservations = Reservations()  # the plugin `reservation` replaces them
         self.scale_ups: NodeScaling = NO_SCALING  # replaced on a cluster with an autoscaler
-        self.open_trials = 0  # while there is one, the queues' limits are judged apart from the nodes
+        self.open_trials = 0  # while a trial is open, queue limits are checked separately from nodes
         self.config_maps = cache.config_maps
         self.plugin_state = cache.plugin_state
         self._plugins = plugins
@@ -210,9 +210,11 @@ class Session(Points):
             self.search_budget.end(cache.steady())
 
     def let_go(self) -> None:
-        """Drop all attributes of a closed session, which breaks its reference cycles. Plugins hold a session until the
-        next one opens. By then it has left the young generation, so a cycle would stay until the next full
-        collection."""
+        """Drop all attributes of a closed session, to break its reference cycles.
+
+        Plugins refer to a session until the next one opens. By then the session has left the garbage collector's young
+        generation, so a cycle would stay until the next full collection.
+        """
         vars(self).clear()
 
     # ------------------------------------------------------------------ for actions
@@ -233,8 +235,11 @@ class Session(Points):
         return Guard(self, job, action)
 
     def isolate(self, subject: Job | Queue | Node | None) -> Isolation:
-        """Return a context for one object's part of a loop over jobs, queues or nodes that places nothing, such as one
-        in `open`. An error in it stops only this object, which gets an event and is tried again after a minute."""
+        """Return a context manager that confines an error to one job, queue or node.
+
+        Use it in loops that place nothing, such as one in a plugin's `open`. After an error only `subject` is skipped;
+        it gets an event and is tried again after a minute.
+        """
         return self.cluster_state.object_faults.isolate(subject)
 
     def retry_on(self, job: Job, condition: RetryCondition | None) -> None:
@@ -333,7 +338,9 @@ class Session(Points):
         return not self.scale_ups.may_evict(job)
 
     def is_capped(self, job: Job) -> bool:
-        """Return whether a job exceeds a narrow limit such as its user's cap, alone or beside an earlier job."""
+        """Return whether a job exceeds a limit such as its user's cap, alone or together with an earlier waiting
+        job.
+        """
         return self.limits.holds_back(job) or self.behind_cap(job)
 
     def expects_pods(self, job: Job | None) -> bool:
@@ -351,8 +358,10 @@ class Session(Points):
         return orders.job_less(self, a, b)
 
     def bind(self, task: Task) -> None:
-        """Bind an allocated task. If a plugin fails to give its annotations the bind goes ahead, so that the gang is
-        bound whole."""
+        """Bind an allocated task to its node, with the annotations that plugins add.
+
+        If a plugin fails to give its annotations, the bind still goes ahead, so that the gang is bound whole.
+        """
         assert task.node is not None
         if task.is_placeholder:
             self._cache.placeholders.bind(task)
@@ -409,7 +418,10 @@ class Session(Points):
         )
 
     def report_holds(self, source: Callable[[], list[Hold]]) -> None:
-        """Register `source`, which lists a plugin's holds to explain why jobs wait. It may run after the session."""
+        """Register a function that lists the idle resources that a plugin holds for jobs.
+
+        The list explains why other jobs wait. `source` may be called after the session has closed.
+        """
         self._cache.withheld.report(source)
 
     def reconsider(self, job: Job) -> None:

@@ -22,9 +22,11 @@ def task_signature(ssn: Session, task: Task) -> Hashable:
 
 
 def job_signature(ssn: Session, job: Job) -> Hashable:
-    """Return a key that is equal for jobs that have the same `standing`, the same minimum and equal tasks. A job with
-    volumes or devices equals only itself, because its tasks' shapes can change with the claims while the job does
-    not."""
+    """Return a key that is equal for jobs that have the same `standing`, the same minimum and equal tasks.
+
+    A job with volumes or devices gets a unique key, because its tasks' shapes can change with the claims while the job
+    does not.
+    """
     rights = standing(job)
     tasks = [] if rights is job else waiting_tasks(ssn, job)
     if rights is job or any(task.held and ssn.search.shapes.of(task).needs for task in tasks):
@@ -38,8 +40,11 @@ def job_signature(ssn: Session, job: Job) -> Hashable:
 
 
 def standing(job: Job) -> Hashable:
-    """Return the part of a job's signature that decides which victims it may evict, such as its queue and priority. A
-    job that holds resources, or has gates, roles, sub-groups or anti-affinity to other groups, equals only itself."""
+    """Return the part of a job's signature that decides which victims it may evict, such as its queue and priority.
+
+    The key is unique to the job if the job holds resources, or has gates, roles, sub-groups or anti-affinity to other
+    groups.
+    """
     is_plain = not (job.role_minimum or job.policies or job.gated_count or job.partially_bound)
     is_plain = is_plain and (job.obj is None or job.obj.spec.topology_affinity is None)
     scale_up = None if job.scale_up is None else (job.scale_up.may_evict, job.scale_up.is_denied)

@@ -71,8 +71,11 @@ class Statement:
     # ------------------------------------------------------------------ doing
 
     def allocate(self, task: Task, node: Node) -> str:
-        """Place a pending task on idle resources. Returns "", or the reason why a ledger refused, in which case nothing
-        has changed. The task is only pipelined while it needs a part of a limit that victims may still keep."""
+        """Place a pending task on idle resources. Return "", or the reason why a ledger refused, with nothing changed.
+
+        If the task fits a queue limit only without victims whose deletion the API server has not accepted yet, the task
+        is pipelined instead.
+        """
         ssn = self._ssn
         if ssn.part(Evictor).unanswered and ssn.unaccepted_victims.delay(task, node):
             return self.pipeline(task, node, after_eviction=nominated_node_name(task) == node.name)
@@ -250,7 +253,7 @@ def undo(ssn: Session, op: Op) -> None:
 
 
 def _leave_ledgers(ssn: Session, op: Op) -> None:
-    """Undo an operation in its ledgers. An error of one stops the task's job, and the undo goes on."""
+    """Undo an operation in its ledgers. If a ledger raises an error, mark the task's job as faulty and continue."""
     for ledger, token in reversed(op.ledgers):
         try:
             ledger.undo(op, token)
@@ -312,8 +315,10 @@ def settle(ssn: Session) -> None:
 
 
 def reopen_best_effort(ssn: Session) -> dict[str, Job]:
-    """Make best-effort tasks that an earlier action pipelined pending again, unless pods were evicted for them (spec 04
-    §5.1). Returns their jobs by key."""
+    """Return to pending the best-effort tasks that an earlier action pipelined, and return their jobs by key.
+
+    A task for which pods were evicted stays pipelined (spec 04 §5.1).
+    """
     reopened: dict[str, Job] = {}
     for op in ssn.journal:
         task = op.task

@@ -18,8 +18,10 @@ if TYPE_CHECKING:
 
 
 class UnacceptedVictims:
-    """Judges the placements of one session. It caches what the victims hold under each capability, by resource column,
-    until the next eviction."""
+    """Checks whether a placement fits the queue limits while victims whose deletion is not yet accepted still count.
+
+    What those victims hold under each capability is cached by resource column until the next eviction.
+    """
 
     def __init__(self, ssn: Session) -> None:
         self._ssn = ssn
@@ -48,7 +50,7 @@ class UnacceptedVictims:
         return False
 
     def _fill_a_node_limit(self, job: Job, task: Task) -> bool:
-        """Ask the plugins that limit a queue on some nodes, such as in a node group, with its victims counted."""
+        """Return whether a per-node limit of the job's queue, as in a node group, refuses the task if victims count."""
         ssn = self._ssn
         if not ssn.limited_by_node:
             return False

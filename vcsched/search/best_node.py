@@ -1,8 +1,8 @@
-"""The best row for a shape, kept up to date with a dictionary lookup per placement.
+"""The best node for a pod shape, kept up to date with one dictionary lookup per placement.
 
-While pods of one shape are placed, only the best row is needed, and a placement changes the value of one row. That
-value depends on a few cells of the row, so it is cached with those cells as the key (see `memo`). Cells that only
-filters read, such as the number of pods, key a separate cache: they decide whether a row has a value, not which.
+While pods of one shape are placed, only the best node's row is needed, and a placement changes the value of one row.
+That value depends on a few cells of the row, so it is cached with those cells as the key (see `memo`). Cells that only
+filters read, such as the number of pods, key a separate cache: they decide whether the node is feasible, not its score.
 """
 
 from collections.abc import Callable, Iterable
@@ -41,7 +41,9 @@ class Evaluator(Protocol):
     """Evaluates filters and scores for `TopRows` on a cache miss."""
 
     def kind(self, row: int) -> tuple[Any, ...]:
-        """Return everything that a row's results depend on besides its cells."""
+        """Return everything that a node's filter results and scores depend on, other than its cells in the node
+        table.
+        """
 
     def refuses(self, ask: Ask, row: int) -> bool:
         """Return whether a filter refuses the row now."""
@@ -105,21 +107,21 @@ class TopRows:
             self.best.change(row, before, value)
 
     def pick(self, chance: Callable[[int], int]) -> int:
-        """Return a row with the highest value, or -1 if all are NEVER. `chance(number of equals)` breaks ties."""
+        """Return a row with the highest value, or -1 if no row is feasible. `chance(n)` picks one of n tied rows."""
         return self.best.pick(self.values, chance)
 
     def move(
         self,
         cluster: Cluster,
         rows: Iterable[int],
-        judge: Evaluator,
+        evaluator: Evaluator,
         ask: Ask,
         refused: memoryview[bool] | None = None,  # by row: refused even when the node is empty
     ) -> bool:
-        """Update the rows whose free resources changed, calling the judge only for values that are not cached.
+        """Update the rows whose free resources changed, calling `evaluator` only for values that are not cached.
 
-        Returns False, with only some rows updated, if so many values are missing that a numpy pass is cheaper. Each
-        such return allows one more miss later, so a shape that is placed often still fills its cache.
+        Return False, with only some rows updated, if so many values are missing that a numpy pass is cheaper. Every
+        False allows one more cache miss in later calls, so a shape that is placed often still fills its cache.
         """
         if refused is not None:
             rows = [row for row in rows if not refused[row]]
@@ -136,11 +138,11 @@ class TopRows:
             else:
                 kind = kinds[row]
                 if kind == UNKNOWN:
-                    kind = self._find_kind(row, judge)
+                    kind = self._find_kind(row, evaluator)
                 key = (kind, *[column[row] for column in read])
                 refused_here = verdicts.get(key)
                 if refused_here is None:
-                    refused_here = _keep(verdicts, key, judge.refuses(ask, row))
+                    refused_here = _keep(verdicts, key, evaluator.refuses(ask, row))
                 if not refused_here:
                     key = (kind, *[column[row] for column in weighed])
                     total = totals.get(key)
@@ -156,14 +158,16 @@ class TopRows:
         if missed:
             self._credit -= max(0, len(missed) - _FREE_MISSES)
             for key, equal in missed.items():
-                now = _keep(totals, key, judge.value(ask, equal[0]))
+                now = _keep(totals, key, evaluator.value(ask, equal[0]))
                 for row in equal:
                     self.put(row, now)
         return True
 
     def _look(self, cluster: Cluster) -> None:
-        """Bind the table columns that `move` reads, and reset the kinds of rows. Needed after `set`, and after the
-        table has grown."""
+        """Look up the table columns that `move` reads, and reset each row's kind (see `Evaluator.kind`).
+
+        This is needed after `set`, and after the node table has grown.
+        """
         assert self.sources is not None
         if len(self._kind_of) > _LIMIT:
             self._kind_of.clear()
@@ -179,8 +183,8 @@ class TopRows:
         self._fixed = cells_of(table, fixed)
         self._seen = table.cells.idle
 
-    def _find_kind(self, row: int, judge: Evaluator) -> int:
-        what = (*judge.kind(row), *[column[row] for column in self._fixed])
+    def _find_kind(self, row: int, evaluator: Evaluator) -> int:
+        what = (*evaluator.kind(row), *[column[row] for column in self._fixed])
         number = self._kinds[row] = self._kind_of.setdefault(what, len(self._kind_of))
         return number
 

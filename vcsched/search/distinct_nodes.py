@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
 
 class NeedsRows(Exception):
-    """Raised when a function reads more than cells."""
+    """Raised when a rule that is evaluated for groups of equal nodes reads more than numbers of the node table."""
 
 
 class DistinctNodes(Nodes):

@@ -18,10 +18,11 @@ if TYPE_CHECKING:
 
 @mypyc_attr(weakrefs=True)
 class DomainSlots:
-    """Cache of the free slots for one request, on the nodes that one node part accepts, in the domains of one tree.
+    """Cache of how many more pods with one request fit each node and each domain of a topology tree.
 
-    Value: `by_row` and `by_domain`. They are computed again when any node's free resources, the node part or the tree
-    have changed. Jobs that are blocked on the same bound share one instance, which lives as long as they do.
+    Only nodes that the `NodePart`'s filters accept are counted. The values, `by_row` and `by_domain`, are computed
+    again when any node's free resources, the node part or the tree have changed. Jobs that are blocked on the same
+    bound share one instance, which lives while one of them is blocked.
     """
 
     def __init__(self, cluster_state: ClusterState, key: TreeKey, request: Request, part: NodePart) -> None:
@@ -33,7 +34,9 @@ class DomainSlots:
         self.by_domain: FloatArray = np.zeros(0)
 
     def refresh(self) -> None:
-        """Bring the bounds up to date. After a node has changed they ignore filters, until a search has asked those."""
+        """Bring the slot counts up to date. After a node has changed, they ignore filters until a search reruns
+        those.
+        """
         state, part = self._state, self._part
         seen = state.room_log.position, part.changed, state.domains.version
         if seen == self._seen:

@@ -87,8 +87,10 @@ def record(cluster_state: ClusterState, state: ShapeState, *, room: bool, rows: 
 
 
 def _refusing(filters: list[FilterColumn], waiting: BoolArray, unresolvable: BoolArray | None = None) -> dict[str, int]:
-    """Count the rows in `waiting` by the reasons of these filters. Refused rows are cleared there, and set in
-    `unresolvable` if eviction cannot help."""
+    """Count the rows in `waiting` by the reason for which these filters refuse them.
+
+    Refused rows are cleared in `waiting`, and set in `unresolvable` if eviction cannot help.
+    """
     counts: dict[str, int] = {}
     for columns in _by_plugin(filters):
         undecided = waiting.copy()

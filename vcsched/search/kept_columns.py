@@ -59,7 +59,9 @@ class FilterColumn:
             self.version = self.filter.version(ask)
 
     def compute_room(self, ask: Ask, distinct: DistinctNodes, nodes: Nodes) -> None:
-        """Run the filter on the samples, or on all rows if it reads more than cells."""
+        """Run the filter on one node of each group of equal nodes, or on all nodes if it reads more than table
+        cells.
+        """
         try:
             self.compute(ask, distinct)
             self.by_sample = True
@@ -67,7 +69,7 @@ class FilterColumn:
             self.compute(ask, nodes)
 
     def lay_out(self, of: Numbers) -> None:
-        """Expand the column from samples to rows. `of` is the sample of each row."""
+        """Expand the column from one value per group of equal nodes to one per node. `of` is each node's group."""
         if self.by_sample:
             self.by_sample = False
             self._set(self.codes[of], self.reasons[of])
@@ -140,7 +142,7 @@ class ScoreColumn:
         return values
 
     def compute_room(self, ask: Ask, distinct: DistinctNodes, nodes: Nodes, alive: BoolArray) -> None:
-        """Run the score on the samples, or on all rows if it reads more than cells."""
+        """Run the score on one node of each group of equal nodes, or on all nodes if it reads more than table cells."""
         try:
             self.compute(ask, distinct, distinct.living)
             self.by_sample = True
@@ -153,7 +155,7 @@ class ScoreColumn:
         self.settle(ask, cluster_state.nodes.alive[: cluster_state.nodes.n])
 
     def lay_out(self, of: Numbers) -> None:
-        """Expand the column from samples to rows. `of` is the sample of each row."""
+        """Expand the column from one value per group of equal nodes to one per node. `of` is each node's group."""
         if self.by_sample:
             self.by_sample = False
             self.set(self.values[of])
@@ -165,8 +167,10 @@ class ScoreColumn:
 
     def settle(self, ask: Ask, alive: BoolArray) -> None:
         """Set `constant` if all (raw) values are equal, since then every set of candidates gets the same score.
-        Scores of room that are not normalised are skipped: their values are seldom equal, and `constant` would not be
-        used."""
+
+        A score with `reads="room"` that is not normalised is skipped: its values are seldom equal, and `constant` would
+        not be used.
+        """
         normalise = self.score.normalise
         if normalise is None and self.score.reads == "room":
             return

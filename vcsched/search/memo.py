@@ -25,7 +25,10 @@ def cells_of(table: NodeSums, footprint: Iterable[tuple[str, int]]) -> list[Any]
 
 
 class NotingNode(OneNode):
-    """A one-row view that records in `read` which cells a rule reads, and in `only_cells` whether that was all."""
+    """A view of one node that records which table cells a rule reads.
+
+    `read` collects the cells, and `only_cells` becomes False if the rule reads anything else.
+    """
 
     def __init__(self, cluster: Cluster, row: int) -> None:
         super().__init__(cluster, row)

@@ -15,9 +15,9 @@ if TYPE_CHECKING:
 
 
 class Columns:
-    """Amounts by resource name over the rows in question: `nodes.idle["cpu"]` is float64[k]; unknown: zeros.
+    """Resource amounts of some nodes, by resource name: `nodes.idle["cpu"]` is float64[k].
 
-    These are the cluster state's own arrays and not copies, so they must not be written.
+    An unknown resource gives zeros. The arrays are the cluster state's own and not copies, so they must not be written.
     """
 
     __slots__ = ("_array", "_index", "_k", "_rows")
@@ -101,11 +101,14 @@ class Nodes(NodeColumns[Any, Any, Any]):
     # -- attributes of the node object (arrays only)
 
     def label(self, key: str) -> InternView[str | None]:
-        """A label: `nodes.label("zone").where(lambda v: v == "a")` is bool[k]; a missing label is None."""
+        """Return each node's value of a label, or None where the label is missing.
+
+        For example, `nodes.label("zone").where(lambda v: v == "a")` is bool[k].
+        """
         return self._cluster.label(key).select(self._rows)
 
     def attribute(self, read: Any) -> InternView[Any]:
-        """`read(node)` for every row, interned; `read` is a module-level function of the node object."""
+        """Return `read(node)` for every row, interned. `read` must be a module-level function of the node object."""
         return self._cluster.attribute(read).select(self._rows)
 
     def objects(self) -> list[Node | None]:

@@ -82,9 +82,10 @@ class Openings:
             self.recount(state)
 
     def hint_for(self, ask: Ask) -> RetryHint | None:
-        """Return the bound for one job: the lowest of its job filters' hints, or `room` if they give none.
+        """Return a retry hint that measures how many pods of the shape fit for one job.
 
-        Returns None if no job filter applies to the shape, so that the bound is the same for all jobs.
+        The measure is the lowest of the job filters' hints, or `room` if they give none. Return None if no job filter
+        applies to the shape, so that the bound is the same for all jobs.
         """
         if not self._job_filters:
             return None
@@ -138,7 +139,7 @@ class Openings:
         return self._room
 
     def room_in(self, nodes: NodeSet) -> float:
-        """Return the part of `room` that is on these nodes: the hint of a job filter that allows only them."""
+        """Return how many pods of the shape can fit now on these nodes, for a job filter that allows only them."""
         if self.room() == inf:
             return inf
         return float(sum([pods for row, pods in self.rows.items() if row in nodes]))
@@ -211,7 +212,10 @@ def _refuses(state: ShapeState, row: int) -> bool:
 
 
 class _Failure(NamedTuple):
-    """The reasons of a failed search, with the session, `ShapeState.changed` and `room` argument they belong to."""
+    """The cached reasons of a failed node search.
+
+    They are valid for one session number, one value of `ShapeState.changed` and one `room` argument.
+    """
 
     session: int
     changed: int
@@ -259,7 +263,7 @@ class UnfitShapes:
         return openings is not None and (openings.room() < 1 or self.is_kept_from(ask))
 
     def is_kept_from(self, ask: Ask) -> bool:
-        """Return whether job filters apply to the shape and their hints leave this job no free slot."""
+        """Return whether job filters apply to the pod's shape and leave the pod's job no free slot on any node."""
         openings = self.openings.get(ask.shape)
         hint = openings.hint_for(ask) if openings is not None else None
         return hint is not None and hint.measure() < 1

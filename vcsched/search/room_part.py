@@ -44,8 +44,10 @@ class RoomPart:
         return len(self._verdicts.answers) + len(self._values.answers)
 
     def evaluate_all(self, ask: Ask, distinct: DistinctNodes, *, by_sample: bool) -> bool:
-        """Recompute the filters for all nodes. Returns True if the columns are left by sample, which requires
-        `by_sample` and that no filter needs rows."""
+        """Recompute the filters for all nodes, and return whether the columns have one value per group of equal nodes.
+
+        That requires `by_sample`, and that every filter reads only table cells. Otherwise they have one value per node.
+        """
         n = self._cluster_state.nodes.n
         rows = Nodes(self._cluster_state, slice(0, n), n)
         for column in self.filters:
@@ -57,7 +59,7 @@ class RoomPart:
         return False
 
     def score_all(self, ask: Ask, distinct: DistinctNodes) -> bool:
-        """Recompute the scores for all nodes. Returns True if all columns are by sample."""
+        """Recompute the scores for all nodes. Return whether every column has one value per group of equal nodes."""
         cluster_state, n = self._cluster_state, self._cluster_state.nodes.n
         rows, alive = Nodes(cluster_state, slice(0, n), n), cluster_state.nodes.alive[:n]
         for score in self.scores:
@@ -83,15 +85,20 @@ class RoomPart:
         return any(column.is_stale(ask) for column in self._versioned)
 
     def settle(self, ask: Ask) -> bool:
-        """Check after row updates whether each normalised score is constant over all nodes. Returns True if that has
-        changed, which changes the totals of other rows too."""
+        """Recheck whether each normalised score is equal on all nodes, after some rows were updated.
+
+        Return True if the answer has changed, because then the totals of other rows change too.
+        """
         before = [column.constant for column in self._normalised]
         for column in self._normalised:
             column.settle(ask, self._cluster_state.nodes.alive[: self._cluster_state.nodes.n])
         return before != [column.constant for column in self._normalised]
 
     def lay_out(self, of: Numbers) -> None:
-        """Expand the columns from samples to rows. `of` is each row's sample at the time they were computed."""
+        """Expand the columns from one value per group of equal nodes to one per node.
+
+        `of` is each node's group at the time the columns were computed.
+        """
         for column in self.filters:
             column.lay_out(of)
         for score in self.scores:
@@ -125,7 +132,7 @@ class RoomPart:
                 score.cells[row] = float(score.vector(ask, one))
 
     def _found(self, ask: Ask, row: int) -> list[tuple[int, int]]:
-        """Return (code, reason number) of each plain filter for a row, from the cache if possible."""
+        """Return (code, reason number) of each cacheable filter for a row, from the cache if possible."""
         verdicts = self._verdicts
         if not verdicts.is_noted:
             self._note(ask, row)
@@ -138,12 +145,12 @@ class RoomPart:
         return found
 
     def refuses(self, ask: Ask, row: int) -> bool:
-        """Whether a filter that reads cells only refuses a row now."""
+        """Return whether any cacheable filter, that is, one that reads only table cells, refuses a row now."""
         return any(code for code, _ in self._found(ask, row))
 
     @property
     def has_odd(self) -> bool:
-        """Whether some function is known to read more than cells."""
+        """Whether some rule is known to read more than cells of the node table, and so cannot be cached."""
         return bool(self._odd_filters or self._odd_scores)
 
     def footprints(self, ask: Ask, row: int) -> tuple[Footprint, Footprint] | None:
@@ -153,7 +160,9 @@ class RoomPart:
         return None if self.has_odd else (self._verdicts.footprint, self._values.footprint)
 
     def _note(self, ask: Ask, row: int) -> None:
-        """Run each rule on one row to find which cells it reads, and classify it as plain or odd."""
+        """Run each rule on one row to find which cells it reads, and classify it as cacheable ("plain") or not
+        ("odd").
+        """
         cluster_state, read = self._cluster_state, set[tuple[str, int]]()
         for column in self.filters:
             noting = NotingNode(cluster_state, row)

@@ -33,7 +33,7 @@ def shared_by[F: Callable[..., Any]](part: Callable[[Form], Hashable]) -> Callab
 
 
 def no_part(form: Form) -> None:
-    """The argument of `shared_by` for a rule that reads nothing of a form."""
+    """Return None. Pass this function to `shared_by` for a rule that reads nothing of a pod's form."""
 
 
 @dataclass(slots=True)
@@ -75,7 +75,9 @@ class Verdict:
         self.texts = texts
 
     def fail(self, mask: BoolArray, reason: str, code: int = UNSCHEDULABLE) -> None:
-        """Rows where `mask` holds (and that have not failed yet) fail with this reason and code."""
+        """Refuse the rows where `mask` is true, with this reason and code. Rows that are already refused keep
+        theirs.
+        """
         new = mask & (self.codes == 0)
         if np.count_nonzero(new):
             self.codes[new] = code
@@ -155,7 +157,7 @@ class ScalarPoint(Protocol):
 
 
 class ChoicePoint(Protocol):
-    """The point where a plugin chooses between the best nodes; false if no plugin does."""
+    """The extension point at which a plugin chooses among the best nodes. It is falsy if no plugin is registered."""
 
     def __bool__(self) -> bool: ...
 

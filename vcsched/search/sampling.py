@@ -57,12 +57,14 @@ class Sampling:
         return rows
 
     def begin_at_front(self) -> None:
-        """Reset the cursor, as a search among a single node does."""
+        """Reset the sampling cursor to the first node, as a search that examines a single node does."""
         self._cursor = 0
 
     def reached(self, rows: IntArray) -> IntArray:
-        """Return those of these ascending feasible rows that a search through all nodes reaches, and advance the
-        cursor."""
+        """Return the feasible `rows` that a sampling search through all nodes would find, and advance the cursor.
+
+        `rows` must be ascending.
+        """
         if not self.is_on:
             return rows
         if self._nodes is None:
@@ -70,8 +72,10 @@ class Sampling:
         return self._nodes[self._found(self._nodes.searchsorted(rows), self._count)]
 
     def steps(self, rows: IntArray) -> memoryview[int]:
-        """Return a table from each cursor position to the position after a search through all nodes in which these
-        ascending rows are feasible."""
+        """Return a table that maps each cursor position to the position after one search through all nodes.
+
+        `rows` are the feasible rows of that search, in ascending order.
+        """
         places, count = rows if self._nodes is None else self._nodes.searchsorted(rows), self._count
         after, wanted = np.arange(count), self.wanted(count)
         if len(places) > wanted:

@@ -130,8 +130,10 @@ class NodeSearch:
         return state
 
     def state_at(self, ask: Ask, rows: Iterable[int], *, scored: bool = False) -> ShapeState:
-        """Return the state of the task's shape, in which only `rows` are sure to be up to date, and their totals only
-        if `scored`. For a few rows this is cheaper than `state`."""
+        """Return the state of the task's shape with only `rows` sure to be up to date.
+
+        Their total scores are updated only if `scored` is set. For a few rows this is cheaper than `state`.
+        """
         state = self._states.get(ask.shape)
         if state is None or not state.is_near():
             return self.state(ask)
@@ -207,7 +209,7 @@ class NodeSearch:
         return None
 
     def _with_amounts(self, ask: Ask, rows: IntArray) -> IntArray:
-        """Return those of the rows that will have the amounts of the task's request free."""
+        """Return the rows among `rows` that will have enough free resources for the task's request."""
         for column, amount in ask.request.items:
             rows = rows[self.cluster_state.nodes.future[column, rows] > amount - EPSILON]
         return rows

@@ -101,8 +101,11 @@ class ShapeState:
             self.changed += 1
 
     def is_near(self) -> bool:
-        """Return whether `refresh_rows` is enough to read a row: at most free resources have changed since the last
-        `refresh`, and no rule makes one row depend on others."""
+        """Return whether single rows can be updated with `refresh_rows`, without a full `refresh`.
+
+        That is so if only free resources have changed since the last `refresh`, and no rule makes one row depend on
+        others.
+        """
         if self.room.weighs_all or self.live.looks_far or self.n != self.cluster_state.nodes.n:
             return False
         return self.node.is_current and not self.node.watches and self._node_changed == self.node.changed
@@ -239,12 +242,12 @@ class ShapeState:
         return self.summary.evaluate(self.cluster_state.nodes, row, refused) and not refused
 
     def _score_room(self, ask: Ask, row: int, takes: bool) -> None:
-        """Recompute the scores of one row and update `tops`. `takes` is the result of `_judge_room`."""
+        """Recompute the scores of one row and update `tops`. `takes` is the result of `_evaluate_room`."""
         total = self._totals.score(ask, row)
         self.tops.put(row, total if takes and total == total else NEVER)
 
     def kind(self, row: int) -> tuple[Any, ...]:
-        """Return the results of the node part for a row: all that its value depends on besides its cells."""
+        """Return the results of the filters and scores that read only the node object, for one row."""
         return self.node.refused_cells[row], *[score.contribution(row) for score in self.node.scores]
 
     def refuses(self, ask: Ask, row: int) -> bool:
@@ -278,7 +281,7 @@ class ShapeState:
         self._top_at = self._room_at
 
     def _to_rows(self) -> None:
-        """Expand all columns from one value a sample to one value a row."""
+        """Expand all columns from one value per group of equal nodes to one per node."""
         if (of := self._of) is not None:
             self._of = None
             self.room.lay_out(of)

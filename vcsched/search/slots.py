@@ -9,8 +9,10 @@ from vcsched.search.summary import EPSILON
 
 
 def slots_in(capacity: FloatArray, request: Iterable[tuple[int, float]]) -> FloatArray:
-    """Return for each node how many such pods fit `capacity` (float64[C, k]); infinity if they request nothing.
-    `request` has pairs of a resource column and an amount."""
+    """Return for each node how many pods with this request fit its `capacity` (float64[C, k]).
+
+    `request` has pairs of a resource column and an amount. An empty request gives infinity.
+    """
     slots: FloatArray | None = None
     for column, amount in request:
         if amount > 0:

@@ -87,7 +87,10 @@ class Summary:
         return idle_ok, future_ok
 
     def lay_out(self, of: Numbers, refused: BoolArray) -> None:
-        """Expand the arrays from samples to rows. `refused` adds the rows that the node part refuses."""
+        """Expand the arrays from one value per group of equal nodes to one per node.
+
+        `of` is each node's group. `refused` adds the nodes that the node part refuses.
+        """
         self._set(self.idle_ok[of], self.future_ok[of], refused | self.refused[of])
 
     def _set(self, idle_ok: BoolArray, future_ok: BoolArray, refused: BoolArray) -> None:
@@ -107,7 +110,9 @@ class Totals:
         self.begin(0, None)
 
     def begin(self, k: int, unscored: BoolArray | None) -> None:
-        """Reset the totals for `k` rows or samples, of which those in `unscored` will not be computed now."""
+        """Reset the totals to `k` zeros, one per row or group of equal nodes. `unscored` marks those to compute on
+        demand.
+        """
         self.unscored = unscored
         self.set(np.zeros(k))
 
@@ -116,7 +121,7 @@ class Totals:
         self._cells: memoryview[float] = cells(values)
 
     def lay_out(self, of: Numbers) -> None:
-        """Expand the totals from samples to rows."""
+        """Expand the totals from one value per group of equal nodes to one per node. `of` is each node's group."""
         self.set(self.values[of])
 
     def score(self, ask: Ask, row: int) -> float:

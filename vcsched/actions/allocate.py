@@ -66,8 +66,10 @@ class Allocate:
                 ssn.blocked_jobs.lift(job)  # its further pods have failed, but each session must hold these nodes
 
     def _complete(self, ssn: Session, partially_bound: list[Job], work: dict[Job, Work], jobs: list[Job]) -> None:
-        """Try `jobs`, giving each partially bound gang its turn before all jobs of equal or lower priority, whatever
-        its queue's share is."""
+        """Try `jobs`, giving each partially bound gang its turn before all jobs of equal or lower priority.
+
+        The gang gets that turn regardless of its queue's share.
+        """
         left = dict.fromkeys(jobs)
         for gang in partially_bound:
             ahead = [job for job in left if job.priority > gang.precedence()]
@@ -168,8 +170,11 @@ class Allocate:
 
 
 def _hold_what_fits(ssn: Session, gang: Job) -> None:
-    """Pipeline those pods of a refused gang that had found a node. A lost launcher that is taken for one more worker
-    would otherwise cost the gang the nodes of its lost workers."""
+    """Pipeline the pods of a refused gang that had found a node, so that other jobs do not take those nodes.
+
+    This is for gangs whose lost pods are guessed. If a lost launcher is mistaken for one more worker, the gang would
+    otherwise lose the nodes of its lost workers.
+    """
     statement = ssn.statement()  # stays open until the session ends
     for task in list(gang.pending.values()):
         node = task.attempt.node if task.attempt is not None else None

@@ -54,7 +54,7 @@ class Preempt:
         self.run(ssn, self.name, whole_gangs=ssn.configuration.arguments_of(self.name).bool("wholeGangs", False))
 
     def run(self, ssn: Session, action: str, *, whole_gangs: bool) -> None:
-        """Run under the name of an action. With `whole_gangs`, victims are chosen for all pods of a gang together."""
+        """Preempt, with the arguments and name of `action`. With `whole_gangs`, choose a gang's victims all at once."""
         ssn.before_preemption()
         search = self._search = self._search or (VictimSearch() if whole_gangs else preempt_search(ssn))
         lower_jobs, voters = self._lower_jobs, ssn.unified_evictable if whole_gangs else ssn.preemptable
@@ -104,7 +104,7 @@ def _within_job(ssn: Session, search: VictimSearch, lower_jobs: LowerJobs, job: 
 
 
 class BetweenJobs(VictimRules):
-    """The victims are pods of less important jobs in the same queue."""
+    """The victim rules of preemption between jobs: victims are pods of less important jobs in the same queue."""
 
     def __init__(self, ssn: Session, action: str, voters: Victims, lower_jobs: LowerJobs) -> None:
         super().__init__(ssn, action, voters)
@@ -136,7 +136,7 @@ class BetweenJobs(VictimRules):
         )
 
     def is_victim(self, preemptor: Task, victim: Task) -> bool:
-        """Return whether a pod belongs to the jobs from which these rules evict, and may be evicted for the task."""
+        """Return whether `victim` is an evictable pod of another job in the preemptor's queue, ignoring priorities."""
         job, other = preemptor.job, victim.job
         is_rival = job is not None and other is not None and other is not job and other.queue is job.queue
         return is_rival and _may_be_evicted(victim, preemptor)
@@ -154,7 +154,7 @@ class BetweenJobs(VictimRules):
 
     @override
     def cost(self, ctx: PreemptionContext, eviction: Eviction) -> Cost:
-        """At an equal loss, prefer to break no gang, and then the fewest victims."""
+        """Return the cost of an eviction: its `Loss`, then whether it breaks a gang, then the number of victims."""
         return *loss_of(self.ssn, eviction.victims), eviction.breaks_a_gang, len(eviction.victims)
 
     @override
@@ -175,7 +175,7 @@ class BetweenJobs(VictimRules):
 
 
 class WithinJob(BetweenJobs):
-    """The victims are less important pods of the task's own job."""
+    """The victim rules of preemption within a job: victims are less important pods of the task's own job."""
 
     @override
     def index(self, ask: Ask) -> tuple[JobVictims, int]:
@@ -188,13 +188,15 @@ class WithinJob(BetweenJobs):
 
 
 def _may_be_evicted(victim: Task, preemptor: Task) -> bool:
-    """A best-effort pod evicts only best-effort pods."""
+    """Return whether a pod is evictable and preemptable. A best-effort preemptor may evict only best-effort pods."""
     return victim.status in EVICTABLE and victim.preemptable and (victim.best_effort or not preemptor.best_effort)
 
 
 def _is_lower(victim: Task, preemptor: Task) -> bool:
-    """Return whether the victim is less important: within a job by pod priority, between jobs by job priority. A pod
-    whose own priority class is as high as the preemptor's is safe even if its job's is not."""
+    """Return whether the victim is less important: within a job by pod priority, between jobs by job priority.
+
+    A pod whose own priority is as high as the preemptor's is safe, even if its job has a lower priority.
+    """
     job, other = preemptor.job, victim.job
     if job is None or other is None:
         return False

@@ -58,7 +58,7 @@ class Reclaim:
         self.run(ssn, self.name, whole_gangs=ssn.configuration.arguments_of(self.name).bool("wholeGangs", False))
 
     def run(self, ssn: Session, action: str, *, whole_gangs: bool) -> None:
-        """Run under the name of an action. With `whole_gangs`, victims are chosen for all pods of a gang together."""
+        """Reclaim, with the arguments and name of `action`. With `whole_gangs`, choose a gang's victims all at once."""
         search = self._search = self._search or (VictimSearch() if whole_gangs else reclaim_search(ssn))
         if self._index is None or self._index.epoch != ssn.cluster_state.epoch:
             self._index = OverShare(ssn)
@@ -91,7 +91,10 @@ class Reclaim:
 
 
 class BetweenQueues(VictimRules):
-    """The victims are running pods of other queues that exceed their share, and could not take the resources back."""
+    """The victim rules of reclaim: victims are running pods of other queues that exceed their share.
+
+    A pod is not a victim if its queue could reclaim the resources back.
+    """
 
     prefers_one_victim: ClassVar[bool] = True
     holds_free_resources: ClassVar[bool] = True
@@ -110,7 +113,7 @@ class BetweenQueues(VictimRules):
     # ------------------------------------------------------------------ which jobs may reclaim
 
     def is_below_share(self, queue: Queue) -> bool:
-        """Return False if the queue may reclaim nothing, whatever its jobs request."""
+        """Return whether the queue is below its share, so that it might reclaim for some pod."""
         return all(shares is None or shares.wants(queue) for shares in self._shares)
 
     def entitled(self, queue: Queue, jobs: Iterable[Job]) -> Iterator[Job]:
@@ -139,7 +142,10 @@ class BetweenQueues(VictimRules):
 
     @override
     def may_evict_for_all(self, job: Job, tasks: list[Task]) -> bool:
-        """A queue's share does not grow by evictions, so it must cover all the equal pods that a gang lacks."""
+        """Return whether the queue's share covers all the pods that a gang lacks, if those pods are equal.
+
+        Evictions do not enlarge the share, so otherwise the gang could not start.
+        """
         missing = job.missing_pods()
         if missing < 2 or not self._predictors or not self.ssn.job_pipelined:
             return True
@@ -156,8 +162,11 @@ class BetweenQueues(VictimRules):
 
     @override
     def evicting(self, job: Job, tasks: list[Task]) -> list[Task]:
-        """A gang that may reclaim as a whole also does so for pods that alone may not, such as a launcher without GPUs
-        in a queue that deserves only GPUs."""
+        """Return the tasks of a gang for which it may reclaim.
+
+        If the gang may reclaim as a whole, this includes pods that may not reclaim alone, such as a launcher without
+        GPUs in a queue that deserves only GPUs.
+        """
         entitled = dict.fromkeys(super().evicting(job, tasks))
         others = [task for task in tasks if task not in entitled and not task.never_preempts]
         if entitled and others and self.ssn.preemptive(job.queue, [*entitled, *others][: max(1, job.min_available)]):
@@ -179,7 +188,10 @@ class BetweenQueues(VictimRules):
         return PreemptionContext(self.ssn, ask, self.action, wanted, self.voters, between_queues=True)
 
     def _wants(self, ask: Ask, exceeds_share: bool, victim: Task) -> bool:
-        """A queue that would exceed its share does not take a pod whose own queue could reclaim it."""
+        """Return whether reclaim considers a pod as a victim for the task.
+
+        If the task's queue would exceed its share, it does not take a pod whose queue could reclaim the resources back.
+        """
         if not may_take(self.ssn, ask, victim):
             return False
         home = victim.job.queue if victim.job is not None else None
@@ -189,7 +201,10 @@ class BetweenQueues(VictimRules):
 
     @override
     def objection(self, ctx: PreemptionContext, eviction: Eviction) -> Task | None:
-        """Return a victim that could reclaim its resources back. For a single victim the plugins may predict that."""
+        """Return a victim whose queue could reclaim the resources back, or None.
+
+        A single victim is not checked if the plugins have already predicted the answer.
+        """
         if not self._avoids_cycles or (self._predictors and len(eviction.victims) == 1):
             return None
         return next((victim for victim in eviction.victims if is_claimed_back(self.ssn, ctx.ask.task, victim)), None)
@@ -202,8 +217,11 @@ class BetweenQueues(VictimRules):
 
     @override
     def limit_victims(self, ask: Ask) -> Iterable[Task] | None:
-        """Only a limit that queues share, such as their parent's, can be relieved by reclaiming. Its queues share one
-        list of pods, and `_wants` leaves out each one's own."""
+        """Return the pods that count against the limit that blocks the task, or None if no limit does.
+
+        Reclaim can relieve only a limit that several queues share, such as their parent's; for any other the result is
+        empty. Those queues share one list of pods, and `_wants` skips the reclaiming queue's own.
+        """
         limit = under_limit(self.ssn, ask)
         if limit is None:
             return None
@@ -218,8 +236,11 @@ class BetweenQueues(VictimRules):
 
     @override
     def cost(self, ctx: PreemptionContext, eviction: Eviction) -> Cost:
-        """At an equal loss, prefer not to take a queue below its share by breaking a gang. Then prefer the fewest
-        victims, a lone victim whose queue keeps its share, and the lowest priorities."""
+        """Return the cost of an eviction: its `Loss`, followed by tie-breakers.
+
+        At an equal loss, prefer not to take a queue below its share by breaking a gang. Then prefer the fewest victims,
+        a lone victim whose queue keeps its share, and the lowest priorities.
+        """
         below_share = eviction.breaks_a_gang and ctx.goes_below_share(eviction.victims)
         priorities = eviction.priorities
         return *loss_of(self.ssn, eviction.victims), below_share, len(priorities), eviction.kind, sum(priorities)

@@ -29,21 +29,30 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 SESSION_BUDGET: Final = 4_000
-"""Trial placements for all gangs of a session. A gang that has begun may use three times its size beyond it."""
+"""The trial placements that all gangs of a session may use.
+
+A gang whose attempt has begun may exceed this by three times its size.
+"""
 
 SEARCH_BUDGET: Final = 400
-"""Trial placements of one depth-first search, which is also the largest gang for which one is made."""
+"""The most trial placements of one depth-first search. A gang with more pods than this gets no such search."""
 
 
 def order_matters(ssn: Session, tasks: list[Task]) -> bool:
-    """Return False for equal pods that do not depend on each other. They fit in any order, or in none."""
+    """Return whether the order of placement could decide if these pods fit.
+
+    Equal pods that do not depend on each other fit in any order, or in none.
+    """
     if any(task.form.spec.affinity is not None or any(kind.ties(task) for kind in task.held) for task in tasks):
         return True
     return len({ssn.search.shapes.of(task) for task in tasks}) > 1
 
 
 class Backtracking:
-    """The second attempts of one action. They give out idle resources, or after evictions those being freed."""
+    """Makes second attempts, during one action, for gangs of which greedy placement fitted only some pods.
+
+    Depending on the mode, pods get idle resources or those that evictions are freeing.
+    """
 
     def __init__(self, ssn: Session, mode: Mode) -> None:
         self._ssn = ssn
@@ -98,7 +107,7 @@ class Backtracking:
         return not job.policies or all(ssn.sub_job_pipelined(op.task.subjob) for op in statement.ops)
 
     def _slots(self, task: Task) -> float:
-        """Return an upper bound on how many such pods fit."""
+        """Return an upper bound on how many pods like this task fit the nodes."""
         free = self._ssn.node_table.future if self._pipelines else self._ssn.node_table.idle
         return float(slots_in(free[:, self._rows(task)], task.request.items).sum())
 
@@ -120,8 +129,10 @@ class Backtracking:
         return self._ssn.allocatable(queue, task) and not statement.allocate(task, node)
 
     def _in_each_domain(self, job: Job, tasks: list[Task], statement: Statement) -> bool:
-        """Place greedily, and after each failure start in another domain. The first pod's domain is the set of nodes
-        that the filters leave to the others once it is placed."""
+        """Place the tasks greedily, starting in another domain after each failure. Return whether enough were placed.
+
+        Here a domain is the set of nodes that the filters leave to the other pods once the first pod is placed.
+        """
         ssn, search = self._ssn, self._ssn.search
         untried = np.ones(ssn.node_table.n, dtype=np.bool_)
         others = list({task.shape: task for task in tasks[1:]}.values())
@@ -149,8 +160,11 @@ class Backtracking:
         return False
 
     def _search(self, job: Job, tasks: list[Task], statement: Statement, first_row: int, until: int) -> bool:
-        """Try each node for the first task, then leave it out. Equal tasks take ascending rows, so that no
-        permutation is tried twice. The search stops when the budget is down to `until`."""
+        """Search depth-first for a placement of enough tasks, and return whether one was found.
+
+        The first task is tried on each node, and then left out. Equal tasks take ascending rows, so that no permutation
+        is tried twice. The search stops when the budget is down to `until`.
+        """
         if self._is_done(job, statement):
             return True
         if not tasks or len(statement.ops) + len(tasks) < self._missing:

@@ -19,9 +19,10 @@ if TYPE_CHECKING:
 
 
 class EqualPods:
-    """The pods of one shape, and how many of them fit each node and each domain.
+    """The pending pods of one shape, and how many of them fit each node and each domain.
 
-    `bound` is the same for all jobs. `by_row` and `by_domain` also leave out the nodes that job filters refuse.
+    The counts in `bound` ignore job filters, and so are shared by all jobs. `by_row` and `by_domain` leave out the
+    nodes that job filters refuse.
     """
 
     def __init__(self, ssn: Session, task: Task, constraint: Constraint) -> None:
@@ -42,7 +43,10 @@ class EqualPods:
 
 
 class Demand:
-    """Some pending pods by shape, as of the moment at which it is made. All answers are upper bounds."""
+    """Some pending pods, grouped by shape, with how many of them fit each domain.
+
+    The counts are upper bounds, and are not updated after the object is created.
+    """
 
     def __init__(self, ssn: Session, tasks: list[Task], constraint: Constraint) -> None:
         self._ssn, self._tree = ssn, constraint.tree
@@ -55,7 +59,7 @@ class Demand:
             by_shape[shape].count += 1
         self.shapes = list(by_shape.values())
         self.main = self.shapes[0] if len(self.shapes) == 1 else max(self.shapes, key=_pressure)
-        """The pods that take the largest part of their slots. Domains are compared by these."""
+        """The shape whose pods need the largest fraction of their free slots. Domains are compared for this shape."""
 
     def fitting(self) -> FloatArray:
         """Return how many of the pods fit each domain."""
@@ -73,7 +77,7 @@ class Demand:
         return fitting
 
     def fits_idle(self, wanted: int) -> BoolArray:
-        """Return a mask of the domains in which so many pods may fit without waiting for terminating pods."""
+        """Return a mask of the domains in which `wanted` pods may fit without waiting for terminating pods."""
         table = self._ssn.node_table
         fitting: FloatArray = np.zeros(len(self._tree.domains))
         for pods in self.shapes:
@@ -82,8 +86,10 @@ class Demand:
         return fitting >= wanted
 
     def signature(self, domain: Domain) -> Hashable:
-        """Return a key that is equal for domains whose nodes offer these pods the same. A domain equals only itself if
-        a filter reads more than the node, such as pod affinity."""
+        """Return a key that is equal for domains that are interchangeable for these pods.
+
+        Each domain gets a unique key if a filter reads more than the node, as pod affinity does.
+        """
         state = self._ssn.cluster_state
         if not state.uses_caches or any(pods.looks_far for pods in self.shapes):
             return domain

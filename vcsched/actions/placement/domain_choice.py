@@ -19,8 +19,11 @@ if TYPE_CHECKING:
 
 
 def open_domains(part: GangPart, inside: Domain | None) -> tuple[BoolArray, BoolArray]:
-    """Return masks of the domains inside `inside` that a part's constraint allows, and of the widest among them. If the
-    part has placed pods, they are inside the widest domain around these. Every search for a domain starts from this."""
+    """Return two masks over all domains: those that a part of a gang may use, and the widest of those.
+
+    The domains must lie within `inside` and satisfy the part's constraint. If the part has placed pods, they must also
+    lie within the widest allowed domain around those pods. Every search for a domain starts from these masks.
+    """
     constraint = part.constraint
     assert constraint is not None
     tree, home = constraint.tree, part.home()
@@ -41,11 +44,12 @@ def open_domains(part: GangPart, inside: Domain | None) -> tuple[BoolArray, Bool
 def candidates(
     ssn: Session, job: Job, part: GangPart, demand: Demand, wanted: int, inside: Domain, home: Domain | None
 ) -> Iterator[Domain]:
-    """Yield the domains inside `inside` that may hold `wanted` of the part's pending pods, the best first.
+    """Yield the domains within `inside` that may hold `wanted` of the part's pending pods, the best first.
 
     A part with placed pods stays in their domain, `home`, and widens it as far as its constraint allows. Otherwise
     domains that hold all pending pods come first, tier by tier. Those that hold only the minimum follow, the largest
-    first, so that the job can grow. A mere preference ends with all of `inside`, whose nodes then give the reasons.
+    first, so that the job can grow. If the constraint is only a preference and `inside` is too small, `inside` is still
+    yielded last, so that its nodes give the reasons for the failure.
     """
     constraint = part.constraint
     assert constraint is not None
@@ -84,12 +88,11 @@ def _around(constraint: Constraint, home: Domain, inside: Domain) -> list[Domain
 
 
 def _ranked(ssn: Session, job: Job, part: GangPart, demand: Demand, indexes: IntArray, count: int) -> IntArray:
-    """Sort domains of one tier for `count` pods. The one with the fewest free slots comes first, so that large domains
-    stay whole.
+    """Sort domains of one tier from best to worst for `count` pods.
 
-    Before that, a `networkTopology` goes by the plugins' scores, and a preference that only a wider tier can meet by
-    the number of domains that the pods would spread over. First of all come the domains in which the fewest pods would
-    get a bad node.
+    Domains in which the fewest pods would get a bad node come first. Next, a `networkTopology` follows the plugins'
+    scores, and a preference that only a wider tier can meet takes the domain in which the pods spread least. Last, the
+    domain with the fewest free slots wins, so that large domains stay free.
     """
     constraint = part.constraint
     assert constraint is not None

@@ -16,10 +16,10 @@ if TYPE_CHECKING:
 
 
 def fill_order(domain: Domain, slots: FloatArray, pods: float, used: FloatArray | None) -> list[Domain]:
-    """Return the narrowest domains inside `domain` that so many pods should fill, in order.
+    """Return the narrowest domains inside `domain` that a number of pods should fill, in order.
 
-    `slots` and `used` are by domain: free slots, and pods of the gang. Domains that the gang already uses come first.
-    Then the smallest child that holds the rest is taken or, while there is none, the largest.
+    `slots` has the free slots of each domain, and `used` the gang's pods in it. Domains that the gang already uses come
+    first. Then the smallest child that holds the remaining pods is taken or, while there is none, the largest.
     """
     order: list[Domain] = []
     stack = [(domain, pods)]
@@ -94,7 +94,9 @@ def order_by_rank(statement: Statement, tree: DomainTree) -> None:
 
 
 def _is_in_order(rows: list[int], tree: DomainTree) -> bool:
-    """Return whether a sequence of nodes follows the order of their domains, and returns to no node."""
+    """Return whether a sequence of node rows follows the order of their domains, and never returns to an earlier
+    node.
+    """
     visited = [row for row, _ in groupby(rows)]
     leaves = tree.leaf[visited].tolist()
     return len(set(visited)) == len(visited) and leaves == sorted(leaves)

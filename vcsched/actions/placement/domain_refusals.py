@@ -1,4 +1,4 @@
-"""What is said of a job that the domain search could not place: the reason, and when to try it again."""
+"""Explains why the domain search could not place a job, and says when to retry the job."""
 
 from functools import partial
 from typing import TYPE_CHECKING
@@ -26,8 +26,10 @@ if TYPE_CHECKING:
 
 
 def explain_miss(ssn: Session, reasons: Reasons, gang: GangPart, tasks: list[Task], miss: Miss | None) -> None:
-    """Say why the domain search has failed for these tasks, and when to try again. Without a `miss`, or if the queue
-    has refused the job, the reasons of the last domain stay."""
+    """Add to `reasons` why the domain search failed for these tasks, and when to retry.
+
+    If `miss` is None, or the queue has refused the job, the reasons from the last domain that was tried are kept.
+    """
     # Pods that were tried on all nodes, or that only their queue refused, have left the conditions that count.
     if gang.parts or not (miss is None or (reasons.is_of_queue and not reasons.fits)):
         reasons.conditions.append(_retry_condition(ssn, miss))
@@ -43,8 +45,10 @@ def explain_miss(ssn: Session, reasons: Reasons, gang: GangPart, tasks: list[Tas
 
 
 def _fits_nowhere(ssn: Session, pods: EqualPods) -> FitRecord | None:
-    """Return the reasons of the nodes if no node would take such a pod even when empty. They say more than a sentence
-    about domains."""
+    """Return each node's reason if no node would take these pods even when empty, or else None.
+
+    Those reasons tell the user more than a message about domains.
+    """
     if (refused := ssn.pre_predicate(pods.ask.task)) is not None:
         return ssn.refusals.before_nodes(refused)
     if pods.by_domain[0]:
@@ -97,7 +101,7 @@ def _reason(ssn: Session, miss: Miss) -> Why:
 
 
 def _could_hold(ssn: Session, miss: Miss, pods: EqualPods, domain: Domain) -> bool:
-    """Return whether a domain would have slots for these pods beside the part's own if all other pods ended."""
+    """Return whether a domain could hold these pending pods if only the pods of their own part stayed in it."""
     left = ssn.node_table.alloc[:, : ssn.node_table.n].copy()
     for task in miss.part.tasks:
         for column, amount in task.request.items if task.node is not None and task.status != RELEASING else ():
@@ -112,7 +116,10 @@ def _shortfall(domain: Domain, pods: EqualPods) -> float:
 
 
 def _needs(ssn: Session, request: Request, count: int, domain: Domain) -> tuple[str, str]:
-    """Describe some equal pods by the resource that is scarcest in a domain, and return the verb for what it offers."""
+    """Describe `count` equal pods for a message, by the resource that is scarcest in a domain.
+
+    Return the description, such as "2 nodes with 8 free cpu", and the verb for what the domain offers: "has" or "fits".
+    """
     table, names = ssn.node_table, ssn.space.names
     scarcity = {
         names[column]: -float(((np.maximum(table.future[column, domain.rows], 0.0) + EPSILON) // amount).sum())
@@ -127,8 +134,11 @@ def _needs(ssn: Session, request: Request, count: int, domain: Domain) -> tuple[
 
 
 def _retry_condition(ssn: Session, miss: Miss | None) -> RetryCondition:
-    """Return when a refused job may fit. If one shape of the whole gang lacks slots, that is when a domain has enough;
-    otherwise when any resources are freed."""
+    """Return the condition under which to retry a job that found no domain.
+
+    If one pod shape of the whole gang lacks slots, the condition is that a domain has enough. Otherwise it is that any
+    resources are freed.
+    """
     if miss is None or miss.part.title:
         return ssn.blocked_jobs.anything_freed()
     constraint, demand = miss.part.constraint, miss.demand

@@ -53,7 +53,9 @@ class Miss:
 
 
 class DomainSearch:
-    """The search of one action. After a failure, `miss` describes it."""
+    """Places the parts of gangs in topology domains, during one action. After a failure, `miss` says which part
+    failed.
+    """
 
     def __init__(self, ssn: Session, mode: Mode) -> None:
         self._ssn, self._mode = ssn, mode
@@ -61,7 +63,9 @@ class DomainSearch:
         self.miss: Miss | None = None
 
     def begin(self, job: Job, tasks: list[Task], nodes: NodeSet, reasons: Reasons) -> None:
-        """Start on a job. `tasks` are its pods that may be placed, in task order. Failures go to `reasons`."""
+        """Prepare to place a job. `tasks` are its pods that may be placed, in task order; `reasons` collects
+        failures.
+        """
         self._job, self._order = job, {task: number for number, task in enumerate(tasks)}
         self._nodes, self._reasons = nodes, reasons
         self._waits = not self._mode.allocates or self._ssn.expects_pods(job)

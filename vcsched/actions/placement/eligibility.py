@@ -1,4 +1,4 @@
-"""Whether a job may be given nodes at all. Every action that places pods, or evicts for them, asks here.
+"""Decides whether a job may be given nodes at all. Every action that places pods, or evicts for them, uses this.
 
 If actions disagreed, one could evict pods for a job that another one then refuses for ever. Queue limits and free
 resources are not checked here: they depend on the task, and evictions can change them.
@@ -39,7 +39,7 @@ def is_due(ssn: Session, job: Job) -> bool:
 
 
 def _has_usable_topology(ssn: Session, job: Job) -> bool:
-    """Return False if the job's request for a topology is flawed. Warn once about a request that has no effect."""
+    """Return whether the job's topology request, if any, is valid. Warn once about a request that has no effect."""
     layout = ssn.topology.request(job)
     if layout is None:
         return True

@@ -83,8 +83,11 @@ def blockers(ssn: Session, ask: Ask, node: Node) -> list[Task]:
 
 
 class WithoutLeaving:
-    """A context in which filters see a node without its terminating pods, and without what its former pods still
-    hold. With an `ask`, they also do not see its terminating `blockers`."""
+    """A context manager in which filters see a node as it will be once its terminating pods are gone.
+
+    What former pods still hold on the node is hidden too. With an `ask`, so are the terminating pods on other nodes
+    that block that task (see `blockers`).
+    """
 
     def __init__(self, ssn: Session, node: Node, ask: Ask | None = None) -> None:
         self._accounting, self._node = ssn.accounting, node
@@ -97,7 +100,7 @@ class WithoutLeaving:
             self._leaving = [t for t in tasks if t.status == RELEASING and not (t.hidden or t.lingers)]
 
     def __enter__(self) -> bool:
-        """Hide them, and return whether there are any."""
+        """Hide the terminating pods and what former pods still hold, and return whether anything was hidden."""
         for task in self._leaving:
             self._accounting.place(task, RELEASING, task.node, hidden=True)
         if self._kinds:
@@ -125,8 +128,11 @@ def _passes_later(ssn: Session, ask: Ask, node: Node) -> bool:
 
 
 def free_node(ssn: Session, ask: Ask, rows: IntArray | None = None, within: NodeSet = ALL_NODES) -> Node | None:
-    """Return a node of `within` that the task fits without an eviction, or None, also if its queue has no share for it.
-    The nominated node is tried first. `rows` may list the rows that have free resources, to shorten the search."""
+    """Return a node of `within` that the task fits without an eviction.
+
+    Return None if there is none, or if the task does not fit its queue's limits. The nominated node is tried first.
+    `rows` may list the rows that have free resources, to shorten the search.
+    """
     if ask.queue is None or not may_hold(ssn, ask.queue, ask.task):
         return None
     nominated = nominated_node(ssn, ask.task)

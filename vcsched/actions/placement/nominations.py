@@ -49,12 +49,12 @@ def show_leaving(ssn: Session) -> None:
 def place_on_nominated_nodes(
     ssn: Session, work: dict[Job, deque[Task]], partially_bound: list[Job], could_be_whole: Callable[[Job], bool]
 ) -> None:
-    """Place jobs on their nominated nodes, where they still fit, before other jobs are placed. Partially bound gangs go
-    before jobs of equal or lower priority.
+    """Place jobs on their nominated nodes, where they still fit, before other jobs are placed.
 
-    The remaining tasks of a job that starts stay in `work`. A job that still waits for victims to terminate
-    starts on other nodes if it can, unless a gang that goes before it `could_be_whole` now and may need them. Otherwise
-    it stays pipelined until the session ends, and is removed from `work`.
+    Partially bound gangs go before jobs of equal or lower priority. If a job starts, its remaining tasks stay in
+    `work`. A job that still waits for victims to terminate starts on other nodes if it can, unless a partially bound
+    gang with precedence may need those nodes and `could_be_whole` now. Otherwise the job stays pipelined until the
+    session ends, and is removed from `work`.
     """
     if not ssn.eviction_policy.keeps_nominations:
         return
@@ -68,7 +68,7 @@ def place_on_nominated_nodes(
 
     nominated = ssn.cluster.object_faults.select(work, lambda job: any(nominated_node_name(task) for task in work[job]))
     order = sorted(nominated, key=cmp_to_key(compare))
-    order.sort(key=lambda job: (-job.priority, job.freed_until))  # who evicted first need not wait for later victims
+    order.sort(key=lambda job: (-job.priority, job.freed_until))  # the earliest preemptor goes first
     for gang in reversed(partially_bound):
         if gang in order:
             order.remove(gang)
@@ -95,7 +95,10 @@ def place_on_nominated_nodes(
 
 
 def _claim_nodes(ssn: Session, job: Job, work: dict[Job, deque[Task]]) -> Statement | None:
-    """Place a job on its nominated nodes, and start it if it can. Return its open statement if it waits for victims."""
+    """Place a job on its nominated nodes, and commit if it can start now.
+
+    Return the job's open statement if it must wait for victims to terminate, and otherwise None.
+    """
     if ssn.overused(job.queue):
         return None
     statement = ssn.statement()
@@ -115,7 +118,10 @@ def _claim_nodes(ssn: Session, job: Job, work: dict[Job, deque[Task]]) -> Statem
 def _precedence_to_beat(
     ssn: Session, waiting: list[Job], partially_bound: list[Job], could_be_whole: Callable[[Job], bool]
 ) -> float:
-    """Return the priority above which waiting jobs may start on other nodes. The gangs are in order of precedence."""
+    """Return the priority that a nominated job must exceed to start on other nodes instead of waiting for victims.
+
+    This protects the first partially bound gang that could be completed now. `partially_bound` is sorted by precedence.
+    """
     if not waiting or ssn.compat.first_choice_stands:
         return inf
     lowest = min([job.priority for job in waiting])
@@ -137,7 +143,10 @@ def _start(job: Job, statement: Statement, work: dict[Job, deque[Task]]) -> None
 
 
 def _may_take_guaranteed(ssn: Session, job: Job, task: Task) -> bool:
-    """Return whether idle nodes may be those of another queue's unused guarantee, which a move would split."""
+    """Return whether another queue has an unused guarantee of a resource that the task requests.
+
+    The idle nodes may then be kept for that guarantee, and moving the job onto them would fragment them.
+    """
     if not ssn.preemptor_changed or job.queue is None:
         return False
     table, columns = ssn.queue_table, [column for column, amount in task.request.items if amount > 0]
@@ -147,7 +156,9 @@ def _may_take_guaranteed(ssn: Session, job: Job, task: Task) -> bool:
 
 
 def _move(ssn: Session, job: Job, statement: Statement) -> bool:
-    """Replace a statement that pipelines a job by one that starts it now, if there is one."""
+    """Try to start a pipelined job now on other nodes. On success, replace the statement's operations and return
+    True.
+    """
     waiting = next((op.task for op in statement.ops if op.kind == PIPELINE), None)
     if waiting is None or ssn.expects_pods(job) or ssn.topology.is_searched_as_in_volcano(job):
         return False
@@ -177,7 +188,7 @@ def _place(ssn: Session, statement: Statement, task: Task) -> None:
         return
     if ssn.pre_predicate(task) is not None:
         if any(kind.is_loading() for kind in task.held) and has_room(ssn, task, node):
-            statement.pipeline(task, node, after_eviction=True)  # the filters cannot judge it yet, so sums decide
+            statement.pipeline(task, node, after_eviction=True)  # the filters cannot run yet, so sums decide
         return
     ask = ssn.search.ask(task)
     choice = ssn.search.choice_at(ask, node.row)

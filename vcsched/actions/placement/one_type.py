@@ -1,4 +1,4 @@
-"""Gives a gang that accepts several GPU types a single one where one fits, because its slowest GPU sets its pace."""
+"""Puts a gang that accepts several GPU types on a single type if it fits, because the slowest GPU sets its pace."""
 
 from collections import Counter
 from typing import TYPE_CHECKING
@@ -22,9 +22,12 @@ def may_mix_types(ssn: Session, job: Job) -> bool:
 
 
 def single_types(ssn: Session, job: Job, placed: list[Task], nodes: NodeSet, available: FloatArray) -> list[NodeSet]:
-    """Return the node sets on which the pods just `placed` might have one type with the rest of their gang, the type
-    that most of them chose first. It is empty if they have one already. `available` is what they may take besides, by
-    resource and node row."""
+    """Return one node set for each GPU type on which a gang with mixed types might fit entirely.
+
+    `placed` are the gang's pods that were just placed and can still move. The type that most pods got comes first. The
+    list is empty if the gang has a single type already. `available` has the further resources that the pods may take,
+    by resource and node row.
+    """
     columns, table = ssn.type_columns, ssn.node_table
     members = [task for task in job.tasks.values() if task.node is not None and task.status != RELEASING]
     for base, types in columns.of_base.items():

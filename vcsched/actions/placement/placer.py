@@ -1,7 +1,7 @@
-"""The gang placer: a job, its tasks and a node set in; a statement or the reasons against it out.
+"""The gang placer, which places a job's tasks on a node set and returns a statement or the reasons for failure.
 
 A job is a layout of parts. `domain_search` finds a domain for each part with a constraint, `pod_run` gives the pods of
-a part their nodes, and `backtracking` revises its choices. A plain gang is one part without a constraint.
+a part their nodes, and `backtracking` revises those choices. A plain gang is one part without a constraint.
 """
 
 from collections import deque
@@ -24,24 +24,29 @@ if TYPE_CHECKING:
 
 
 class Placement(NamedTuple):
-    """The open statement of a gang that has its minimum, or None if nothing has changed. A gang that is placed has
-    `reasons` too, if some of its pods were left out."""
+    """The result of the gang placer.
+
+    `statement` is the open statement if the gang got its minimum, or None if nothing was placed. `reasons` explains the
+    failure; after a success it covers the pods that were left out.
+    """
 
     statement: Statement | None
     reasons: Reasons
 
 
 class GangPlacer:
-    """The placer of one action. A caller that chooses the domains itself uses `parts`."""
+    """Places gangs on nodes during one action. A caller that chooses the domains itself calls `parts` directly."""
 
     def __init__(self, ssn: Session, mode: Mode = ALLOCATE_OR_WAIT) -> None:
         self._ssn, self._mode = ssn, mode
         self.parts = DomainSearch(ssn, mode)
 
     def place(self, job: Job, tasks: deque[Task], nodes: NodeSet = ALL_NODES) -> Placement:
-        """Place a job's minimum, or one more pod, segment or sub-group of a job that has it. `tasks` are in task order;
-        afterwards they are those that are worth a further call. A gang that gets several GPU types is tried on each
-        one alone."""
+        """Place a job's minimum or, if the job has its minimum, one more pod, segment or sub-group.
+
+        `tasks` must be in task order. On return it holds only the tasks that are worth a further call. A gang that gets
+        several GPU types is tried again on each single type.
+        """
         ssn = self._ssn
         if not self._mode.allocates or not may_mix_types(ssn, job):
             return self._place(job, tasks, nodes)

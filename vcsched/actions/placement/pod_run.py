@@ -41,21 +41,21 @@ REFUSED = "node(s) to which the API server refused binds, or whose kubelet admit
 
 
 class Mode(NamedTuple):
-    """Which resources the placer gives out: idle ones to bind on, those that are being freed to wait for, or both."""
+    """Which resources the placer may use: idle ones (`allocates`), those being freed (`pipelines`), or both."""
 
     allocates: bool
     pipelines: bool
 
     @property
     def explains(self) -> bool:
-        """Whether a failure is the job's reason to wait. The other modes serve dry runs."""
+        """Whether a failure in this mode is reported as the job's reason to wait. The other modes serve dry runs."""
         return self.allocates and self.pipelines
 
 
 ALLOCATE_OR_WAIT: Final = Mode(allocates=True, pipelines=True)
 ALLOCATE_NOW: Final = Mode(allocates=True, pipelines=False)
 AFTER_EVICTIONS: Final = Mode(allocates=False, pipelines=True)
-"""Every pod is pipelined, and terminating pods count as gone for all filters."""
+"""The mode in which every pod is pipelined, and terminating pods count as gone for all filters."""
 
 
 class PodRun:
@@ -88,8 +88,8 @@ class PodRun:
     ) -> Statement | None:
         """Take tasks from the left of `tasks` and place them on `nodes`.
 
-        Returns the statement if the sub-job is ready or pipelined afterwards, otherwise None, and nothing has changed.
-        With `wanted`, that number of placed tasks is the condition instead. A `packer` is asked first for each node.
+        Return the statement if the sub-job is ready or pipelined afterwards, or, with `wanted`, if that many tasks were
+        placed. Otherwise undo everything and return None. A `packer` gets the first try at choosing each task's node.
         """
         ssn, given, queue = self._ssn, nodes, job.queue
         assert queue is not None
@@ -194,8 +194,10 @@ class PodRun:
         return search.choose_in(ask, nodes) if left is None else search.choose(ask, left)
 
     def _open_to_role(self, ask: Ask, rows: IntArray | None, errors: RoleErrors | None) -> IntArray | None:
-        """Return `rows` (None: all nodes) without those that `errors` closes to the task's role, or None if it closes
-        no feasible node."""
+        """Return `rows` (None: all nodes) without the nodes that refused an earlier pod of the task's role.
+
+        Return None if that removes no feasible node.
+        """
         if errors is None or not ask.task.role:
             return None
         passing = self._ssn.search.state(ask).passing(room=True)
@@ -237,7 +239,7 @@ class PodRun:
             reasons.share_speaker = ssn.allocatable.speaker(job.queue, task) or ssn.overused.speaker(job.queue)
 
     def _no_node(self, ask: Ask, nodes: NodeSet, given: NodeSet, reasons: Reasons) -> FitRecord:
-        """Return why none of `nodes` takes a task. They are those of `given` that do not refuse binds."""
+        """Return why none of `nodes` takes a task. `nodes` is `given` without the nodes that recently refused binds."""
         ssn = self._ssn
         record = ssn.search.failure_in(ask, nodes, room=True)
         if not record.is_for_room or nodes.rows is not None:  # a changed node may also join the set
@@ -248,8 +250,11 @@ class PodRun:
         return record.and_also(REFUSED, (len(ssn.nodes) if given.rows is None else len(given.rows)) - len(nodes.rows))
 
     def _share_condition(self, job: Job, task: Task, placed: int) -> RetryCondition | None:
-        """Return the retry condition for a task that its queue refused: the queue has enough left for all missing
-        pods or, if these differ, more than now."""
+        """Return the retry condition for a task that its queue's limits refused, or None for any change.
+
+        The condition is that the queue has enough left for all missing pods. If those pods differ, it is that the queue
+        has more left than now.
+        """
         hint = self._ssn.allocatable.hint(job.queue, task)
         if hint is None:
             return None
@@ -257,8 +262,11 @@ class PodRun:
         return self._ssn.blocked_jobs.shared(hint, missing) if missing else RetryCondition(hint.measure)
 
     def _capacity_condition(self, job: Job, ask: Ask, nodes: NodeSet, placed: int) -> RetryCondition | None:
-        """Return the retry condition for a task that no node of `nodes` takes: the set has free slots for all missing
-        pods or, if these differ, resources were freed there for this one. None means any change."""
+        """Return the retry condition for a task that no node of `nodes` takes, or None for any change.
+
+        The condition is that the nodes have free slots for all missing pods. If those pods differ, it is that resources
+        were freed there which this task could use.
+        """
         search, blocked_jobs = self._ssn.search, self._ssn.blocked_jobs
         openings, missing = search.openings(ask, nodes), _missing(job, placed)
         if openings is None:
@@ -295,8 +303,10 @@ class PodRun:
         failed.setdefault(task.role, {})[self._ssn.search.shapes.of(task)] = record
 
     def _skips_role(self, sub: SubJob, task: Task, reasons: Reasons) -> bool:
-        """Return whether to skip a task because one of the same role has failed, and record that as its reason (rule
-        4)."""
+        """Return whether to skip a task because one of the same role has failed (spec 04 §4.4 rule 4).
+
+        If so, record that as the task's reason.
+        """
         failed = self._failed_roles.get(sub.key, {}).get(task.role)
         if not failed:
             return False
@@ -308,8 +318,11 @@ class PodRun:
         return True
 
     def _goes_on(self, job: Job, sub: SubJob, wanted: int, possible: int) -> bool:
-        """Return whether the sub-job can still reach its minimum after a task has failed (rule 9), or whether the
-        `possible` tasks are still as many as are `wanted`."""
+        """Return whether to try further tasks after one has failed (spec 04 §4.4 rule 9).
+
+        That is so while the sub-job can still reach its minimum or, with `wanted`, while `possible` is at least that
+        number.
+        """
         if wanted:
             return possible >= wanted
         if job.min_available == len(job.tasks) or sub.min_available >= len(sub.tasks):
@@ -357,8 +370,11 @@ def is_pipelined(ssn: Session, job: Job, sub: SubJob) -> bool:
 
 
 def _missing(job: Job, placed: int) -> int:
-    """Return how many pods a job needed for its minimum before `placed` of them were placed, at least 1. Returns 0 if
-    one number cannot say that: its pods differ, or it has roles or sub-groups with minima."""
+    """Return how many pods a job lacked for its minimum before `placed` of them were placed, at least 1.
+
+    Return 0 if a single number is not meaningful, because the pods differ or roles or sub-groups have their own
+    minimums.
+    """
     if job.policies or job.role_minimum or len({task.form for task in job.pending.values()}) > 1:
         return 0
     return max(1, job.missing_pods() + placed)

@@ -1,4 +1,7 @@
-"""What the placer found against a gang. It changes neither job nor tasks; the caller may `record` it, or drop it."""
+"""The reasons why the gang placer could not place pods.
+
+Collecting them changes neither the job nor its tasks. The caller either calls `record` or discards them.
+"""
 
 from typing import TYPE_CHECKING
 
@@ -14,8 +17,11 @@ if TYPE_CHECKING:
 
 
 class Reasons:
-    """`fits` has the tasks that no node takes, and `attempts` those that had a node until the gang was given up. The
-    job is worth another try when one of the `conditions` is met; None among them means any change."""
+    """Why the gang placer could not place a job's pods, and when to retry the job.
+
+    `fits` has the tasks that no node takes, and `attempts` the tasks that had a node until the gang was given up. The
+    job is worth another try when one of the `conditions` is met; None among them means any change.
+    """
 
     __slots__ = ("attempts", "conditions", "fits", "gated", "is_over_share", "replaces", "share_speaker", "topology")
 
@@ -31,16 +37,16 @@ class Reasons:
 
     @property
     def is_of_queue(self) -> bool:
-        """Whether the queue has refused a task, which no other node would change."""
+        """Whether a task was refused by its queue, so that trying other nodes would not help."""
         return self.is_over_share or self.gated is not None
 
     def clear(self) -> None:
-        """Drop all but the retry conditions, because the gang has been placed in another way."""
+        """Drop all reasons except the retry conditions. Call this when the gang has been placed in another way."""
         self.fits, self.attempts, self.replaces = {}, {}, True
         self.is_over_share, self.gated, self.topology = False, None, None
 
     def record(self, ssn: Session, job: Job) -> None:
-        """Make these the reasons for which the job waits."""
+        """Store these reasons and retry conditions on the job, as the explanation of why it waits."""
         if self.replaces and (job.fit_errors or job.refusal is not None):
             ssn.refusals.withdraw(job)
         for condition in self.conditions:

@@ -151,7 +151,9 @@ class DomainTrials:
     # ------------------------------------------------------------------ the decision
 
     def _decide(self, job: Job, chosen: Solution) -> None:
-        """Remember the hypernodes of the job and its sub-jobs; `keep` records them in the job."""
+        """Store the HyperNodes chosen for the job and its sub-jobs in the session, until `keep` records them in the
+        job.
+        """
         self._ssn.domain_decisions[job.key] = (chosen.hypernode, chosen.decided)
 
     def keep(self, job: Job) -> None:

@@ -12,8 +12,10 @@ if TYPE_CHECKING:
 
 
 class RoleErrors:
-    """Cache of refusals. Key: job and role. Value: the closed nodes. It is never invalidated, and lives for one action
-    or placement run."""
+    """Cache of the nodes that have refused a pod, by job and role.
+
+    It is never invalidated, and lives for one action or placement run.
+    """
 
     def __init__(self) -> None:
         self._closed: dict[tuple[str, str], BoolArray] = {}
@@ -25,8 +27,11 @@ class RoleErrors:
         return ssn.compat.role_skip and arguments.bool("predicateErrorCacheEnable", True)
 
     def stand_against(self, task: Task, looked_at: BoolArray, passing: BoolArray) -> BoolArray:
-        """Return bool[n]: the nodes that pass for the task but are closed to its role. Nodes in `looked_at` that do not
-        pass are closed from now on. Do not call it for a task without a role."""
+        """Return bool[n]: the nodes that pass the filters for the task, but refused an earlier pod of its role.
+
+        Also record the nodes in `looked_at` that are not `passing` as having refused the role. The task must have a
+        role.
+        """
         key = (task.job_key, task.role)
         before = self._closed.get(key)
         if before is None:

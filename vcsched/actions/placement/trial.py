@@ -1,6 +1,6 @@
 """Trials: remove pods and place others tentatively, to see what the filters and queue limits would then accept.
 
-A trial changes the cluster state itself, as the dry run of an eviction does, so every plugin judges the real situation.
+A trial changes the cluster state itself, as the dry run of an eviction does, so every plugin sees the real situation.
 All of it is undone before the session goes on.
 """
 
@@ -25,7 +25,8 @@ if TYPE_CHECKING:
 class Trial:
     """Tentative removals and placements of pods. The caller must call `close`, which undoes them all.
 
-    A trial that `is_complete` removes all pods that it expects to end, so the guarantees of queues apply in it.
+    Set `is_complete` if the trial removes every pod that is expected to end. Queue guarantees are enforced only in such
+    a trial.
     """
 
     def __init__(self, ssn: Session, *, is_complete: bool = False) -> None:
@@ -67,7 +68,9 @@ class Trial:
         return self.fits(task, node) and self.place(task, node)
 
     def place_gang(self, job: Job, tasks: list[Task], nodes: NodeSet) -> list[tuple[Task, Node]]:
-        """Place all these tasks of a job on some nodes by the gang placer, and return where; nothing if it fails."""
+        """Place all these tasks of a job on `nodes` with the gang placer. Return (task, node) pairs, or [] on
+        failure.
+        """
         parts = GangPlacer(self._ssn, AFTER_EVICTIONS).parts
         statement = parts.place_pods(
             job, tasks[0].subjob or job.subjobs[job.key], deque(tasks), nodes, Reasons(), wanted=len(tasks)

@@ -1,1 +1,1 @@
-"""Whether a job that lacks resources is admitted, because evictions could free them."""
+"""Decides whether to admit a job that lacks resources, on the grounds that evictions could free them."""

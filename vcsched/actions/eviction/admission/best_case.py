@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 MOST_REMOVED: Final = 2_000
-"""No verdict is worth a dry run with more victims than this. The eviction actions then judge, within their budget."""
+"""The most victims that a dry run for admission removes. Beyond it the eviction actions decide, within their budget."""
 
 
 class BestCase:
@@ -39,8 +39,11 @@ class BestCase:
                     self._free[column, task.node.row] += amount
 
     def may_fit(self, job: Job) -> bool:
-        """Return False if the job's minimum cannot be placed even with all possible victims gone. Return True if that
-        cannot be judged, as when pods are missing or gated, or may need a victim as their neighbour."""
+        """Return whether the job's minimum might be placed with all possible victims gone.
+
+        The answer is also True if it cannot be known: when pods are missing or gated, or may need a victim as their
+        neighbour.
+        """
         ssn = self._ssn
         tasks, wanted = waiting_tasks(ssn, job), pods_wanted(ssn, job)
         if len(tasks) < wanted or any(_seeks_neighbours(task) for task in tasks):

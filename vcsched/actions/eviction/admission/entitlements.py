@@ -22,7 +22,9 @@ CHECK_S: Final = 10.0
 
 
 class Demand(NamedTuple):
-    """What a queue would reclaim for: the pods of a job's minimum or, if they do not exist yet, its amounts."""
+    """What a queue would reclaim resources for: the pods of a job's minimum or, before they exist, its
+    `minResources`.
+    """
 
     queue: Queue
     tasks: list[Task]
@@ -40,14 +42,17 @@ class _Entitlement:
 
 
 class Entitlements:
-    """The refused demands, kept across sessions. Equal demands share an entry, which lives while a job waits on it."""
+    """The demands for which a queue may not reclaim yet, kept across sessions.
+
+    Equal demands share an entry, which lives while a job waits on it.
+    """
 
     def __init__(self) -> None:
         self._entries: WeakValueDictionary[Hashable, _Entitlement] = WeakValueDictionary()
         self._check_at = 0.0
 
     def check(self, ssn: Session, may_reclaim: Callable[[Demand], bool]) -> None:
-        """Judge all demands again, if that is due."""
+        """Recheck for each stored demand whether its queue may now reclaim for it, at most every `CHECK_S` seconds."""
         if ssn.steady >= self._check_at:
             self._check_at = ssn.steady + CHECK_S
             for entry in list(self._entries.values()):

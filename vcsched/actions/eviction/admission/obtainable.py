@@ -1,4 +1,4 @@
-"""The amounts that a job could get by preempting in its queue, by sums alone."""
+"""Estimates the resources that a job could get by preempting in its queue, from sums alone and without nodes."""
 
 from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
@@ -12,7 +12,11 @@ if TYPE_CHECKING:
 
 
 class _InQueue(NamedTuple):
-    """What less important jobs hold minus what admitted jobs still need, and the queue's sums when it was computed."""
+    """What preemption could obtain in one queue, by resource column.
+
+    `amounts` is what less important jobs hold, minus what admitted jobs still need. `charged` and `inqueue` are the
+    queue's sums at the time of the computation, which show when `amounts` is stale.
+    """
 
     amounts: list[float]
     has_victims: bool
@@ -21,10 +25,10 @@ class _InQueue(NamedTuple):
 
 
 class Obtainable:
-    """Caches what preemption could obtain. The cache lasts across sessions, because retry hints read it.
+    """Cache of the resources that preemption could obtain, by queue and preemptor priority.
 
-    Key: a queue and a priority. A hint computes an entry again when the queue's usage or admitted minimums of its
-    resource have changed.
+    The cache lasts across sessions, because retry hints read it. A hint recomputes an entry when the queue's usage or
+    admitted minimums of the hint's resource have changed.
     """
 
     _ssn: Session
@@ -40,14 +44,17 @@ class Obtainable:
             self._version, self._known = ssn.cluster_state.global_version, {}
 
     def of(self, queue: Queue, priority: int) -> list[float] | None:
-        """Return by column what less important jobs of the queue hold plus what is free for it, less what admitted jobs
-        of at least this priority still need. None if there are no such victims."""
+        """Return the resources, by column, that a job of this priority could obtain by preempting in the queue.
+
+        The amount is what less important jobs of the queue hold plus what is free for the queue, less what admitted
+        jobs of at least this priority still need. Return None if no less important job could lose a pod.
+        """
         found = self._read(queue, priority)
         amounts = [amount + self._free_for(queue, column) for column, amount in enumerate(found.amounts)]
         return amounts if found.has_victims else None
 
     def hint(self, queue: Queue, priority: int, column: int, needed: float) -> RetryHint:
-        """Return a hint that is met when so much of one resource is obtainable."""
+        """Return a retry hint that is met when preemption could obtain `needed` of the resource in `column`."""
         return RetryHint(partial(self._measure, queue, priority, column), needed, ("preempt", queue, priority, column))
 
     def subtract(self, amounts: list[float], job: Job) -> None:
@@ -81,8 +88,11 @@ class Obtainable:
 
 
 def expects_resources(ssn: Session, job: Job) -> bool:
-    """Return whether an admitted job's needs are subtracted from what later jobs of its queue can obtain. They are not
-    once it has found neither nodes nor victims: a job that can never start would keep the others from evicting."""
+    """Return whether an admitted job's needs are subtracted from what later jobs of its queue can obtain.
+
+    A job that has found neither nodes nor victims does not count: if it can never start, it would keep the other jobs
+    from evicting.
+    """
     if job.phase != "Inqueue":
         return False
     if job.key not in ssn.cluster_state.passed_over or job.reserved is not None:

@@ -1,7 +1,7 @@
-"""Whether evictions could make room for a job that admission has rejected for lack of resources.
+"""Predicts whether evictions could free enough for a job that admission has rejected for lack of resources.
 
-`preempt` and `reclaim` only act for admitted jobs. Without this, an important gang with `minResources` would wait
-outside a full cluster, behind the jobs that it may evict.
+`preempt` and `reclaim` only act for admitted jobs. Without this prediction, an important gang with `minResources` would
+never be admitted to a full cluster, and would wait behind the jobs that it may evict.
 """
 
 from itertools import islice
@@ -29,8 +29,11 @@ if TYPE_CHECKING:
 
 
 class EvictionProspects:
-    """Judges by sums and then, if a job has its pods, by the placer. It lasts for one run of `enqueue`. The eviction
-    actions decide later which pods are victims. `hints` say when to retry the last job that could not make room."""
+    """Predicts, during one run of `enqueue`, whether evictions could free enough resources for a rejected job.
+
+    It compares sums first and then, if the job's pods exist, asks the gang placer. The eviction actions decide later
+    which pods are victims. After a negative answer, `hints` says when to retry that job.
+    """
 
     def __init__(self, ssn: Session, obtainable: Obtainable, entitlements: Entitlements) -> None:
         self._ssn, self._amounts, self._entitlements = ssn, obtainable, entitlements
@@ -70,7 +73,11 @@ class EvictionProspects:
         return False
 
     def _with_types(self, job: Job, minimum: dict[str, float]) -> list[dict[str, float]]:
-        """Return a job's minimum with its GPU types or, if these are unknown, with each that its pods may ask for."""
+        """Return the variants of a job's minimum resources by GPU type.
+
+        There is one variant if the job's types are known. Otherwise there is the plain minimum, and one variant for
+        each type that its pods may ask for.
+        """
         if job.min_types is not None:
             return [minimum | job.min_types]
         names, of_base = self._ssn.space.names, self._ssn.type_columns.of_base
@@ -83,7 +90,7 @@ class EvictionProspects:
         return self._by_reclaiming(queue, tasks) if tasks else self._by_reclaiming_later(queue, minimum)
 
     def admitted(self, job: Job) -> None:
-        """Count an admitted job against the jobs after it."""
+        """Record that a job was admitted, so that its needs are subtracted from what later jobs can obtain."""
         if job.queue is not None and job.queue in self._admitted_tasks:
             self._admitted_tasks[job.queue] += job.pending.values()
         if self._reclaims and job.queue is not None and job.min_resources:
@@ -109,7 +116,11 @@ class EvictionProspects:
         return self._may_fit(job, queue, job.priority)
 
     def _may_fit(self, job: Job, queue: Queue, below: int | None) -> bool:
-        """Return whether a job may fit without its queue's jobs below a priority, or (None) without other queues."""
+        """Return whether a job might fit the nodes if all possible victims were gone.
+
+        The victims are the jobs of `queue` with a priority lower than `below`. If `below` is None, they are the jobs of
+        the other reclaimable queues.
+        """
         if not job.pending:
             return True
         ssn, search = self._ssn, ("enqueue", job.uid, below)
@@ -134,8 +145,11 @@ class EvictionProspects:
         return self._best_cases[queue, below]
 
     def _by_reclaiming_later(self, queue: Queue, minimum: Mapping[str, float]) -> bool:
-        """Return whether the queue could reclaim a job's minimum, beside those of the jobs admitted before, once its
-        pods exist. The controller of a vcjob creates them only after admission."""
+        """Return whether the queue could reclaim a job's minimum resources once the job's pods exist.
+
+        The minimums of the jobs admitted earlier count too. This serves vcjobs, whose controller creates pods only
+        after admission.
+        """
         ssn = self._ssn
         before = ssn.queue_table.inqueue[:, queue.row] + self._admitted_amounts.get(queue, 0.0)
         index, types, table = ssn.space.index, ssn.type_columns, ssn.queue_table
@@ -150,8 +164,11 @@ class EvictionProspects:
         return ssn.queue_shares.would_reclaim(queue, wanted)
 
     def _by_reclaiming(self, queue: Queue, tasks: list[Task]) -> bool:
-        """Return whether the queue's share covers these pods beside those of the jobs admitted before, and another
-        queue exceeds its share."""
+        """Return whether the queue could reclaim resources for these pending pods.
+
+        The queue's share must cover them together with the pods of jobs admitted earlier, and another queue must exceed
+        its share.
+        """
         ssn = self._ssn
         rules = ssn.reclaimable.spares
         if not rules or not ssn.preemptive(queue, tasks):

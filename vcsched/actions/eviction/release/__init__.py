@@ -1,1 +1,1 @@
-"""Partially bound gangs release their nodes: when, which ones are exempt, and whether a release starts a job."""
+"""Releases the nodes of partially bound gangs: when that is due, which gangs are exempt, and which job benefits."""

@@ -1,4 +1,4 @@
-"""The broken gangs that keep their surviving pods, because an eviction would do harm that a restart does not undo."""
+"""Decides which broken gangs keep their surviving pods, because evicting those would do lasting harm."""
 
 from math import inf
 from typing import TYPE_CHECKING, Final
@@ -26,13 +26,13 @@ _COUNT_EVICTIONS: Final = {
     "batch/v1": "whose podFailurePolicy does not ignore DisruptionTarget",
     "kubeflow.org/v1": "whose operator may not restart an evicted pod",
 }
-"""The API versions of the owners that may take an eviction for a failure, and why one does."""
+"""The API versions of pod owners that may count an eviction as a failure, each with a clause that says when."""
 
 
 def exemption(ssn: Session, job: Job, survivors: list[Task]) -> str:
-    """Return why these pods of a broken gang are not evicted, as a clause; "" if they may be."""
-    wishes = [stated(ssn.cluster_state, task, keys.KEEP_BROKEN_GANG, if_invalid=True) for task in survivors]
-    if any(wishes):
+    """Return a clause that says why a broken gang's surviving pods must not be evicted, or "" if they may be."""
+    opt_outs = [stated(ssn.cluster_state, task, keys.KEEP_BROKEN_GANG, if_invalid=True) for task in survivors]
+    if any(opt_outs):
         return f"it has the annotation {keys.KEEP_BROKEN_GANG}"
     if unique := [task for task in survivors if not _is_replaceable(task)]:
         return f"no controller would replace pod {unique[0].name}"
@@ -41,12 +41,12 @@ def exemption(ssn: Session, job: Job, survivors: list[Task]) -> str:
     stranded = ssn.part(StrandedPods)
     if staying := [task for task in stranded.running(job) if stranded.spared_s(task) == inf]:
         return f"pod {staying[0].name} tolerates the outage without a limit, and an eviction would force-delete it"
-    doubt = _doubt(ssn, job, survivors) if None in wishes else ""
+    doubt = _doubt(ssn, job, survivors) if None in opt_outs else ""
     return doubt and doubt + OVERRIDE
 
 
 def _doubt(ssn: Session, job: Job, survivors: list[Task]) -> str:
-    """Return an exemption about which the job's owner may know better, or ""."""
+    """Return a reason not to evict a broken gang's survivors that the job's owner may overrule by annotation, or ""."""
     if not (podflags.is_gang_victim(job.obj) and all(task.preemptable for task in survivors)):
         return "they are not preemptable"
     if any(_is_too_young(ssn, task) for task in survivors):
@@ -71,7 +71,7 @@ def _is_too_young(ssn: Session, task: Task) -> bool:
 
 
 def _serves(task: Task) -> bool:
-    """Return whether a pod may answer requests. For a Ray cluster or a LeaderWorkerSet, only the head does."""
+    """Return whether a pod may be serving requests. In a Ray cluster or a LeaderWorkerSet, only the head pod serves."""
     labels = task.pod.metadata.labels
     if keys.RAY_GROUP in labels:
         is_front = labels[keys.RAY_GROUP] == RAY_HEAD
@@ -81,7 +81,7 @@ def _serves(task: Task) -> bool:
 
 
 def _fatal_to_job(ssn: Session, survivors: list[Task]) -> str:
-    """Name a job that the eviction of these pods could fail; "" if there is none."""
+    """Return a clause that names a Job that evicting these pods could cause to fail, or "" if there is none."""
     evicted: dict[str, int] = {}
     for task in survivors:
         ref = controller_ref(task.pod.metadata)

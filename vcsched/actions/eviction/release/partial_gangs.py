@@ -1,8 +1,8 @@
-"""The time limit of gangs that hold nodes without their minimum.
+"""Enforces the time limit of gangs that hold nodes without having their minimum of pods.
 
-One that was never complete has done no work, so it releases its nodes when the time is up, and pauses. A *broken* gang
-was complete, and its survivors may hold state. It releases them only if that lets a job start, and does not pause
-beyond the handover. The times are kept in memory, so a restart only delays a release.
+A gang that was never complete has done no work, so it releases its nodes when the time is up, and then pauses. A
+*broken* gang was complete, and its surviving pods may hold state. It releases its nodes only if that lets a job start,
+and pauses only until that job has them. The times are kept in memory, so a restart only delays a release.
 """
 
 from collections import deque
@@ -33,16 +33,19 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 LOOK_S: Final = 15.0
-"""The interval between searches for a release, while the cluster changes."""
+"""The seconds between two searches for broken gangs to release, while the cluster keeps changing."""
 REPLACED_S: Final = 60.0
-"""Kubernetes deletes a stranded pod when its toleration ends, and some controllers replace it within this time."""
+"""The seconds to wait for a controller to replace a pod on a dead node, after the pod's toleration has ended."""
 _MOST_PAUSES: Final = 12  # of a gang that was never complete, in multiples of the time limit
 _OTHERS_FIRST: Final = "other jobs get their turn first"
 
 
 @dataclass(slots=True)
 class _Partial:
-    """The steady time from which the limit of a gang counts, and how often it has released its nodes."""
+    """The state of one partially bound gang.
+
+    `since` is the monotonic time from which its time limit counts, and `times` is how often it has released its nodes.
+    """
 
     uid: str
     since: float
@@ -52,7 +55,10 @@ class _Partial:
 
 
 class PartialGangs:
-    """Follows these gangs from session to session, and over a reload. Without any, it only reads the changed jobs."""
+    """Tracks partially bound gangs across sessions and configuration reloads, and releases their nodes when due.
+
+    While no gang is partially bound, a session only reads the jobs that have changed.
+    """
 
     def __init__(self) -> None:
         self.limit_s = 0.0
@@ -110,7 +116,7 @@ class PartialGangs:
             self._release(ssn, found)
 
     def _is_due(self, ssn: Session, job: Job) -> bool:
-        """Return whether a broken gang may be released now, and note on the job what will become of it."""
+        """Return whether a broken gang may be released now, and set `job.release_note` to explain whether or when."""
         survivors, stranded = _survivors(job), ssn.part(StrandedPods).running(job)
         job.release_note = None
         if len(survivors) == len(stranded) or job.awaits_stage or state_of(ssn.cluster_state, job) in STOPPED:
@@ -147,20 +153,26 @@ class PartialGangs:
 
 
 def recovers_in_s(stranded: StrandedPods, plugin_state: Mapping[str, object], steady: float) -> float:
-    """Return the seconds until a broken gang or a stranded pod is next due, for simulations; infinity if none is."""
+    """Return the seconds until the next deadline of a broken gang or of a pod on a dead node, or infinity.
+
+    Simulations use this to know how far to advance their clock.
+    """
     gangs = plugin_state.get(RELEASE)
     times = stranded.due_times() + (gangs.due_times() if isinstance(gangs, PartialGangs) else [])
     return min([at - steady for at in times if at > steady], default=inf)
 
 
 def _replaced_by(stranded: StrandedPods, task: Task) -> float:
-    """Return the steady time until which a gang waits for the return or the replacement of a stranded pod."""
+    """Return the monotonic time until which a gang waits for a pod on a dead node to return or be replaced."""
     return stranded.since(task) + max(TOLERATION_S, stranded.spared_s(task)) + REPLACED_S
 
 
 def _is_partial(ssn: Session, job: Job) -> bool:
-    """Return whether a gang holds nodes without its minimum. Pods on a dead node do not count for it, unless so many
-    nodes are down that they may only be cut off from the control plane."""
+    """Return whether a gang holds nodes without having its minimum of pods.
+
+    Pods on a dead node do not count towards the minimum, unless so many nodes are down that they may only be cut off
+    from the control plane.
+    """
     if not job.whole_with:
         return job.partially_bound and _has_too_few(job)
     has_shrunk = readiness.ready(job.counts) < job.whole_with < job.min_available  # after its minimum was raised
@@ -176,7 +188,7 @@ def _is_partial(ssn: Session, job: Job) -> bool:
 
 
 def _has_too_few(job: Job) -> bool:
-    """Return whether a gang has some but too few pods on nodes, whatever this session has tried for it."""
+    """Return whether a gang has some pods on nodes but fewer than its minimum, ignoring tentative placements."""
     return 0 < readiness.ready(job.counts) - job.counts[ALLOCATED] < job.min_available
 
 
@@ -197,7 +209,10 @@ def _evict(ssn: Session, job: Job, reason: str) -> None:
 
 
 def _nominate(ssn: Session, job: Job) -> None:
-    """Give a job the nodes that were released for it. A reservation might otherwise take them, and nothing start."""
+    """Nominate a job's pods to the nodes that were released for it.
+
+    Otherwise a reservation might take those nodes, and no job would start.
+    """
     if job.pending_phase:
         ssn.admit(job)
     if (statement := pipelined(ssn, job)) is not None:
@@ -207,7 +222,7 @@ def _nominate(ssn: Session, job: Job) -> None:
 
 
 def _requeue(ssn: Session, job: Job, paused_until: float) -> None:
-    """Make a released gang an ordinary waiting job, with its age."""
+    """Turn a released gang into an ordinary pending job that keeps its age and is paused until `paused_until`."""
     job.partially_bound = job.is_recovering = False
     job.pause = Pause(_OTHERS_FIRST, paused_until)
     ssn.set_back(job)

@@ -1,6 +1,7 @@
-"""Finds broken gangs whose release lets a job start: one of them elsewhere, or any job that waits.
+"""Finds the broken gangs whose release lets a job start.
 
-The gang placer decides in a dry run, with all filters and queue limits.
+That job is either a broken gang, which then starts on other nodes, or any pending job. The gang placer decides in a dry
+run, with all filters and queue limits.
 """
 
 from collections import deque
@@ -30,14 +31,20 @@ _STEPS_OF_A_JOB: Final = 4  # what a look at a candidate costs apart from its pl
 
 
 class Release(NamedTuple):
-    """`starter` could start without the surviving pods of `gangs`. If it is one of them, it moves."""
+    """A set of broken gangs to release, and the job that can then start.
+
+    If `starter` is itself one of `gangs`, it restarts on other nodes.
+    """
 
     gangs: list[Job]
     starter: Job
 
 
 class ReleaseSearch:
-    """One session's search. `survivors` are the pods of each gang that may be released, the most important first."""
+    """One session's search for broken gangs whose release lets a job start.
+
+    `survivors` maps each gang that may be released to its remaining pods, with the most important gang first.
+    """
 
     def __init__(self, ssn: Session, survivors: dict[Job, list[Task]]) -> None:
         self._ssn, self._survivors = ssn, survivors
@@ -56,7 +63,10 @@ class ReleaseSearch:
         return found
 
     def find(self, candidates: deque[Job]) -> Release | None:
-        """Take candidates from the left until one would start, or the session's search budget is used up."""
+        """Return a release that lets one of the candidate jobs start, or None.
+
+        Candidates are removed from the left until one would start, or the session's search budget is used up.
+        """
         start = steps_taken(self._ssn)
         while candidates and self._ssn.search_budget.allows_more(steps_taken(self._ssn) - start):
             try:
@@ -72,7 +82,11 @@ class ReleaseSearch:
         return None
 
     def _for_broken(self, gang: Job) -> Release | None:
-        """Move a gang, or else complete it on the nodes of the others, or else do both."""
+        """Return a release that lets a broken gang run again, or None.
+
+        The options, in order, are to restart the gang elsewhere, to complete it on the nodes of the other broken gangs,
+        and to do both.
+        """
         if not self._may_start(gang):
             return None
         others = [other for other in self._survivors if other is not gang]
@@ -82,7 +96,11 @@ class ReleaseSearch:
         return None
 
     def _for_waiting(self, candidates: deque[Job]) -> Release | None:
-        """Try a run of candidates, for which the survivors are removed only once."""
+        """Return a release for the first pending job in `candidates` that could start without the broken gangs, or
+        None.
+
+        Candidates are removed from the left. The surviving pods are tentatively removed only once for all of them.
+        """
         ssn, gangs = self._ssn, list(self._survivors)
         job, trial = candidates.popleft(), self._without(gangs)
         start = steps_taken(ssn)
@@ -132,7 +150,10 @@ class ReleaseSearch:
         return all(name in index and amount <= free[index[name]] for name, amount in needs_of(job).amounts.items())
 
     def _least(self, job: Job, gangs: list[Job]) -> Release | None:
-        """Return the part of these gangs that a job needs released. None if all are too few, or it needs none."""
+        """Return a release of as few of these gangs as the job needs to start.
+
+        Return None if releasing all of them is not enough, or if the job can start without a release.
+        """
         nodes = self._nodes_after(job, gangs)
         if not nodes or self._nodes_after(job, []):
             return None

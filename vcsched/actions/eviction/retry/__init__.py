@@ -1,1 +1,1 @@
-"""When a job that has evicted nothing searches again."""
+"""Decides when a job searches for victims again after a search that evicted nothing."""

@@ -16,8 +16,10 @@ if TYPE_CHECKING:
     from vcsched.model.queue import Queue
 
 MAX_AGE_S = 30.0
-"""How long a failure counts. Time itself changes some answers, such as the back-off between queues that reclaim from
-each other."""
+"""The seconds for which a failed attempt is remembered.
+
+Some answers change with time alone, such as the back-off between queues that reclaim from each other.
+"""
 
 
 class _Failure(NamedTuple):
@@ -28,17 +30,17 @@ class _Failure(NamedTuple):
 
 
 class FailedAttempts:
-    """The failed attempts of one action. Key: the signature of a job or a task.
+    """Cache of one action's failed attempts to evict. Key: the signature of a job or a task.
 
-    The rule: an attempt is repeated on the nodes that may have changed since it failed. These are none while the
-    cluster state is unchanged, and otherwise all of them. The exception is an attempt recorded with its index, which
-    says that each node was judged by its own pods: while queue, shares and budgets stay the same, it is repeated only
-    on the rows in the index's log. The table is emptied every `MAX_AGE_S` seconds.
+    An attempt is repeated only on the nodes that may have changed since it failed: none while the cluster state is
+    unchanged, and otherwise all. An attempt that was recorded with a victim index is an exception, because there each
+    node's result depended only on its own pods. While queue, shares and budgets stay the same, such an attempt is
+    repeated only on the rows in the index's log. The cache is emptied every `MAX_AGE_S` seconds.
     """
 
     def __init__(self) -> None:
         self._failures: dict[Hashable, _Failure] = {}
-        self.deferrals: dict[Hashable, Deferral | None] = {}  # told to the equal jobs that are not tried
+        self.deferrals: dict[Hashable, Deferral | None] = {}  # also reported for equal jobs, which are not tried
         self._paused: set[Hashable] = set()
         self._until = 0.0
 
@@ -62,19 +64,21 @@ class FailedAttempts:
             self._failures[key] = _Failure(state.changes, _basis(ssn, index, queue), index.position(), pipelined)
 
     def pause(self, key: Hashable) -> None:
-        """Do not retry a failed attempt until the table is emptied: repeating it after each change is too costly."""
+        """Suspend retries of a failed attempt until the cache is emptied, because repeating it on each change is
+        costly.
+        """
         if key in self._failures:
             self._paused.add(key)
 
     def stands(self, ssn: Session, key: Hashable) -> bool:
-        """Return whether the attempt has failed, and nothing has changed since or it is paused."""
+        """Return whether an attempt can be skipped: it failed earlier, and is paused or nothing has changed since."""
         failure = self._failures.get(key)
         if failure is None:
             return False
         return failure.changes == ssn.cluster_state.changes or (key in self._paused and ssn.search_budget.put_off())
 
     def rows_to_repeat(self, ssn: Session, key: Hashable, index: VictimIndex, queue: Queue, rows: IntArray) -> IntArray:
-        """Return those of the rows on which the attempt could succeed now."""
+        """Return the rows among `rows` on which an earlier failed attempt could succeed now."""
         failure = self._failures.get(key)
         if failure is None or failure.basis != _basis(ssn, index, queue):
             return rows

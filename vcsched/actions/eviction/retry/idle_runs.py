@@ -10,11 +10,14 @@ if TYPE_CHECKING:
     from vcsched.framework.session import Session
 
 MAX_AGE_S = 5.0
-"""How long a run counts. Time changes some answers without an event, for example when a reservation expires."""
+"""The most seconds for which runs are skipped. Some answers change without an event, as when a reservation expires."""
 
 
 class IdleRuns:
-    """Remembers the cluster state at the start of an action's last complete run. Any eviction changes that state."""
+    """Tells an eviction action whether the cluster state is unchanged since the start of its last complete run.
+
+    Any eviction changes the state, so an unchanged state means that the last run evicted nothing.
+    """
 
     def __init__(self) -> None:
         self._basis: Hashable = None

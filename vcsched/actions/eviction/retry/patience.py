@@ -1,8 +1,8 @@
-"""Defers a reclaim that would lose much work while the borrowers' jobs keep freeing the job's main resource.
+"""Defers a reclaim that would lose much work, while the borrowers' jobs keep ending and freeing resources.
 
-Within its own share, a queue waits until waiting has cost as much as the victims would lose. Beyond that share it
-destroys no work: it would lose the same resources when the idle queues return, so work would be lost twice.
-The wait also ends when `preempt` would defeat its purpose.
+A queue within its own share waits until waiting has cost as much as the victims would lose. A queue beyond its own
+share destroys no work: it would lose the same resources when the idle queues return, so work would be lost twice. The
+wait also ends if `preempt` would otherwise destroy the work that the wait protects.
 """
 
 from math import inf
@@ -31,7 +31,10 @@ AT_ONCE_S: Final = 3600.0
 
 
 def deferral_of(ssn: Session, job: Job, statement: Statement, patience_s: float) -> Deferral | None:
-    """Return why a job does not make the evictions of a statement yet, or None. The statement is in effect."""
+    """Return why a job should wait instead of making the evictions in `statement`, or None if it should evict now.
+
+    The statement's operations must be in effect.
+    """
     queue, victims = job.queue, [op.task for op in statement.ops if op.kind == EVICT]
     borrowers = {task.job.queue for task in victims if task.job is not None and task.job.queue is not None}
     if queue is None or not ssn.queue_shares.exist or any(each.last_end + patience_s <= ssn.now for each in borrowers):
@@ -62,7 +65,10 @@ def deferral_of(ssn: Session, job: Job, statement: Statement, patience_s: float)
 
 
 def waiting_owners(ssn: Session) -> list[Job]:
-    """Return the pending jobs for which reclaim may act, or waits within their queue's share; of equal jobs, one."""
+    """Return the pending jobs that are within their queue's own share, or whose reclaim is deferred to spare work.
+
+    Of several equal jobs only one is returned. The list is empty if the configuration does not reclaim.
+    """
     reclaims = ssn.configuration.reclaims and ssn.eviction_policy.reclaim_spares
     kinds = {
         (job.queue, next(iter(job.pending.values())).form, job.missing_pods(), bool(_spared_work(ssn, job))): job
@@ -77,11 +83,12 @@ def _spared_work(ssn: Session, job: Job) -> float:
 
 
 def let_reclaim_go_first(ssn: Session, job: Job, plan: Statement, owners: list[Job]) -> Deferral | None:
-    """Return a deferral for this session if a job's preemption would defeat a reclaim, and end that reclaim's wait.
+    """Return a deferral for this session if a job's preemption conflicts with a reclaim, or else None.
 
-    The job's own reclaim is defeated if `plan` loses more work than it spares. That of another queue is defeated if
-    it would evict the job at its start, when the job has no work to lose. An owner whose reclaim does not wait may be
-    new, or unable to reclaim, so it goes first only once. The plan is in effect.
+    The conflicting reclaim then stops waiting. `plan` is the preemption, and must be in effect. It conflicts with the
+    job's own deferred reclaim if it loses more work than that deferral spares. It conflicts with the reclaim of one of
+    `owners` in another queue if that would evict the job right after its start. An owner whose reclaim is not deferred
+    may be new, or unable to reclaim, so it goes first only once.
     """
     spared = _spared_work(ssn, job)
     loses_more = spared > 0 and loss_of(ssn, [op.task for op in plan.ops if op.kind == EVICT]).work > spared
@@ -96,7 +103,7 @@ def let_reclaim_go_first(ssn: Session, job: Job, plan: Statement, owners: list[J
 
 
 def _takes(ssn: Session, owner: Job, plan: Statement) -> bool:
-    """Return whether a waiting job could start by reclaiming just the pods that a plan of another queue places."""
+    """Return whether `owner` could start by reclaiming only the pods that `plan` places for another queue."""
     placed, task = [op for op in plan.ops if op.kind != EVICT], next(iter(owner.pending.values()), None)
     new = placed[0].task
     if task is None or new.job is None or (home := new.job.queue) is None or home is owner.queue:
@@ -109,13 +116,16 @@ def _takes(ssn: Session, owner: Job, plan: Statement) -> bool:
 
 
 def _has_overtaken(ssn: Session, victim: Task, waiting: Task) -> bool:
-    """Return whether `victim` started after `waiting` was created, and has a minimum run time that let it run on."""
+    """Return whether `victim` started after `waiting` was created, and has a minimum run time."""
     started = victim.pod.status.start_time
     return started is not None and started.timestamp() > waiting.created and min_runtime_s(victim, ssn.queues) > 0
 
 
 def _waiting_since(ssn: Session, queue: Queue, task: Task) -> float:
-    """Return since when the queue's reclaims are deferred. The time restarts once the first deferred pod is bound."""
+    """Return the time since which the queue's reclaims have been deferred.
+
+    The time restarts, with `task`, once the first deferred pod is bound.
+    """
     uid, since = queue.first_deferred
     first = ssn.cluster_state.tasks.get(uid)
     if first is not None and not first.pod.spec.node_name:

@@ -1,4 +1,4 @@
-"""The result of an eviction action for a job: evictions are committed, and pipelined tasks are nominated."""
+"""Applies the result of an eviction action for a job: commits the evictions and nominates the pipelined tasks."""
 
 from typing import TYPE_CHECKING, Final
 
@@ -12,15 +12,16 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
 
 BATCH: Final = 64
-"""Evictions are committed once so many victims and pipelined tasks have been collected."""
+"""Evictions are committed once this many victims and pipelined tasks have been collected."""
 
 
 class EvictionCommitter:
     """Commits or undoes what one action did for each job. Call `close` when the action ends.
 
     With `batches`, the victims of successive jobs are reprieved together, because a large victim of a later job may
-    free enough for the earlier ones too. `has_failed` says that a batch had to be undone. Set `nominates_all` once
-    holds have been taken from other jobs, which would otherwise get them again in the next session.
+    free enough for the earlier ones too. `has_failed` says that a batch had to be undone. With `nominates_all`, jobs
+    that evict nothing are nominated too. Set it after taking held resources from other jobs, which would otherwise get
+    them again in the next session.
     """
 
     def __init__(self, ssn: Session, action: str, *, reprieves: bool, batches: bool = False) -> None:
@@ -33,10 +34,11 @@ class EvictionCommitter:
         self._reprieves = reprieves
 
     def settle(self, statement: Statement, job: Job, *, is_reprieved: bool = False) -> bool:
-        """Keep the statement if the job can start with its pipelined tasks, else undo it. Returns whether it is kept.
+        """Keep the statement if the job can start with its pipelined tasks, else undo it. Return whether it is kept.
 
-        A job that needs no eviction is left to `allocate`. It holds its nodes until the action ends, so that no other
-        job counts on them. But it joins an open batch, whose victims it may depend on.
+        A job that needs no eviction is left for `allocate` to place, and only holds its nodes until the action ends, so
+        that no other job counts on them. If a batch is open, however, the job joins that batch, because it may depend
+        on the batch's victims.
         """
         ssn = self._ssn
         if not statement or not ssn.job_pipelined(job):
@@ -110,7 +112,10 @@ class EvictionCommitter:
 
 
 def _evicting_in_turn(batch: list[tuple[Job, Statement]]) -> set[Job]:
-    """Return the jobs whose queue lost pods earlier in the batch. If those are spared, it may exceed its share."""
+    """Return the jobs of a batch whose own queue lost pods to an earlier job of that batch.
+
+    If those victims are spared, the queue may exceed its share, so these jobs must be checked again.
+    """
     jobs: set[Job] = set()
     losers: set[str] = set()
     for job, statement in batch:

@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 
 
 class Loss(NamedTuple):
-    """The highest `victim_priority` of the victims, and the work that they lose. The lowest is the cheapest."""
+    """The cost of a set of victims: their highest `victim_priority`, and the work that they lose. Lower is cheaper."""
 
     priority: float
     work: float
@@ -38,7 +38,10 @@ def loss_of(ssn: Session, victims: Collection[Task]) -> Loss:
 
 
 def victim_priority(task: Task) -> float:
-    """Return the priority of a pod's job. A notebook has half a point more, so that work which restarts goes first."""
+    """Return the priority of a pod as a victim, which is that of its job.
+
+    A notebook gets half a point more, so that batch work, which can restart, is evicted first.
+    """
     if task.job is None:
         return -inf
     return task.job.priority + (0.5 if task.work_kind == INTERACTIVE else 0.0)
@@ -61,7 +64,11 @@ def rounded(work: float) -> float:
 
 
 class PricedUnit:
-    """Pods of one node that are evicted together: the amounts that they free, and `Pricing.of` all pods lost."""
+    """Pods of one node that can only be evicted together.
+
+    `amounts` is what they free on the node. `share` and `since` are the result of `Pricing.of` for all pods that are
+    lost with them.
+    """
 
     def __init__(self, tasks: list[Task], amounts: Amounts, share: float, since: float) -> None:
         self.tasks = tasks
@@ -79,8 +86,12 @@ class Pricing:
         self._gangs: dict[str, tuple[float, float]] = {}
 
     def of(self, victims: Iterable[Task]) -> tuple[float, float]:
-        """Return the summed dominant shares of the victims that have started, and the share-weighted mean minute of
-        their start or last checkpoint. A Spark driver's executors are included, because they end with it."""
+        """Return the two factors of the work that these victims lose: their size and their start.
+
+        The size is the sum of the dominant shares of the victims that have started. The start is the mean minute of
+        their start or last checkpoint, weighted by share. A Spark driver's executors are included, because they end
+        with it.
+        """
         lost = list(victims)
         lost += [other for task in lost if _is_driver(task) for other in gangs.others(task)]
         shares = minutes = 0.0
@@ -92,7 +103,7 @@ class Pricing:
         return (shares, now - minutes / shares) if shares else (0.0, inf)
 
     def units(self, victims: Iterable[Task]) -> list[PricedUnit]:
-        """Group the victims of one node into what can be evicted separately."""
+        """Group the victims of one node into units, each of which can be evicted without the others."""
         units: list[PricedUnit] = []
         of_gangs: dict[str, list[Task]] = {}
         for task in victims:
@@ -127,7 +138,7 @@ def priorities_of(task: Task) -> tuple[float, int]:
 
 
 def cheapest_on(ssn: Session, node: Node, request: Request, victims: Iterable[Task]) -> tuple[Loss, list[Task]] | None:
-    """Return the cost and a cheap set of victims that make a request fit a node, judged by resource amounts only.
+    """Return the cost and a cheap set of victims that make a request fit a node, comparing resource amounts only.
     Return None if the node already has enough free resources, or if evicting all victims would not free enough."""
     future = ssn.node_table.cells.future
     short = minus(dict(request.items), {column: future[column][node.row] for column, _ in request.items})

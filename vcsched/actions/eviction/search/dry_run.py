@@ -22,7 +22,10 @@ if TYPE_CHECKING:
 
 
 class Eviction:
-    """The result of a dry run: the task's node and the victims. `kind` is a lone victim's, as in `index.Victim`."""
+    """The result of a successful dry run: the task's node and the victims.
+
+    If there is a single victim, `kind` is its kind as in `index.Victim`.
+    """
 
     def __init__(self, node: Node, units: list[Unit]) -> None:
         self.node = node
@@ -75,7 +78,10 @@ def _takes(ctx: PreemptionContext, node: Node) -> bool:
 def evict_within_limit(
     ctx: PreemptionContext, statement: Statement, victims: Iterable[Task], before: Sequence[Unit] = ()
 ) -> list[Unit] | None:
-    """Evict the first of the victims until the task's queue may hold it. None if all of them are not enough."""
+    """Evict from `victims`, in order, until the task fits its queue's limits.
+
+    Return the evicted units, or None if evicting all victims is not enough.
+    """
     assert ctx.ask.queue is not None
     is_within = partial(may_hold, ctx.ssn, ctx.ask.queue, ctx.ask.task)
     return evict_until(ctx, statement, _allowed_in_batches(ctx, victims), is_within, before)
@@ -88,7 +94,7 @@ def _allowed_in_batches(ctx: PreemptionContext, victims: Iterable[Task]) -> Iter
 
 
 def _with_cheaper_gangs(ctx: PreemptionContext, victims: list[Task]) -> Iterator[Task]:
-    """Yield the victims in eviction order, but a whole gang before a spare pod that costs more."""
+    """Yield the victims in eviction order, but put a whole gang before a single pod whose eviction costs more."""
     ssn = ctx.ssn
     needed = {task.job: task for task in reversed(victims) if ssn.eviction_policy.whole_gangs and gangs.breaks(task)}
     losses = {task: loss_of(ssn, [task, *gangs.others(task)]) for task in needed.values()}
@@ -102,10 +108,10 @@ def _with_cheaper_gangs(ctx: PreemptionContext, victims: list[Task]) -> Iterator
 def evict_until(
     ctx: PreemptionContext, statement: Statement, order: Iterator[Task], enough: Test, before: Sequence[Unit] = ()
 ) -> list[Unit] | None:
-    """Evict victims in this order until `enough()`, and return them; None if all of them are not enough.
+    """Evict victims from `order` until `enough()` is true, and return them as units; None if all are not enough.
 
-    The test comes first, so nothing is evicted for a task that fits already. A gang that goes as a whole is one unit,
-    which includes the pods that it lost earlier, in this call or among the units `before`.
+    The test comes first, so nothing is evicted for a task that fits already. A gang that is evicted as a whole is one
+    unit, which includes the pods that it lost earlier, in this call or among the units in `before`.
     """
     units = list(before)
     while not enough():
@@ -127,8 +133,10 @@ def evict_until(
 
 
 def reprieve(ctx: PreemptionContext, statement: Statement, units: list[Unit], enough: Test) -> list[Unit]:
-    """Spare every unit that is not needed, the last evicted first, and return those that stay evicted. The very last
-    one is needed, because the test failed without it."""
+    """Undo the eviction of every unit that is not needed, latest first, and return the units that stay evicted.
+
+    The unit that was evicted last is not tested, because `enough()` was false without it.
+    """
     kept = units[-1:]
     for unit in reversed(units[:-1]):
         for task in reversed(unit):

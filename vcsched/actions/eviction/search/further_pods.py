@@ -12,7 +12,10 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 PODS_PER_TURN: Final = 64
-"""The victims of so many pods are reprieved together, which can take quadratic time."""
+"""The most pods above its minimum for which a job evicts in one turn.
+
+Their victims are reprieved together, which can take quadratic time.
+"""
 
 _SORTED_PER_STEP: Final = 4  # pods, for a step of `framework.search_budget`
 
@@ -29,8 +32,10 @@ def has_parts(ssn: Session, job: Job) -> bool:
 
 
 class FurtherPods:
-    """The pending pods of a job that are still worth a search, in task order. It lasts for one action, so that a large
-    array is sorted once."""
+    """The pending pods above a job's minimum for which a victim search is still worthwhile, in task order.
+
+    An instance lasts for one run of an action, so that a large array is sorted once.
+    """
 
     def __init__(self, ssn: Session, job: Job) -> None:
         self._tasks = deque([task for task in waiting_tasks(ssn, job) if not task.best_effort])
@@ -46,6 +51,6 @@ class FurtherPods:
         return [self._tasks[0]] if self._tasks else []
 
     def give_up(self, failed: list[Task]) -> None:
-        """Drop these pods and all of the same form."""
+        """Stop searching for these pods, and for all pending pods of the same form."""
         forms = {task.form for task in failed}
         self._tasks = deque([task for task in self._tasks if task.form not in forms])

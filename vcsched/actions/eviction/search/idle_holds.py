@@ -1,7 +1,8 @@
-"""Takes back what a session holds for jobs that do not run, before `reclaim` evicts running jobs.
+"""Ends the holds of jobs that are not running, before `reclaim` evicts running jobs.
 
-`allocate` holds nodes for jobs that wait for terminating pods or for their replacements. A hold counts against its
-queue's share, and ending it loses no work. Borrowers lose their holds, and so do jobs that crash on freed nodes.
+`allocate` holds nodes for jobs that wait for terminating pods or for replacement pods. A hold counts against its
+queue's share, and ending it loses no work. Borrowing jobs lose their holds, and so do jobs that crashed on the nodes
+that were freed for them.
 """
 
 from typing import TYPE_CHECKING
@@ -22,7 +23,10 @@ if TYPE_CHECKING:
 
 
 class IdleHolds:
-    """The holds of the actions before this one. The journal is read only if a job is about to evict."""
+    """The nodes that earlier actions of this session hold for jobs that are not running.
+
+    The holds are read from the session's journal, and only when a job is about to evict.
+    """
 
     def __init__(self, ssn: Session) -> None:
         self._ssn = ssn
@@ -30,8 +34,11 @@ class IdleHolds:
         self._holds: dict[Job, list[Op]] | None = None
 
     def give_way(self, job: Job, statement: Statement) -> bool:
-        """Undo a job's planned evictions, and instead end other jobs' holds for about as many pods as it had victims.
-        Return True if a hold was ended and the job must plan again; fewer holds are left each time."""
+        """Try to replace a job's planned evictions by ending the holds of other jobs.
+
+        The evictions are undone, and holds are ended for about as many pods as there were victims. Return True if a
+        hold was ended and the job must plan again. That cannot loop, because fewer holds are left each time.
+        """
         ssn = self._ssn
         if self._holds is None:
             self._holds = _idle_holds(ssn.journal[: self._earlier])
@@ -71,7 +78,10 @@ def _idle_holds(journal: list[Op]) -> dict[Job, list[Op]]:
 
 
 def _is_idle(job: Job, ops: list[Op]) -> bool:
-    """Return whether a job's holds may be ended: its queue is reclaimable, and they complete no running gang."""
+    """Return whether the nodes held for a job may be taken away.
+
+    Its queue must be reclaimable, and the held pods must not be needed to complete a running gang.
+    """
     running = readiness.holding(job.counts) + readiness.waiting(job.counts) - len(ops)
     return job.queue is not None and job.queue.reclaimable and not 0 < running < job.min_available
 

@@ -1,7 +1,7 @@
-"""The victim index: what the possible victims on each node hold, and the least that a task would cost there.
+"""The victim index: what the possible victims on each node hold, and a lower bound on the cost of evicting there.
 
 A dry run on a node costs about a thousand times as much as reading a column. The index therefore rules out the nodes
-that evictions cannot open, and orders the others by a lower bound on their cost. It knows resource requests only. A
+where evictions cannot help, and orders the others by a lower bound on their cost. It knows resource requests only. A
 node that lacks something else, such as a host port or a volume attachment, passes as soon as it has one victim, and the
 filters decide in the dry run.
 """
@@ -34,7 +34,7 @@ if TYPE_CHECKING:
     from vcsched.search.rules import Ask
 
 PRIORITY_STEPS = 8
-"""The number of priorities that the index tells apart. Where there are more, neighbours count as the lowest of them."""
+"""The most priorities that the index tells apart. Beyond that, adjacent priorities are merged into the lowest."""
 
 FEW = 8
 """Up to this many outdated rows are read at once, needed or not. More are read in growing batches."""
@@ -50,14 +50,13 @@ _ALL, _SPARED, _LARGEST = range(3)
 
 
 class VictimIndex:
-    """Sums of the possible victims on each node that has any. A subclass says which pods these are.
+    """Cache of the resources that the possible victims hold on each node. A subclass says which pods are victims.
 
-    Key: a node's row, and a level, which is a kind and a priority step. Value, for the victims up to that level: what
-    all of them hold, what those hold that their gangs can spare, and the largest of the latter. A row is outdated when
-    its pods change (the node's row log), or when the subclass calls `invalidate`. It is read again only when it could
-    change an answer, so nodes that no task wants cost nothing.
-
-    `log` has the rows where a search that failed may succeed now; dry runs that were undone are not in it.
+    Key: a node's row, and a *level*, which combines a victim kind and a priority step. Value, for the victims up to
+    that level: what all of them hold, what the pods hold that their gangs can spare, and the largest of those pods. A
+    row is outdated when its pods change (the node's row log), or when the subclass calls `invalidate`. It is read again
+    only when it could change an answer, so nodes that no task wants cost nothing. `log` has the rows where a search
+    that failed may succeed now; dry runs that were undone are not in it.
     """
 
     def __init__(self, ssn: Session, kinds: int) -> None:
@@ -85,7 +84,7 @@ class VictimIndex:
         raise NotImplementedError
 
     def covered(self, rows: Collection[int]) -> Collection[int]:
-        """Return those of the rows that can have victims."""
+        """Return the rows among `rows` whose nodes can have victims of this index."""
         return rows
 
     def changed_since(self, position: int) -> list[int] | None:
@@ -97,7 +96,9 @@ class VictimIndex:
         return self.log.position
 
     def version(self) -> Hashable:
-        """Return a value that changes when more may be evicted on any node, which `log` does not record."""
+        """Return a value that changes when more pods may be evicted on all nodes at once, which `log` does not
+        record.
+        """
         return None
 
     # ------------------------------------------------------------------ upkeep
@@ -167,8 +168,11 @@ class VictimIndex:
         return True
 
     def gang_size(self, task: Task) -> int:
-        """Return how many pods are lost with this one because its gang cannot spare it; 0 if the gang can. Under
-        `singlePodVictims` the gang stays, but the result is 2, so that the pod still sorts after the spare ones."""
+        """Return how many pods are lost if this pod is evicted and its gang breaks, or 0 if the gang can spare the pod.
+
+        Under `singlePodVictims` the rest of the gang stays, but the result is 2, so that the pod still sorts after the
+        spare ones.
+        """
         if not gangs.breaks(task):
             return 0
         return gangs.loss(task) if self._whole_gangs else 2
@@ -268,12 +272,17 @@ class VictimIndex:
         return free or [future]
 
     def smallest_gangs(self, rows: IntArray) -> FloatArray:
-        """Return the size of the smallest gang that has victims on each of these rows; 0 if no gang needs them."""
+        """Return, for each row, the size of the smallest gang that an eviction there would break, or 0 if there is
+        none.
+        """
         sizes = self._least[1, [self._places[row] for row in rows.tolist()]]
         return np.where(np.isinf(sizes), 0.0, sizes)
 
     def least_work(self, ssn: Session, rows: IntArray, request: Request) -> FloatArray:
-        """Return `Bounds.work` for rows that have victims. Call `read_all` first."""
+        """Return, for each row, a lower bound on the work lost to fit the request.
+
+        The rows must have victims. Call `read_all` first.
+        """
         places = np.array([self._places[row] for row in rows.tolist()], dtype=np.int64)
         return Bounds(self, places, request, self._sums.shape[1]).work(ssn)
 
@@ -289,7 +298,7 @@ class VictimIndex:
         lower_bound: Callable[[Bounds], list[FloatArray]],
         scores: Callable[[], FloatArray],
     ) -> Iterator[Candidate]:
-        """Yield those of the rows where evictions could make the request fit, by lower bound and then by score.
+        """Yield the nodes among `rows` where evictions could make the request fit, by least cost and then best score.
 
         `lower_bound` returns the columns of a lexicographic key, which begins with the priority and the work lost.
         `scores` returns the score of every row; it is called only if there is a candidate. The caller must undo its dry
@@ -359,7 +368,7 @@ class VictimIndex:
 
 
 class Candidate:
-    """A node that evictions could open, the lower bound on their cost, the node's score and its possible victims."""
+    """A node where evictions could make a task fit, with a lower bound on their cost, its score and its victims."""
 
     def __init__(self, node: Node, bound: tuple[float, ...], score: float, victims: list[Victim]) -> None:
         self.node = node
@@ -369,9 +378,10 @@ class Candidate:
 
 
 class Bounds:
-    """Lower bounds on the victims that one request needs on each of some nodes, as arrays.
+    """Lower bounds on the evictions that one request needs on some nodes, as arrays with one value per node.
 
-    The request may take the first `levels` levels. An action builds the lower bound of its cost order from these.
+    Only victims of the first `levels` levels of the victim index count. An action builds the lower bound of its cost
+    from these arrays.
     """
 
     def __init__(self, index: VictimIndex, places: IntArray, request: Request, levels: int) -> None:
@@ -412,20 +422,25 @@ class Bounds:
         return least
 
     def work(self, ssn: Session) -> FloatArray:
-        """Return the least work that is lost."""
+        """Return, for each node, a lower bound on the work that the needed victims lose."""
         return self._index._work.least(ssn, self.rows, self._shortfalls, self._index.victims_on)
 
     def level_of_one(self) -> IntArray:
-        """Return, per node, the first level at which one pod that its gang can spare may be enough; else `levels`."""
+        """Return, for each node, the first level at which one pod may be enough without breaking a gang.
+
+        The value is `levels` where no single pod is enough.
+        """
         return self._first_level(_LARGEST)
 
     def level_of_several(self) -> IntArray:
-        """Return the first level at which the pods that gangs can spare are enough together; `levels` if a gang has to
-        be evicted."""
+        """Return, for each node, the first level at which enough can be freed without breaking a gang.
+
+        The value is `levels` where a gang has to be evicted.
+        """
         return self._first_level(_SPARED)
 
     def pods(self, level: IntArray) -> FloatArray:
-        """Return the least number of victims if none is above this level."""
+        """Return, for each node, the fewest victims that are needed if none may be above that node's `level`."""
         pods, level = np.ones(len(level)), np.minimum(level, self.levels - 1)
         for column, shortfall in self._shortfalls:
             largest = np.maximum(self._sums[_LARGEST, level, column, self._places], EPSILON)
@@ -461,9 +476,10 @@ class VictimJobChanges:
         return changed
 
     def meanwhile(self, ssn: Session) -> list[Job]:
-        """Return the jobs that reached their minimum or left it while the action runs.
+        """Return the jobs that have shrunk to their minimum, or grown above it, while the action runs.
 
-        Any other eviction changes only its own node, so a job with thousands of pods is not indexed again for each.
+        Any other eviction changes only its own node, so a job with thousands of pods is not indexed again for each
+        eviction.
         """
         changed = []
         for job in self._cursor.take(ssn.cluster_state.job_log) or ():

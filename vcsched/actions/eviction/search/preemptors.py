@@ -1,7 +1,8 @@
 """The pending jobs that may evict, by queue and in equivalence classes.
 
-In a full cluster thousands of jobs are pending and evictions can help few of them. An action therefore judges one job
-of each class, and neither sorts nor tries the members of a class until the victim index shows that it could be helped.
+In a full cluster thousands of jobs are pending, and evictions can help few of them. An action therefore judges one job
+of each class. It neither sorts nor tries the members of a class until the victim index shows that evictions could help
+them.
 """
 
 from collections.abc import Callable, Hashable, Iterable, Iterator
@@ -38,9 +39,11 @@ def _is_growing(ssn: Session, job: Job) -> bool:
 
 
 def _may_evict(ssn: Session, job: Job) -> bool:
-    """Return whether pods may be evicted for a job. Not if its replacement pods have not been created yet, if it has
-    just lost its freed resources to another scheduler, or if it waits for new nodes and no spare pod
-    exists."""
+    """Return whether pods may be evicted for a job.
+
+    The answer is no if its replacement pods have not been created yet, if another scheduler has just taken the
+    resources that were freed for it, or if it waits for new nodes and no spare pod exists.
+    """
     state = ssn.cluster_state
     if (job.key not in state.placeable and job.key not in state.best_effort) or ssn.expects_pods(job):
         return False
@@ -65,11 +68,11 @@ def _waits(job: Job) -> bool:
 
 
 class Preemptors:
-    """The pending jobs of each queue that an action has found eligible, kept over sessions.
+    """Cache of the pending jobs that an action has found eligible to evict, kept across sessions.
 
     Key: a queue. Value: the equivalence classes that the action's `judge` accepted. A queue is judged again when the
-    queue log names it; all are when `version` changes. A job's signature is computed when it is first needed, and again
-    when the job log names the job.
+    queue log names it; all queues are when `version` changes. A job's signature is computed when it is first needed,
+    and again when the job log names the job.
     """
 
     def __init__(self) -> None:
@@ -88,8 +91,11 @@ class Preemptors:
         judge: Callable[[Queue, Iterable[Job]], Iterable[Job]],
         version: Hashable = None,
     ) -> list[EquivalenceClass]:
-        """Return the eligible classes. `may_evict` rules out a whole queue. `judge` is given one job of each class of
-        a queue, and returns the eligible ones."""
+        """Return the equivalence classes of the pending jobs that may evict.
+
+        `may_evict` returns False to rule out a whole queue. `judge` is given one job of each class of a queue, and
+        returns the eligible ones.
+        """
         jobs, queues = self._jobs.take(ssn.cluster_state.job_log), self._queues.take(ssn.cluster_state.queue_log)
         if jobs is None or self._signature_version != signature_version(ssn):
             self._signature_version = signature_version(ssn)
@@ -132,10 +138,11 @@ class Preemptors:
 
 
 class PreemptorQueue:
-    """The starving jobs of one queue in job order, without the classes that no eviction can help at present.
+    """The jobs of one queue for which an action tries to evict, in job order.
 
-    `members` lists those that have been queued so far. The jobs that have their minimum, and for which `grows` is
-    true, follow the starving ones of their priority, and take turns for as long as they gain pods.
+    Equivalence classes that no eviction can help at present are left out. Starving jobs come first, and `members` lists
+    those that have been queued so far. Jobs that have their minimum, and for which `grows` is true, follow the starving
+    jobs of their priority, and take turns for as long as they gain pods.
     """
 
     def __init__(self, ssn: Session, could_help: Callable[[Task], bool] | None, grows: Callable[[Job], bool]) -> None:
@@ -164,7 +171,7 @@ class PreemptorQueue:
             self._growing.push(job)
 
     def further_pods(self, job: Job) -> int:
-        """Return for how many pods above its minimum the job that has the turn may evict."""
+        """Return the number of pods above its minimum for which a job may evict in its current turn."""
         if not self._grows(job) or job.placeable <= job.missing_pods() or not may_grow(self._ssn, job):
             return 0
         return int(not self._ssn.job_starving(job)) if self._waiting or self._growing else PODS_PER_TURN
@@ -232,7 +239,10 @@ def by_queue(
     could_help: Callable[[Task], bool] | None,
     grows: Callable[[Job], bool] = lambda _: False,
 ) -> dict[Queue, PreemptorQueue]:
-    """Distribute the classes among the queues that have a preemptor. With no `could_help`, every job gets a turn."""
+    """Group the equivalence classes by queue, leaving out queues in which no job may evict.
+
+    `could_help(task)` returns False if no eviction can help a task. If it is None, every job gets a turn.
+    """
     if not limits_go_by_amounts(ssn) or not ssn.cluster_state.uses_caches:
         could_help = None
 

@@ -51,7 +51,10 @@ class _Reference(VictimSearch):
 
     @override
     def make_room_for(self, job: Job, further: int = 0) -> None:
-        """Try every task, because even a failed search moves the node at which the next one begins."""
+        """Try to evict for each pending task of the job.
+
+        No task is skipped, because even a failed search moves the node at which the next search begins.
+        """
         if self.ssn.topology.layout(job) is not None:
             super().make_room_for(job)
             return
@@ -69,8 +72,10 @@ class _Reference(VictimSearch):
     def _without_reprieve(
         self, ctx: PreemptionContext, node: Node, allowed: Sequence[Task], parent: Statement, enough: Test
     ) -> Eviction | None:
-        """Evict until `enough()` and keep every victim. Preempt does not nominate a task whose victims are all
-        best-effort pods (spec 04 §6.5)."""
+        """Evict on a node until `enough()` is true and pipeline the task, without sparing unnecessary victims.
+
+        Preempt does not nominate a task whose victims are all best-effort pods (spec 04 §6.5).
+        """
         trial = self.ssn.statement()
         with WithoutLeaving(self.ssn, node):
             units = evict_until(ctx, trial, in_order(ctx, allowed), enough)
@@ -84,7 +89,10 @@ class _Reference(VictimSearch):
 
 
 class ReferencePreempt(_Reference):
-    """`preemptNoReprieve`: the node with the best score on which enough pods may be evicted."""
+    """Volcano's search for `preempt`, which takes the best-scoring node on which enough pods may be evicted.
+
+    The switch `preemptNoReprieve` selects it.
+    """
 
     @override
     def begin(self, rules: VictimRules) -> None:
@@ -99,7 +107,7 @@ class ReferencePreempt(_Reference):
 
     @override
     def exchange(self, task: Task, rules: VictimRules) -> bool:
-        """Evict pods of the task's own job for it, and commit even if the job still cannot start."""
+        """Evict pods of the task's own job to place the task, and commit even if the job still cannot start."""
         assert task.job is not None
         statement = self._place_under(task, rules)
         if not statement:
@@ -181,9 +189,12 @@ class ReferencePreempt(_Reference):
     def _victims_in_sample(
         self, ctx: PreemptionContext, node: Node, allowed: Sequence[Task], trial: Statement
     ) -> list[Unit]:
-        """Return the victims on one node. Under `evictUnchecked` this imitates Volcano's trial on a copy of the node:
-        the victim order is fixed, only filters that can simulate are asked, and if the queue is at its limit even
-        without the victims, they are evicted all the same."""
+        """Return the victims that let the task fit one node of the sample.
+
+        Under `evictUnchecked` this imitates Volcano's trial on a copy of the node. The victim order is fixed, and only
+        filters that can simulate are asked. If the queue is at its limit even without the victims, they are still
+        evicted.
+        """
         ssn, ask = ctx.ssn, ctx.ask
         assert ask.queue is not None
         if ssn.eviction_policy.asks_filters:
@@ -203,8 +214,11 @@ class ReferencePreempt(_Reference):
         return reprieve(ctx, trial, units or [], enough)
 
     def _cost_in_sample(self, eviction: Eviction) -> tuple[float, ...]:
-        """Order nodes by the gangs that break, the priority of the first victim, the sum of priorities, the number of
-        victims, and the latest start."""
+        """Return the sort key of an eviction, where the lowest is the cheapest.
+
+        The key compares the gangs that break, the priority of the first victim, the sum of priorities, the number of
+        victims, and the latest start.
+        """
         broken = [task.job.priority for unit in eviction.units if len(unit) > 1 for task in unit if task.job]
         priorities = [victim.pod.spec.priority or 0 for victim in eviction.victims]
         starts = [victim.pod.status.start_time for victim in eviction.victims]
@@ -218,8 +232,10 @@ class ReferencePreempt(_Reference):
 
 
 def _may_preempt_again(ssn: Session, ask: Ask) -> bool:
-    """Return False while a task's nominated node would take it, or its earlier victims are terminating (spec 04
-    §6.4)."""
+    """Return whether a task that may already have a nominated node is allowed to preempt.
+
+    It is not while its nominated node would take it, or while its earlier victims are terminating (spec 04 §6.4).
+    """
     task = ask.task
     if not task.nominated:
         return True
@@ -241,8 +257,11 @@ def _may_preempt_again(ssn: Session, ask: Ask) -> bool:
 
 
 class ReferenceReclaim(_Reference):
-    """`reclaimNodeOrder: rotating` takes the first node in the sampled order on which enough pods may be evicted.
-    `evictUnchecked` ignores free nodes, checks only resources after the evictions, and reprieves no victim."""
+    """Volcano's search for `reclaim`, which two compatibility switches select.
+
+    `reclaimNodeOrder: rotating` takes the first node in the sampled order on which enough pods may be evicted.
+    `evictUnchecked` ignores free nodes, checks only resources after the evictions, and reprieves no victim.
+    """
 
     @override
     def begin(self, rules: VictimRules) -> None:
@@ -322,7 +341,7 @@ class _ExhaustedNodes:
         self._rows: dict[Queue, dict[Request, list[int]]] = {}  # the listed rows, by queue and request of their pods
 
     def others(self, ask: Ask, rows: IntArray) -> Iterator[int]:
-        """Yield those of the rows that are not exhausted for the task, and that pipelined tasks have not filled."""
+        """Yield the rows among `rows` that may still have enough victims, and that pipelined tasks have not filled."""
         nodes, request = self._ssn.node_table, ask.request
         if request not in self._large:
             fits = [nodes.alloc[column, : nodes.n] > amount - 2 * EPSILON for column, amount in request.items]
@@ -354,7 +373,7 @@ class _ExhaustedNodes:
                     self._rows.setdefault(queue, {}).setdefault(request, []).append(node.row)
 
     def follow(self, ops: Iterable[Op]) -> None:
-        """Take in operations that were made or undone."""
+        """Invalidate the entries of the nodes that these operations, made or undone, may have changed."""
         gained: dict[Queue, None] = {}
         for op in ops if self._exhausted else ():
             job: Job = op.task.job

@@ -1,8 +1,8 @@
-"""The reprieve of the victims of one or several jobs, before the evictions are committed.
+"""Spares the unnecessary victims of one or several jobs, before the evictions are committed.
 
-The search for one task evicts no unnecessary pod. But a later task may evict a gang or a large pod, and so
-free resources where pods were evicted for an earlier task. Each eviction is therefore undone, to see whether all
-pipelined tasks still fit: first on their nodes, and then on others.
+The search for one task evicts no unnecessary pod. But a later task may evict a gang or a large pod, and so free
+resources where pods were evicted for an earlier task. Each eviction is therefore undone, to see whether all pipelined
+tasks still fit: first on their nodes, and then on others.
 """
 
 from itertools import combinations, islice
@@ -30,9 +30,9 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 MOST_CORES: Final = 8
-"""The sets of pods that are tried as the surviving minimum of one elastic job."""
+"""The most subsets of an evicted elastic job's pods that are tried as its surviving minimum."""
 MOST_REPACKED: Final = 16
-"""The most pipelined tasks that are all placed again to spare one victim."""
+"""The most pipelined tasks that are placed again from scratch in order to spare one victim."""
 
 
 class _Pipelined(NamedTuple):
@@ -42,11 +42,11 @@ class _Pipelined(NamedTuple):
 
 
 def reprieve_victims(ssn: Session, statement: Statement, action: str, entitled: Container[Job | None] = ()) -> bool:
-    """Undo the evictions that no pipelined task needs: gangs first, then the pods with the highest priority. The
-    `entitled` jobs must also stay within their queues' shares.
+    """Undo the evictions that no pipelined task needs: gangs first, then the pods with the highest priority.
 
-    Returns False if a task has lost its node on the way, and the statement must be rolled back. A ledger chooses
-    devices again each time a task is pipelined, and is not certain to find its earlier choice.
+    The `entitled` jobs must also stay within their queues' shares. Return False if a task has lost its node in the
+    process; the caller must then roll back the statement. That can happen because a ledger chooses devices again each
+    time a task is pipelined, and may not find its earlier choice.
     """
     while sum(op.kind == EVICT for op in statement.ops) > 1:
         if not _spare_in_place(ssn, statement, action, entitled):
@@ -111,8 +111,11 @@ def _spare_by_moving(ssn: Session, statement: Statement, action: str, entitled: 
 
 
 def _repackings(ssn: Session, pipelined: list[_Pipelined], movable: set[Job]) -> list[list[_Pipelined]]:
-    """Return one more attempt: moving all movable tasks, largest first, since a small one may have taken the only node
-    that fits a large one. Return [] if there are too many tasks, or all have the same request."""
+    """Return the further sets of tasks to move in order to spare a victim: at most one, with all movable tasks.
+
+    They are sorted largest first, since a small task may have taken the only node that fits a large one. Return [] if
+    there are too many tasks, or all have the same request.
+    """
     tasks = [each for each in pipelined if each.task.job in movable]
     if len(tasks) > MOST_REPACKED or len({each.task.form.request for each in tasks}) < 2:
         return []
@@ -128,7 +131,10 @@ def _spare_with(
     rows: IntArray,
     entitled: Container[Job | None],
 ) -> bool:
-    """Spare a unit if these tasks find other places. Otherwise it stays evicted, and some tasks are left withdrawn."""
+    """Spare a unit of victims if the `moving` tasks fit elsewhere, and return whether they do.
+
+    On failure the unit stays evicted, and the caller must pipeline the withdrawn tasks again.
+    """
     for placement in reversed(moving):
         statement.withdraw(placement.task)
     fits = _is_room_left(ssn, unit)
@@ -184,8 +190,10 @@ def _move(ssn: Session, statement: Statement, withdrawn: list[_Pipelined], rows:
 
 
 def _beside_reserver(ssn: Session, task: Task, moving: list[_Pipelined]) -> Node | None:
-    """Return a node that fits the task and is reserved for another job in `moving`, or None. That job gets all it needs
-    in the same statement, so its reservation need not be respected."""
+    """Return a node that fits the task and is reserved for another job in `moving`, or None.
+
+    The other job gets all it needs in the same statement, so its reservation need not be respected.
+    """
     for job in dict.fromkeys([each.task.job for each in moving]):
         if job is not None and job is not task.job and job.reserved is not None:
             for name in job.reserved.nodes:
@@ -210,7 +218,7 @@ def _units(statement: Statement, action: str) -> list[list[tuple[Task, str]]]:
 
 
 def _is_room_left(ssn: Session, unit: list[tuple[Task, str]]) -> bool:
-    """Return whether the nodes with pipelined tasks would also have the resources for these pods."""
+    """Return whether the victims in `unit` could stay without taking resources that pipelined tasks need."""
     cells = ssn.node_table.cells
     asked: dict[tuple[int, int], float] = {}
     for task, _ in unit:
@@ -224,9 +232,12 @@ def _is_room_left(ssn: Session, unit: list[tuple[Task, str]]) -> bool:
 def _first_displaced(
     ssn: Session, statement: Statement, pipelined: list[_Pipelined], entitled: Container[Job | None]
 ) -> list[_Pipelined]:
-    """Withdraw each pipelined task and pipeline it again. At the first that no longer fits its node or queue, stop and
-    return the tasks left withdrawn; [] if all fit. Tasks that may share a claim are withdrawn together, or each would
-    keep the claim's devices or volumes allocated for the others."""
+    """Check that every pipelined task still fits its node and queue, by withdrawing and pipelining it again.
+
+    Return [] if all fit. Otherwise stop at the first that does not, and return the tasks that are left withdrawn. Tasks
+    that may share a claim are withdrawn together, or each would keep the claim's devices or volumes allocated for the
+    others.
+    """
     tied = [each for each in pipelined if any(kind.ties(each.task) for kind in each.task.held)]
     for group in [tied, *[[each] for each in pipelined if not tied or each not in tied]]:
         for placement in reversed(group):

@@ -34,7 +34,7 @@ class VictimRules:
         self.victims_compete = False  # whether one eviction can forbid another, as when both use up a queue's surplus
 
     def may_evict_for_all(self, job: Job, tasks: list[Task]) -> bool:
-        """Return False if the job cannot get enough of these tasks to start, whatever is evicted."""
+        """Return whether evictions could let enough of these tasks start for the job to reach its minimum."""
         return True
 
     def may_evict_for(self, task: Task) -> bool:
@@ -46,7 +46,7 @@ class VictimRules:
         return False
 
     def evicting(self, job: Job, tasks: list[Task]) -> list[Task]:
-        """Return those of a gang's tasks for which victims are chosen together. The first one stands for all."""
+        """Return the tasks of a gang for which victims are chosen together. The search treats the first as typical."""
         return [task for task in tasks if self.may_evict_for(task)]
 
     def context(self, ask: Ask) -> PreemptionContext:
@@ -54,7 +54,7 @@ class VictimRules:
         raise NotImplementedError
 
     def index(self, ask: Ask) -> tuple[VictimIndex, int]:
-        """Return the up-to-date index of the task's possible victims, and how many of its kinds the task may take."""
+        """Return the up-to-date index of the task's possible victims, and how many victim kinds the task may evict."""
         raise NotImplementedError
 
     def limit_victims(self, ask: Ask) -> Iterable[Task] | None:
@@ -63,8 +63,10 @@ class VictimRules:
         raise NotImplementedError
 
     def cost(self, ctx: PreemptionContext, eviction: Eviction) -> Cost:
-        """Return the cost of an eviction: its `Loss`, and then what breaks ties. The lowest wins. One that breaks a
-        gang has been undone by then."""
+        """Return the cost of an eviction: its `Loss`, followed by tie-breakers. The lowest cost wins.
+
+        An eviction that breaks a gang has already been undone when this method is called.
+        """
         raise NotImplementedError
 
     def lower_bound(self, bounds: Bounds) -> list[FloatArray]:
@@ -72,7 +74,7 @@ class VictimRules:
         raise NotImplementedError
 
     def objection(self, ctx: PreemptionContext, eviction: Eviction) -> Task | None:
-        """Return a victim that must not be evicted after all. It is asked while the dry run is in effect."""
+        """Return a victim of a dry run that the action refuses to evict, or None. The dry run is still in effect."""
         return None
 
     def revise(self, job: Job, statement: Statement) -> None:
@@ -83,4 +85,4 @@ class VictimRules:
         return None
 
     def count_attempt(self, victims: int) -> None:
-        """Record in the metrics that a node was tried, on which the plugins allowed so many victims."""
+        """Record in the metrics that a node was tried, and how many victims the plugins allowed on it."""

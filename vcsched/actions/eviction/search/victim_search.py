@@ -59,23 +59,23 @@ ENOUGH_NODES = 16
 """The search stops after this many successful dry runs that cost more than their lower bound."""
 
 PRICED_NODES = 64
-"""It also stops after this many candidates whose cheapest victims lose more than those of the best plan."""
+"""The search stops after this many candidate nodes whose cheapest victims lose more than those of the best plan."""
 
 LARGE_PLAN = 32
-"""A deferred plan with more pods and victims than this is not made again after every change."""
+"""A deferred plan with more placements and evictions than this is not recomputed after every change."""
 
 MANY_STEPS = 500
 """A failed search with more steps than this is not repeated after every change (see `framework.search_budget`)."""
 
 PARTNER_SCORE = 1e9
-"""Added to the score of a node with further pods of a segment or sub-group that has lost one to the same job."""
+"""A score bonus for nodes that run the rest of a segment or sub-group from which the job has already evicted a pod."""
 
 
 class VictimSearch:
-    """The search of one action. It keeps the table of failed attempts over sessions."""
+    """The victim search of one eviction action. It remembers failed attempts across sessions."""
 
     skips_jobs: ClassVar[bool] = True
-    """Whether jobs that no eviction can help may be left out without a trace."""
+    """Whether the action may skip jobs that no eviction can help, because searching for them has no side effect."""
 
     def __init__(self) -> None:
         self._failed = FailedAttempts()
@@ -112,8 +112,11 @@ class VictimSearch:
     # ------------------------------------------------------------------ a job
 
     def make_room_for(self, job: Job, further: int = 0) -> None:
-        """Pipeline the pending tasks of a job until it no longer starves, and then up to `further` pods, segments or
-        sub-groups. Commit if it can then start, else undo."""
+        """Evict and pipeline for the pending tasks of a job until it no longer starves.
+
+        Then continue for up to `further` pods, segments or sub-groups above its minimum. Commit if the job can then
+        start; otherwise undo everything.
+        """
         ssn, pipelined = self.ssn, job.counts[PIPELINED]
         self._further = further
         signature = job_signature(ssn, job) if self.rules.voters.judges_alike else job
@@ -206,7 +209,9 @@ class VictimSearch:
             self._failed.add(self.ssn, job)
 
     def _conclude(self, statement: Statement, job: Job, *, is_reprieved: bool = False) -> bool:
-        """Add pods above the minimum if the job can start, then settle the statement. Return whether it is kept."""
+        """Add pods above the job's minimum if it can start, then commit or undo. Return whether the statement is
+        kept.
+        """
         mark = statement.mark()
         if self._further and self.ssn.job_pipelined(job):
             self._grow(job, statement)
@@ -226,7 +231,9 @@ class VictimSearch:
                 pods.give_up(tasks)
 
     def _for_one_more(self, job: Job, tasks: list[Task], *, remember: bool) -> Statement:
-        """Evict for one of these pods, or for one segment or sub-group. The statement is empty if that fails."""
+        """Evict for one of these pods, or for one segment or sub-group. Return the statement, which is empty on
+        failure.
+        """
         step, tasks = self.ssn.statement(), self.rules.evicting(job, tasks)
         planner = self._planner = self._planner or GangPlanner(self.rules)
         if tasks and (has_parts(self.ssn, job) or not planner.allows_whole):
@@ -238,7 +245,10 @@ class VictimSearch:
         return step
 
     def _unless_deferred(self, job: Job, signature: Hashable, plan: Callable[[], Statement]) -> Statement | None:
-        """Return a plan's statement, or None if the job is deferred. Plan again whenever idle holds are ended."""
+        """Call `plan` and return its statement, or None if the action defers the job's evictions.
+
+        If other jobs' holds can be ended instead of evicting, end them and call `plan` again.
+        """
         statement = plan()
         while statement.has_evictions and self.ssn.job_pipelined(job):
             self.rules.revise(job, statement)
@@ -253,7 +263,7 @@ class VictimSearch:
         return statement
 
     def _is_deferred(self, job: Job, statement: Statement, signature: Hashable) -> bool:
-        """Undo a job's evictions if the action prefers to wait, and return whether it does."""
+        """Return whether the action prefers to wait instead of making a job's evictions, and if so undo them."""
         job.deferral = self.rules.deferral(job, statement)
         if job.deferral is None:
             return False
@@ -265,11 +275,13 @@ class VictimSearch:
         return True
 
     def _is_limited_by_node(self, task: Task) -> bool:
-        """Return whether the task's queue may be at a limit on some nodes, which victims on other nodes relieve."""
+        """Return whether the task's queue may be at a limit on a group of nodes, so that victims elsewhere could
+        help.
+        """
         return self.ssn.eviction_policy.preempt_spares and self.ssn.limited_by_node(task)
 
     def exchange(self, task: Task, rules: VictimRules) -> bool:
-        """Evict pods of the task's own job for it. Commit and return True only if the job can then start."""
+        """Evict pods of the task's own job to place the task. Commit and return True only if the job can then start."""
         assert task.job is not None
         return self._committer.settle(self._place_under(task, rules), task.job)
 
@@ -285,7 +297,7 @@ class VictimSearch:
     # ------------------------------------------------------------------ a task
 
     def could_help(self, task: Task) -> bool:
-        """Return False if the index shows that no eviction helps the task, or any task with its signature."""
+        """Return whether an eviction might help the task. False also holds for all tasks with the same signature."""
         ssn, rules = self.ssn, self.rules
         ask = ssn.search.ask(task)
         index, kinds = rules.index(ask)
@@ -302,7 +314,10 @@ class VictimSearch:
         return rules.holds_free_resources and not ssn.search.full.is_kept_from(ask)
 
     def _finds_all_reserved(self, ask: Ask, rows: IntArray) -> bool:
-        """Return whether a one-pod job is at no queue limit, but others have reserved `rows` and all free nodes."""
+        """Return whether a single-pod job need not search, because `rows` and all free nodes are reserved for others.
+
+        The answer is False if the job's queue is at a limit.
+        """
         reservations, job = self.ssn.reservations, ask.task.job
         if not reservations.exist or job is None or len(job.tasks) > 1:
             return False
@@ -347,7 +362,7 @@ class VictimSearch:
         return found
 
     def pre_filters_pass(self, task: Task) -> bool:
-        """Return whether nothing but a node is missing for the task to be placed."""
+        """Return whether the task passes the pre-filters, the checks that do not depend on a node."""
         if task.nominated:
             self.ssn.pre_filtered.add(task.uid)
         return self.ssn.pre_predicate(task) is None
@@ -358,7 +373,7 @@ class VictimSearch:
         return free_node(self.ssn, ask, rows) if len(rows) else None
 
     def free_rows(self, ask: Ask) -> IntArray:
-        """Return the rows with enough free resources for the task, except those that no eviction could open.
+        """Return the rows with enough free resources for the task, except those that a filter refuses as unresolvable.
 
         The answer is cached by shape until any node or the cluster state changes.
         """
@@ -378,10 +393,10 @@ class VictimSearch:
     # ------------------------------------------------------------------ the candidates
 
     def _at_limit(self, ctx: PreemptionContext, limit: Iterable[Task], parent: Statement) -> bool:
-        """Evict for a task whose queue is at a limit.
+        """Evict for a task whose queue is at a limit, and return whether the task was pipelined.
 
-        The least important pods that count against the limit may run anywhere. If a node is free without them, that is
-        one plan. It competes with the plans of the candidate nodes, whose victims count against the limit as well.
+        One plan evicts the least important pods that count against the limit, wherever they run, if a node is then
+        free. It competes with the plans of the candidate nodes, whose victims count against the limit as well.
         """
         ssn = self.ssn
         free, (index, kinds) = self.free_rows(ctx.ask), self.rules.index(ctx.ask)
@@ -424,7 +439,10 @@ class VictimSearch:
         limit: Iterable[Task] | None = None,
         best: Eviction | None = None,
     ) -> bool:
-        """Make dry runs on the candidates among the rows and keep the cheapest, or `best` if none is cheaper."""
+        """Make dry runs on the candidate nodes among `rows`, and apply the cheapest eviction to `parent`.
+
+        `best` is an earlier plan to beat. Return whether an eviction was applied.
+        """
         ssn, rules = self.ssn, self.rules
         score = PARTNER_SCORE / 2 if ctx.partner_rows else np.inf  # of `best`, which only a partner's node outscores
         least: Cost = (*rules.cost(ctx, best), -score) if best is not None else ()
@@ -517,7 +535,9 @@ class VictimSearch:
         return found
 
     def _lone_victims(self, ctx: PreemptionContext, candidate: Candidate) -> Iterator[Victim]:
-        """Yield, for each kind and priority, the first pod that the plugins allow and that frees enough by itself."""
+        """Yield the victims on a node that the plugins allow and that each free enough alone, one per kind and
+        priority.
+        """
         ssn, task = self.ssn, ctx.ask.task
         is_enough: dict[Request, bool] = {}
         classes: dict[tuple[int, float, bool], list[Task]] = {}
@@ -541,7 +561,7 @@ def _least_loss(ctx: PreemptionContext, candidate: Candidate) -> tuple[Loss, lis
 
 
 def _scores(ctx: PreemptionContext) -> FloatArray:
-    """Return the score of each row for the task, normalised among all the nodes that evictions could open."""
+    """Return the score of each row for the task, normalised among all nodes where evictions could help."""
     ssn = ctx.ssn
     rows, scores = ssn.search.openable(ctx.ask), np.full(ssn.node_table.n, -np.inf)
     scores[rows] = np.fmax(ssn.search.scores(ctx.ask, rows), -np.inf)  # NaN comes last

@@ -45,9 +45,10 @@ class WorkBounds:
         shortfalls: list[tuple[int, FloatArray]],
         victims_on: Callable[[Node], list[tuple[Task, int]]],
     ) -> FloatArray:
-        """Return the least work that is lost on each row to free more than the shortfalls, which are by column.
+        """Return, for each row, a lower bound on the work that is lost to free more than the `shortfalls`.
 
-        The bound is exact where the victims are equal, where one of an equal size suffices, and where all must go.
+        Each shortfall is a resource column with the amount that each row lacks. The bound is exact where the victims
+        are equal, where one victim of an equal size suffices, and where all must be evicted.
         """
         self._read(ssn, rows, [column for column, _ in shortfalls], victims_on)
         work = np.zeros(len(rows))
@@ -79,9 +80,12 @@ class WorkBounds:
 
 
 def _terms(units: list[PricedUnit], column: int, minute: float) -> tuple[float, ...]:
-    """Summarize the units that hold a resource: the latest start, the smallest share, the largest amount, the lowest
-    share for an amount of one, the sum of the amounts, the same weighted by the minutes before the latest start, and
-    the most such minutes."""
+    """Summarize the victims of one node that hold the resource in `column`, for `WorkBounds.least`.
+
+    The values are: the latest start, the smallest share, the largest amount, the lowest ratio of share to amount, the
+    sum of the amounts, that sum weighted by each unit's minutes before the latest start, and the minutes between the
+    earliest and the latest start.
+    """
     holders = [unit for unit in units if unit.amounts.get(column, 0.0) > 0]
     if not holders:
         return inf, 0.0, 1.0, 0.0, 0.0, 0.0, 0.0

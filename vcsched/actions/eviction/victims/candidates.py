@@ -52,8 +52,10 @@ def is_critical(task: Task) -> bool:
 
 
 def is_refused(ssn: Session, task: Task) -> bool:
-    """Return whether the API server recently refused to evict this pod. If so, wake up when it may be asked again.
-    A pause of evictions refuses all pods."""
+    """Return whether the API server recently refused to evict this pod, or all evictions are paused.
+
+    After a refusal, the scheduler is woken when the eviction may be tried again.
+    """
     if ssn.part(Evictor).pause:
         return True
     until = ssn.part(EvictionLedger).refused_until(task)
@@ -64,7 +66,7 @@ def is_refused(ssn: Session, task: Task) -> bool:
 
 
 def is_too_young(ssn: Session, task: Task, evictor: Job | None) -> bool:
-    """Return whether a pod has not had its minimum run time yet. If so, tell the job that would evict it."""
+    """Return whether a pod has not had its minimum run time yet. If so, record that as the `evictor`'s deferral."""
     until = protected_until(task, ssn.queues)
     if until <= ssn.now:
         return False
@@ -86,7 +88,7 @@ def add_protection(ssn: Session, plugin: Plugin, vote: VictimFunction) -> None:
 
 
 class PreemptionContext:
-    """A task that needs resources, and the filter for its victims.
+    """One pending task for which victims are sought, with the rules that decide which pods it may evict.
 
     `wanted` says which pods the action considers. `vote` is `ssn.preemptable`, `ssn.reclaimable` or, for the gang
     actions, `ssn.unified_evictable`.
@@ -162,7 +164,9 @@ class PreemptionContext:
         return sorted(tasks, key=cmp_to_key(compare))
 
     def unit(self, victim: Task) -> Unit:
-        """Return this pod and all that must be evicted with it; nothing if one of them may not be evicted."""
+        """Return the victim with all pods that must be evicted together with it, or [] if any of them may not be
+        evicted.
+        """
         ssn = self.ssn
         if victim.status not in EVICTABLE or not self._is_beyond_share(victim):
             return []
@@ -180,8 +184,11 @@ class PreemptionContext:
         return f"{self.action}: gang {name} goes whole, it would fall below its minimum of {job.min_available}"
 
     def by_loss(self, tasks: Sequence[Task]) -> list[Task]:
-        """Sort pods that their gangs cannot spare. The least important gang comes first, then the one that loses
-        the least work, one whose queue keeps its share without it, and the smallest."""
+        """Sort pods that their gangs cannot spare, by the cost of evicting the whole gang.
+
+        The least important gang comes first. Ties go to the gang that loses the least work, then to one whose queue
+        keeps its share without it, and then to the smallest.
+        """
         first_of = {task.job_key: task for task in tasks}
         if len(first_of) < 2:
             return sorted(tasks, key=lambda task: _loss(task, self.ask.task))
@@ -197,7 +204,9 @@ class PreemptionContext:
         return not all_go(self.ssn, knows_shares, self.ask.task, victims)
 
     def _sparing(self, tasks: list[Task]) -> list[Task]:
-        """Reorder pods: first those that their gangs can spare, given the pods before them, then the rest `by_loss`."""
+        """Return the pods with those first that their gangs can spare together, followed by the rest sorted
+        `by_loss`.
+        """
         left: dict[str, int] = {}
         spared: list[Task] = []
         needed: list[Task] = []
@@ -212,9 +221,12 @@ class PreemptionContext:
         return spared + self.by_loss(needed) if needed else spared
 
     def _may_go_whole(self, gang: Unit) -> bool:
-        """Return whether a whole gang may be evicted. It is enough that its first member exceeds the queue's share:
-        a launcher without GPUs goes with its workers. The plugins that count are asked about each member alone, and the
-        others about all together."""
+        """Return whether a whole gang may be evicted.
+
+        Only the first member has to be beyond the queue's share, so that a launcher without GPUs is evicted with its
+        workers. Plugins whose vote depends on earlier victims (`counts_gone`) are asked about each member alone, and
+        the other plugins about all members together.
+        """
         if not all(member.status in EVICTABLE and self.may_look_at(member) for member in gang):
             return False
         if not all(self.vote(self._evictor, [member], despite_shares=member is not gang[0]) for member in gang):
@@ -253,8 +265,10 @@ class PreemptionContext:
 
 
 def rows_to_try(ssn: Session, ask: Ask, *, are_all: bool) -> IntArray:
-    """Return the rows that an eviction could open for a task. With `are_all`, node sampling is ignored, because a
-    failure may only be recorded after all nodes were tried."""
+    """Return the node rows where an eviction could make a task fit.
+
+    With `are_all`, node sampling is ignored, because a failure may only be recorded after all nodes were tried.
+    """
     rows = ssn.search.openable(ask) if are_all else ssn.search.tolerable(ask)
     record = ssn.refusals.fits.get(ask.task.uid)
     rows = rows if record is None or record.unresolvable is None else rows[~record.unresolvable[rows]]
@@ -283,9 +297,11 @@ def closed_for_good(ssn: Session, task: Task) -> BoolArray:
 
 
 def least_first(ssn: Session, preemptor: Task) -> Callable[[Task, Task], bool]:
-    """Return the victim order as `less(a, b)`: the lowest priority first, then the pod with the least unsaved work,
-    then by the plugins. A more important victim would return and evict the other, even if no plugin compares
-    priorities."""
+    """Return `less(a, b)`, which says whether victim a is evicted before victim b.
+
+    The lowest priority comes first, then the pod with the least unsaved work, and then the plugins decide. Priority
+    counts even if no plugin compares it, because a more important victim would return and evict the other pod.
+    """
     less = orders.victim_less(ssn, preemptor)
 
     def by_cost(a: Task, b: Task) -> bool:
@@ -296,7 +312,7 @@ def least_first(ssn: Session, preemptor: Task) -> Callable[[Task, Task], bool]:
 
 
 def _rank(ssn: Session, task: Task) -> tuple[float, int, float]:
-    """Return the priority of a pod's job, its own, and the minutes of work that it would lose."""
+    """Return a victim's sort key: its job's priority, its own priority, and the minutes of work that it would lose."""
     return *priorities_of(task), minutes_since(ssn, saved_minute(task))
 
 
@@ -331,7 +347,7 @@ def as_things_stand(ssn: Session, preemptor: Task, tasks: Sequence[Task]) -> Ite
 
 
 def in_order(ctx: PreemptionContext, victims: Sequence[Task]) -> Iterator[Task]:
-    """Yield the victims in eviction order. The order takes the evictions between two steps into account."""
+    """Yield the victims in eviction order, which reflects the evictions that the caller makes between two items."""
     if len(victims) == 1:
         yield victims[0]
         return

@@ -19,8 +19,11 @@ if TYPE_CHECKING:
 
 
 def breaks(task: Task) -> bool:
-    """Return whether the rest of the gang is useless without this pod. That is true of every pod of a partially bound
-    gang, and never of a job whose minimum is one."""
+    """Return whether evicting this pod breaks its gang, so that the other pods are useless.
+
+    That is true for every pod of a partially bound gang. It is false for a job whose minimum is one, unless the job is
+    indivisible.
+    """
     job = task.job
     if job is not None and job.is_indivisible():
         return True
@@ -50,8 +53,10 @@ def others(task: Task) -> list[Task]:
 
 
 def partition_of(ssn: Session, task: Task) -> Sequence[Task]:
-    """Return the pods of the task's segment or sub-group, which are of no use once one of them is gone. There are none
-    if the job can only go as a whole, or has no such parts."""
+    """Return the pods of the task's segment or sub-group, which are useless once one of them is evicted.
+
+    The result is empty if the job can only be evicted as a whole, or has no segments or sub-groups.
+    """
     job, sub = task.job, task.subjob
     if job is None or job.min_available >= len(job.tasks) or len(job.tasks) < 3:
         return ()

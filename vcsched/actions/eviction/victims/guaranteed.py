@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 
 def is_guaranteed(cluster_state: ClusterState, usable: Usable, gang: Sequence[Task], reclaimer: Task | None) -> bool:
-    """Return whether a gang is protected from reclaim, because its queue would fall below its guarantee without it."""
+    """Return whether a gang is protected from reclaim, because evicting it would take its queue below its guarantee."""
     queue = gang[0].job.queue if gang[0].job is not None else None
     if queue is None or (reclaimer is not None and _has_lent_guarantee(cluster_state, reclaimer)):
         return False
@@ -31,7 +31,9 @@ def is_guaranteed(cluster_state: ClusterState, usable: Usable, gang: Sequence[Ta
 
 
 def _has_lent_guarantee(cluster_state: ClusterState, task: Task) -> bool:
-    """Return whether a pod's gang fits its queue's guarantee, which was not kept free since its nodes autoscale."""
+    """Return whether a pod's gang fits its queue's guarantee, but the guarantee was lent because its nodes
+    autoscale.
+    """
     state, job = cluster_state, task.job
     if job is None or job.queue is None or not cluster_state.part(Autoscaler).adds_nodes_for(task):
         return False

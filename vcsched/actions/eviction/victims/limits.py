@@ -1,4 +1,4 @@
-"""The pods that count against a queue's limit. They do so wherever they run, so they are victims on any node."""
+"""Lists the pods that count against a queue's limit. Evicting any of them relieves the limit, whatever its node."""
 
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator
@@ -19,11 +19,11 @@ AT_ONCE = 64
 
 
 class LimitVictims:
-    """The pods of some jobs that count against a limit: the least important first, then the latest start or
-    checkpoint, then the youngest.
+    """The pods of some jobs that count against a limit, in eviction order.
 
-    A queue that fills a cluster has a hundred thousand pods. They are listed by priority, and sorted, only as far as
-    they are read. With no `limit`, every pod counts.
+    The least important pod comes first, then the one with the latest start or checkpoint, then the youngest. A queue
+    that fills a cluster has a hundred thousand pods, so they are listed and sorted only as far as they are read. If
+    `limit` is None, every pod counts.
     """
 
     def __init__(self, jobs: Callable[[], Iterable[Job]], limit: Limit | None) -> None:

@@ -28,7 +28,7 @@ class JobVictims(VictimIndex):
         self.jobs_changed(jobs)
 
     def jobs_changed(self, jobs: Iterable[Job]) -> None:
-        """Read the nodes of these jobs again. They may have joined or left the indexed jobs."""
+        """Mark the nodes of these jobs as outdated, because the jobs may have joined or left the indexed set."""
         for job in jobs:
             rows = rows_of((job,))
             if job in self._jobs and job.priority < self._priority:
@@ -61,10 +61,10 @@ class _OwnPods(JobVictims):
 
 
 class LowerJobs:
-    """The victim indexes of one `preempt` action, and the jobs that could lose a pod.
+    """The victim indexes of one `preempt` action, and the jobs that could lose a pod to it.
 
-    Key: a queue and the priority of a preemptor. The job log and the node log invalidate rows; an index that was not
-    used in the previous session is dropped.
+    There is one index for each queue and preemptor priority. The job log and the node log invalidate its rows. An index
+    that was not used in the previous session is dropped.
     """
 
     def __init__(self) -> None:
@@ -78,7 +78,7 @@ class LowerJobs:
         self._nodes_at = 0
 
     def begin(self, ssn: Session, voters: Victims) -> None:
-        """Take in the changes since the action last ran. `voters` decide on the action's victims."""
+        """Apply the changes since the action last ran. `voters` is the extension point that votes on its victims."""
         state, self._voters = ssn.cluster_state, voters
         self._indexes = {}
         for (queue, priority), index in self._used.items():
@@ -103,7 +103,7 @@ class LowerJobs:
                 self._reindex(self._queue_of[job], job)
 
     def keep_indexes(self) -> None:
-        """Count all indexes as used, in a session in which the action skips its jobs."""
+        """Keep all indexes for the next session. Call this when the action skips its run, and so uses none of them."""
         for queue, indexes in self._indexes.items():
             self._used.update({(queue, priority): index for priority, index in indexes.items()})
 

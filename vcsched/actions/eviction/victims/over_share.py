@@ -21,22 +21,22 @@ if TYPE_CHECKING:
     from vcsched.search.rules import Ask
 
 SURPLUS, PART, OWED, KEPT = range(4)
-"""The kinds of pods, by what their eviction means to their queue, in the order in which they are evicted.
+"""The kinds of victims, by what their eviction means to their queue, in the order in which they are evicted.
 
-SURPLUS: the queue still holds all that it deserves. PART: it falls below its share, and may evict others in turn. OWED:
-it could reclaim the same resources at once, so the pod only goes to a queue that stays within its own share. KEPT: the
-pod is not evicted.
+SURPLUS: the queue still holds all that it deserves. PART: the queue falls below its share, and may evict others in
+turn. OWED: the queue could reclaim the same resources at once, so only a queue that stays within its share may evict
+the pod. KEPT: the pod is not evicted.
 """
 
 _Verdict = tuple[int, float]  # the kind, and the highest priority of a job that could lose such a pod
 
 
 class OverShare(VictimIndex):
-    """A victim index of all queues, shared by all reclaiming jobs.
+    """The victim index of `reclaim`, which covers all queues and is shared by all reclaiming jobs.
 
-    The kind of a pod is cached by queue and request until the queue log shows that the queue's usage has changed. If
-    the queue has gained resources and offers more than was indexed, all its nodes are outdated. A queue that has lost
-    resources can only offer less, which the search notices when one of its nodes is a candidate.
+    The kind of a pod is cached by queue and request until the queue log shows that the queue's usage has changed. If a
+    queue has gained resources and more of its pods may be evicted than was indexed, all its nodes are outdated. A queue
+    that has lost resources can only have fewer victims, which the search notices when one of its nodes is a candidate.
     """
 
     def __init__(self, ssn: Session) -> None:
@@ -45,7 +45,7 @@ class OverShare(VictimIndex):
         self._jobs = VictimJobChanges()
         self._queues: Cursor[Queue] = Cursor()
         self._current: dict[Queue, dict[Request, _Verdict]] = {}
-        self._indexed: dict[Queue, dict[Request, _Verdict]] = {}  # the least that any row may have been told
+        self._indexed: dict[Queue, dict[Request, _Verdict]] = {}  # the strictest that any row may hold
         self._usage: dict[Queue, list[float]] = {}
         self._unchecked: dict[Queue, None] = {}  # queues that gained resources since `_check`
         self._unlogged: dict[Queue, None] = {}  # queues that gained resources since `_log_gains`
@@ -58,7 +58,7 @@ class OverShare(VictimIndex):
         self._global_version = -1
 
     def begin(self, ssn: Session) -> None:
-        """Take in the changes since the action last ran. No node is read until a job needs the index."""
+        """Apply the changes since the action last ran. No node is read until a job needs the index."""
         self._ssn = ssn
         self._rules = ssn.reclaimable.spares if ssn.eviction_policy.protects else []
         self._predictors = predictors(ssn)
@@ -80,8 +80,11 @@ class OverShare(VictimIndex):
         self._follow_queues()
 
     def refresh_for(self, queue: Queue | None) -> None:
-        """Bring the index up to date for a job of this queue. A queue takes nothing from itself, so what it has gained
-        is checked only when another queue asks."""
+        """Bring the index up to date for a reclaiming job of this queue.
+
+        A queue does not reclaim from itself, so its own gains are checked only when a job of another queue uses the
+        index.
+        """
         if changed := self._jobs.meanwhile(self._ssn):
             self.invalidate(rows_of(changed))
         self._follow_queues()
@@ -91,7 +94,10 @@ class OverShare(VictimIndex):
         self.follow_nodes()
 
     def add_crowded(self, ask: Ask) -> None:
-        """Index as OWED the pods that a task may take only because of the nodes that they run on."""
+        """Add to the index, with kind OWED, the pods that this task may evict only because of the nodes they run on.
+
+        `Spares.crowded` names those queues and nodes.
+        """
         key = ask.queue, ask.task.request, ask.shape, 0 if ask.job is None else ask.job.min_available
         if key in self._asked:
             return
@@ -106,7 +112,9 @@ class OverShare(VictimIndex):
                     self.invalidate(new)
 
     def kinds_for(self, ask: Ask) -> int:
-        """Return the first kind that the task may not evict: OWED if its queue would exceed its share, else KEPT."""
+        """Return the first victim kind that the task may not evict: OWED if its queue would exceed its share, else
+        KEPT.
+        """
         return OWED if self.would_exceed_share(ask) else KEPT
 
     def would_exceed_share(self, ask: Ask) -> bool:
@@ -164,7 +172,7 @@ class OverShare(VictimIndex):
                     self._unchecked[queue] = self._unlogged[queue] = None
 
     def _check(self, queue: Queue) -> None:
-        """Invalidate the nodes of a queue if it offers more than was indexed."""
+        """Invalidate the nodes of a queue if more of its pods may be evicted now than when they were indexed."""
         indexed = self._indexed.get(queue, {})
         is_obsolete = len(indexed) > 2 * len(queue.jobs) + 16  # mostly requests of pods that have gone
         for request, (kind, highest) in list(indexed.items()):

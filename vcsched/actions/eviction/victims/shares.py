@@ -32,8 +32,11 @@ def weighs_queues(traits: VictimPolicyTraits) -> bool:
 
 
 def limits_go_by_amounts(ssn: Session) -> bool:
-    """Return whether one task's result of the queue limit check also holds for tasks with an equal signature. False if
-    a plugin in that check neither computes shares nor adds to the signature: it might decide by pod name."""
+    """Return whether the queue limit check gives the same result for all tasks with an equal signature.
+
+    It may not if a plugin in that check neither computes shares nor adds to the signature, since that plugin might
+    decide by pod name.
+    """
     entries = [entry for entry in ssn.allocatable.registered if entry.plugin not in ssn.allocatable.alike]
     entries += ssn.simulate_allocatable.registered
     return all(knows_shares(ssn.reclaimable.traits(entry)) for entry in entries)
@@ -58,8 +61,10 @@ def all_go(
 
 
 def is_claimed_back(ssn: Session, reclaimer: Task, victim: Task) -> bool:
-    """Return whether, during a dry run, the victim could in turn reclaim from the reclaimer. Then neither queue has
-    the better right, and they would evict each other for ever."""
+    """Return whether the victim could in turn reclaim from the reclaimer. Call it while the dry run is in effect.
+
+    If so, neither queue has the better right, and the two would evict each other for ever.
+    """
     job = victim.job
     if job is None or not ssn.reclaimable.weighs_queues:
         return False
@@ -67,10 +72,11 @@ def is_claimed_back(ssn: Session, reclaimer: Task, victim: Task) -> bool:
 
 
 def has_won_from(ssn: Session, victim: Job, queue: Queue) -> bool:
-    """Return whether a job runs on resources that were reclaimed from this queue, directly or through other jobs.
+    """Return whether `queue` must not reclaim from a job, because the job runs on resources reclaimed from `queue`.
 
-    The queue does not take them back, or queues could evict each other for ever. If a plugin computes shares, the
-    queue's share may grow, so it may try again after a back-off that doubles each time.
+    The job may have got them directly or through other jobs. Taking them back could make queues evict each other for
+    ever. If a plugin computes shares, the queue's share may grow, so it may try again after a back-off that doubles
+    each time.
     """
     truce = ssn.part(EvictionLedger).truce(victim, queue.name)
     return truce is not None and (truce.lasts(ssn.steady) or not ssn.reclaimable.weighs_queues)

@@ -1,4 +1,6 @@
-"""The cheapest plan for some pending pods in one domain.
+"""Finds the cheapest victims that let some pending pods start in one domain.
+
+An *offer* is a pod or a whole job that may be evicted, and a *slot* is the resources for one pending pod.
 
 1. Take the lowest priority up to which the offers free enough slots, and go on to the next if it yields no plan.
 2. Evict greedily until enough slots are free, and pipeline the pods with all filters and queue limits.
@@ -26,24 +28,27 @@ if TYPE_CHECKING:
     from vcsched.framework.statement import Statement
 
 MOST_FURTHER: Final = 256
-"""Offers that are evicted beyond the greedy choice, besides eight for each pod that is wanted."""
+"""The most offers that are evicted after the greedy choice has failed, in addition to eight for each pending pod."""
 
 MOST_DRY_RUNS: Final = 48
-"""Enumerated sets that are tried for one number of broken gangs."""
+"""The most sets of victims that get a dry run, for each number of broken gangs."""
 
 MOST_FAILURES: Final = 2 * MOST_DRY_RUNS
-"""After so many enumerated sets have failed in a domain, none that break more gangs are tried."""
+"""After this many sets of victims have failed in a domain, no sets that break more gangs are tried."""
 
 PLACEMENT_STEPS: Final = 10
-"""The cost of asking the placer, beside its changes, in the steps of `framework.search_budget`."""
+"""The steps that one call of the gang placer is charged in `framework.search_budget`, apart from its node changes."""
 
 ENOUGH_PLANS: Final = 8
-"""Enumerated sets that are compared once they have succeeded."""
+"""The enumeration of victim sets stops after this many have succeeded, for each number of broken gangs."""
 
 
 class InDomain:
-    """The search in one node set. `place` pipelines the pods there and returns the statement, or None.
-    `is_long` ends the enumeration."""
+    """The search for a gang's victims in one set of nodes.
+
+    `place` pipelines the gang's pods on those nodes and returns the statement, or None. Once `is_long` returns True, no
+    further sets of victims are enumerated.
+    """
 
     def __init__(
         self,
@@ -62,7 +67,7 @@ class InDomain:
         self._failures = 0  # of the dry runs of enumerated sets
 
     def cheapest(self, offers: list[Offer], enumeration: Enumeration, highest: float) -> GangPlan | None:
-        """Return the cheapest plan that takes no priority above `highest`, or None."""
+        """Return the cheapest plan that evicts no job with a priority above `highest`, or None."""
         slots = self._slots()
         if not slots.lacking() and (plan := self._dry_run([])) is not None:
             return plan
@@ -79,7 +84,7 @@ class InDomain:
         return None
 
     def _may_go_alone(self, offer: Offer) -> bool:
-        """Return whether the plugins allow an offer as the first eviction. If not, they allow no set that has it."""
+        """Return whether the plugins allow evicting this offer alone. If not, they allow no set that contains it."""
         statement = self._ssn.trial()
         is_allowed = offer.evict(self._ctx, statement)
         statement.rollback()
@@ -108,7 +113,7 @@ class InDomain:
         return self._conclude(statement, placed)
 
     def _by_node(self, offers: list[Offer]) -> list[Offer]:
-        """Return the offers on nodes that the pods could use, node by node, in the order of the cheapest of each."""
+        """Return the offers on nodes that the pending pods could use, grouped by node, with the cheapest node first."""
         on_row: dict[int, list[Offer]] = {}
         for offer in offers:
             for row in freed_by(offer.tasks):
@@ -117,8 +122,10 @@ class InDomain:
         return list(dict.fromkeys([offer for some in on_row.values() for offer in some]))
 
     def _evict_further(self, offers: list[Offer], statement: Statement) -> Statement | None:
-        """Evict the fewest of these offers, from the first on, with which the pods can be placed. Their number is
-        doubled until that succeeds, and then bisected."""
+        """Evict the shortest prefix of `offers` that lets the pods be placed, and return their statement, or None.
+
+        The length is doubled until placement succeeds, and then bisected.
+        """
         marks = [statement.mark()]  # after each number of offers
         too_few, enough = 0, 0
         while offers and enough != too_few + 1 and too_few < len(offers):
@@ -172,14 +179,19 @@ class InDomain:
         return best
 
     def _dry_run(self, offers: list[Offer]) -> GangPlan | None:
-        """Try a set of victims. The largest goes last, because only the last may take a queue below its share."""
+        """Try evicting these offers and placing the pods, and return the plan, or None. Everything is undone.
+
+        The largest offer is evicted last, because only the last may take a queue below its share.
+        """
         statement = self._ssn.trial()
         ordered = sorted(offers, key=lambda offer: offer.size(self._ssn))
         are_allowed = all(offer.evict(self._ctx, statement) for offer in ordered)
         return self._conclude(statement, self._place() if are_allowed else None)
 
     def _conclude(self, statement: Statement, placed: Statement | None) -> GangPlan | None:
-        """Undo a dry run. If the pods were placed and the action has no objection, return it as a plan."""
+        """Undo a dry run, and return it as a plan if the pods were placed and the action accepts the victims; else
+        None.
+        """
         if placed is not None:
             statement.absorb(placed)
         if placed is not None and reprieve_victims(self._ssn, statement, self._rules.action):

@@ -17,8 +17,10 @@ if TYPE_CHECKING:
 
 
 class Offer:
-    """One pod above its job's minimum or, if `is_whole`, all pods of the job. `breaks` is 1 if a job stops by it,
-    and `work` is what its pods lose."""
+    """One option for an eviction: a single pod above its job's minimum or, if `is_whole`, all pods of the job.
+
+    `breaks` is 1 if the eviction stops a complete job, and `work` is the work that the pods lose.
+    """
 
     def __init__(self, job: Job, tasks: list[Task], work: float, *, is_whole: bool) -> None:
         self.work = work
@@ -34,7 +36,9 @@ class Offer:
         return sum([dominant_share(task.request, ssn.total.tolist(), ssn.space.index) for task in self.tasks])
 
     def evict(self, ctx: PreemptionContext, statement: Statement) -> bool:
-        """Evict the pods if all rules allow it after the evictions so far. Otherwise change nothing."""
+        """Evict the offer's pods and return True if all rules allow it now. Otherwise change nothing and return
+        False.
+        """
         mark = statement.mark()
         for task in self.tasks:
             if task.status not in HOLDING:
@@ -60,8 +64,11 @@ def is_surplus(task: Task) -> bool:
 
 
 def offers_of(ctx: PreemptionContext, victims: Iterable[Task], *, allows_whole: bool) -> list[Offer]:
-    """Return the offers that these pods are part of: those that lose the least work first, then surplus pods, the
-    smallest jobs, the least important and the youngest."""
+    """Return the options for evicting these pods, singly or with their whole job, cheapest first.
+
+    Offers are sorted by the work that they lose. Ties go to surplus pods, then the smallest job, the least important
+    and the youngest.
+    """
     offers: list[Offer] = []
     jobs: dict[Job, set[Request]] = {}  # with the requests of the pods that are victims in their own right
     for task in victims:

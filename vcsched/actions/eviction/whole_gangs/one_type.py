@@ -1,4 +1,4 @@
-"""Gives a gang that evicts a single GPU type, where that takes no more from others."""
+"""Puts a gang that evicts on a single GPU type, if that costs the victims no more than mixed types do."""
 
 from typing import TYPE_CHECKING
 
@@ -18,8 +18,10 @@ if TYPE_CHECKING:
 
 
 def prefer_one_type(rules: VictimRules, job: Job, statement: Statement) -> None:
-    """If a statement pipelines a gang on several types, replace its operations with a plan for one type whose victims
-    have no higher priority and no more GPUs."""
+    """Replace a statement that pipelines a gang on several GPU types with a plan for a single type, if there is one.
+
+    The new plan's victims must have no higher priority and no more GPUs.
+    """
     ssn = rules.ssn
     if not (ssn.type_columns.typed and job.min_available > 1 and statement.has_evictions and ssn.job_pipelined(job)):
         return

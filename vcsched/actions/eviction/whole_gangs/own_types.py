@@ -1,6 +1,7 @@
-"""Keeps a reclaimer that accepts several GPU types from evicting for a type that it would lose again.
+"""Keeps a reclaiming job that accepts several GPU types from evicting for a type that it would soon lose again.
 
-Such a job is entitled by the share of its types together, but once it runs, it counts against the type that it has.
+Such a job may reclaim by its queue's share of all those types together. Once it runs, however, it counts against the
+share of the type that it got.
 """
 
 from typing import TYPE_CHECKING
@@ -28,7 +29,7 @@ if TYPE_CHECKING:
 
 
 class OwnTypes:
-    """Revises the plans of one reclaim action in one session."""
+    """Changes the GPU types in the plans of one reclaim action, so that each queue stays within its share of a type."""
 
     def __init__(self, rules: VictimRules) -> None:
         self._ssn, self._planner = rules.ssn, GangPlanner(rules)
@@ -36,8 +37,11 @@ class OwnTypes:
         self._confined: dict[Hashable, list[Job]] | None = None
 
     def revise(self, job: Job, statement: Statement) -> None:
-        """If a plan takes a queue beyond its share of a type, replace it with one for a type whose share covers it.
-        Failing that, borrow no type that a waiting job would reclaim at once; the statement may then be empty."""
+        """Replace a plan that takes a queue beyond its share of a GPU type with a plan for a type within its share.
+
+        If there is none, avoid the types that a waiting job would reclaim at once. The statement may then be left
+        empty.
+        """
         if not self._borrowers(job, statement):
             return
         ssn, tasks = self._ssn, [op.task for op in statement.ops if op.kind != EVICT]
@@ -65,15 +69,19 @@ class OwnTypes:
             statement.replay(first.ops)
 
     def _plan(self, job: Job, tasks: list[Task], avoided: set[int], exempt: list[int]) -> Statement:
-        """Evict and pipeline on the nodes without the avoided types, and on the exempt rows."""
+        """Return a statement that evicts for the tasks on nodes without the `avoided` GPU types, or on `exempt`
+        rows.
+        """
         table = self._ssn.node_table
         is_usable = table.alive[: table.n] & ~table.alloc[list(avoided), : table.n].any(axis=0)
         is_usable[exempt] = True
         return self._planner.plan(job, tasks, set(), NodeSet(np.flatnonzero(is_usable).tolist()))
 
     def _left(self, job: Job, column: int) -> float:
-        """Return what a job's queue lacks of its share of a type; it is negative if the queue borrows. What idle queues
-        leave is no part of that share, because they may return."""
+        """Return how much of its share of a GPU type the job's queue is not using; negative if the queue borrows.
+
+        The share excludes what idle queues leave unused, because they may return.
+        """
         ssn, queue, columns = self._ssn, job.queue, self._ssn.type_columns
         assert queue is not None
         share: list[float] = ssn.queue_shares.own()[:, queue.row].tolist()
@@ -82,7 +90,9 @@ class OwnTypes:
         return share[column] - ssn.queue_table.cells.charged[column][queue.row] + EPSILON
 
     def _borrowers(self, job: Job, statement: Statement) -> dict[int, Task]:
-        """Return the types that a statement has chosen beyond the queue's share, each with a pod that takes it."""
+        """Return the GPU type columns in which a statement exceeds the queue's share, each with a pod that uses the
+        type.
+        """
         columns, found = self._ssn.type_columns, {}
         for request, task in {op.task.request: op.task for op in statement.ops if op.kind != EVICT}.items():
             for column in total_of([request]).keys() - total_of([request.as_pending()]).keys():
@@ -91,7 +101,10 @@ class OwnTypes:
         return found
 
     def _claimed(self, job: Job, statement: Statement, ignored: set[Queue | None]) -> set[int]:
-        """Return the types on which waiting jobs of the other queues could reclaim a statement's pipelined pods."""
+        """Return the GPU type columns in which waiting jobs could reclaim the pods that a statement pipelines.
+
+        Jobs of the `ignored` queues do not count.
+        """
         borrowers = self._borrowers(job, statement)
         if not borrowers or job.queue is None or not job.queue.reclaimable:
             return set()
@@ -105,7 +118,7 @@ class OwnTypes:
         return {c for c, task in borrowers.items() if any(self._would_take(rival, c, task) for rival in rivals)}
 
     def _would_take(self, rival: Job, column: int, borrower: Task) -> bool:
-        """Return whether a waiting job could reclaim a pod on the type of this column."""
+        """Return whether the waiting job `rival` could reclaim the pod `borrower` for the GPU type in `column`."""
         ssn, queue, pods = self._ssn, rival.queue, next_tasks(rival)
         task = next((pod for pod in pods if pod.request.types is not None and column in pod.request.types.scope), None)
         if queue is None or task is None or task.never_preempts or ssn.usable.is_unmet(queue, task):
@@ -114,7 +127,10 @@ class OwnTypes:
 
 
 def _rows_within(places: list[tuple[int, dict[int, float]]], column: int, left: float) -> list[int]:
-    """Return the rows of the first places in a column that fit an amount together, without those that have others."""
+    """Return the node rows whose placements stay within `left` of a resource column, when added up in order.
+
+    `places` has a node row and the amounts for each pod. A row is left out if any of its pods exceeds the limit.
+    """
     fits: dict[int, bool] = {}
     for row, amounts in places:
         if column in amounts:

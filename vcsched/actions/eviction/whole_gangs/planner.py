@@ -37,22 +37,30 @@ if TYPE_CHECKING:
     from vcsched.topology.layout import Constraint, GangPart
 
 SAMPLE: Final = 64
-"""The victims of this many nodes, or of two for each wanted pod, are considered first. The others are considered only
-if that yields no plan, or if they could lower its priority."""
+"""The number of nodes whose victims are considered first, or two for each pending pod if that is more.
+
+The other nodes are considered only if those yield no plan, or if they could lower the victims' priority.
+"""
 
 JOB_BUDGET, SESSION_BUDGET = 4_000, 40_000
-"""Sets of victims that are enumerated for one job, and for all jobs of one action."""
+"""The most sets of victims that are enumerated for one job, and for all jobs of one action."""
 
 PROSPECT_STEPS: Final = 50
 """The cost of counting the slots of all nodes, in the steps of `framework.search_budget`."""
 
 LONG_STEPS: Final = 8_000
-"""After so many steps, a search enumerates no further sets of victims, and keeps the plan that it has unless the
-next narrower domain has one as cheap."""
+"""After this many steps, a search stops improving its plan.
+
+It enumerates no further sets of victims, and only checks whether the next narrower domain has a plan that is as cheap.
+"""
 
 
 class Prospects:
-    """What the victim index promises for some pending pods: `slots[shape][level]` by node row."""
+    """How many of some pending pods each node could take after evictions, according to the victim index.
+
+    `slots[shape][level]` has one count per node row, with all victims up to that level of the index evicted.
+    `now[shape]` has the counts without evictions.
+    """
 
     def __init__(self, rules: VictimRules, tasks: list[Task]) -> None:
         ssn = rules.ssn
@@ -68,7 +76,10 @@ class Prospects:
         self.now: list[FloatArray] = [wanted.slots(ssn.node_table.future) for wanted in self.shapes]
 
     def first_level(self, minimum: int, constraint: Constraint | None) -> IntArray:
-        """Return, for each domain, the first level at which it holds so many pods; the number of levels if none."""
+        """Return, for each domain, the first victim level whose eviction lets `minimum` pods fit.
+
+        The value is the number of levels if no level is enough.
+        """
         levels = zip(*self.slots, strict=True)
         first: IntArray = np.sum([self.fitting(list(slots), constraint) < minimum for slots in levels], axis=0)
         return first
@@ -81,7 +92,10 @@ class Prospects:
         return fitting
 
     def opening_level(self, rows: IntArray) -> IntArray:
-        """Return the first level at which each node gains a slot; the number of levels if it gains none."""
+        """Return, for each node, the first victim level whose eviction lets one more pod fit.
+
+        The value is the number of levels if no level is enough.
+        """
         by_shape = [
             np.sum([slots[rows] <= now[rows] for slots in levels], axis=0)
             for levels, now in zip(self.slots, self.now, strict=True)
@@ -91,7 +105,10 @@ class Prospects:
 
 
 class GangPlanner:
-    """The planner of one action in one session. `is_interrupted` says whether the budget has ended the last search."""
+    """Chooses the domain and the victims for whole gangs, during one run of an action.
+
+    `is_interrupted` says whether the last search ran out of budget.
+    """
 
     def __init__(self, rules: VictimRules) -> None:
         ssn = self._ssn = rules.ssn
@@ -105,9 +122,12 @@ class GangPlanner:
     def plan(
         self, job: Job, tasks: list[Task], searched: set[str], nodes: NodeSet = ALL_NODES, *, is_brief: bool = False
     ) -> Statement:
-        """Evict for the job's minimum out of these pending tasks, and pipeline it. The statement is empty if no plan
-        is found. The widest domains whose names are in `searched` are left out, and those that fail are added.
-        With `is_brief`, only the victims of the `SAMPLE` are considered."""
+        """Return a statement that evicts for the job's minimum out of these pending tasks, and pipelines that minimum.
+
+        The statement is empty if no plan is found. The widest domains whose names are in `searched` are skipped, and
+        those that are tried are added to it. With `is_brief`, only the victims on the first `SAMPLE` nodes are
+        considered.
+        """
         ssn, statement = self._ssn, self._ssn.statement()
         self._job, self._searched, self._start, self._nodes = job, searched, steps_taken(ssn), nodes
         self._has_begun, self.is_interrupted, self._is_brief = False, False, is_brief
@@ -161,11 +181,13 @@ class GangPlanner:
         return best
 
     def _is_long(self) -> bool:
-        """Return whether the search has taken so many steps that it no longer improves a plan."""
+        """Return whether the search has exceeded `LONG_STEPS`, after which it stops improving its plan."""
         return steps_taken(self._ssn) - self._start > LONG_STEPS
 
     def _takes_up(self, domain: Domain) -> bool:
-        """Return whether to search a domain for a gang that has no plan yet, and if so note it as searched."""
+        """Return whether to search a domain: it was not searched yet, and budget is left. If so, record it as
+        searched.
+        """
         if domain.name in self._searched:
             return False
         if self._has_begun and not self._ssn.search_budget.allows_more(steps_taken(self._ssn) - self._start):
@@ -223,14 +245,17 @@ class GangPlanner:
         return plan
 
     def _are_local(self, shapes: list[PendingPods]) -> bool:
-        """Return whether only the pods on a node can keep these pods off it."""
+        """Return whether each node's fit for these pending pods depends only on the pods that run on that node."""
         ssn = self._ssn
         return not any(
             ssn.search.state(pods.ask).live.looks_far or ssn.limited_by_node(pods.ask.task) for pods in shapes
         )
 
     def _is_at_limit(self, tasks: list[Task], minimum: int) -> bool:
-        """Return whether the job's queue may not hold its minimum. Pods outside the domain are then victims too."""
+        """Return whether placing `minimum` of the tasks would exceed a queue limit.
+
+        Pods outside the domain can then be useful victims too.
+        """
         ssn, statement = self._ssn, self._ssn.trial()
         anywhere = next(iter(ssn.nodes.values()))
         if (types := tasks[0].request.types) is not None and types.scope:  # the node decides which type is charged

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 
 class Cost(NamedTuple):
-    """Plans are compared field by field, and the lowest wins."""
+    """The cost of a plan to evict for a gang. Costs are compared field by field, and the lowest wins."""
 
     priority: float  # the highest of a victim's job
     work: float  # that the victims lose
@@ -38,7 +38,7 @@ class GangPlan(NamedTuple):
 
 
 def concluded(ssn: Session, statement: Statement) -> GangPlan:
-    """Return the operations of a statement with their cost, and undo them."""
+    """Undo a statement, and return its operations as a plan with their cost."""
     victims = [op.task for op in statement.ops if op.kind == EVICT]
     jobs: dict[Job, bool] = {task.job: task.job.is_whole() for task in victims}
     without_node = stranded(ssn, victims)
@@ -50,7 +50,7 @@ def concluded(ssn: Session, statement: Statement) -> GangPlan:
 
 
 def stranded(ssn: Session, victims: list[Task]) -> int:
-    """Return how many of these pods would find no node, if they were placed on what is free now, the largest first."""
+    """Return how many of these victims would find no other node on the free resources, placing the largest first."""
     table = ssn.node_table
     counts: Counter[Form] = Counter([task.form for task in victims])
     one_of = {task.form: task for task in victims}

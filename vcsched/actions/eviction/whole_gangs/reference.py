@@ -37,7 +37,7 @@ type _Pending = list[tuple[SubJob, list[Task]]]
 
 
 class _Bundle(NamedTuple):
-    """Pods of one job in one domain. If it `is_whole`, the job falls below its minimum without them."""
+    """Pods of one job in one domain that are evicted together. If `is_whole`, the job then falls below its minimum."""
 
     job: Job
     is_whole: bool
@@ -45,7 +45,7 @@ class _Bundle(NamedTuple):
 
 
 class ReferenceGangSearch:
-    """One run of `gangpreempt` or `gangreclaim`."""
+    """Volcano's victim search for one run of `gangpreempt` or `gangreclaim`."""
 
     def __init__(self, ssn: Session, action: str) -> None:
         self._ssn, self._action, self._reclaims = ssn, action, action == "gangreclaim"
@@ -88,7 +88,9 @@ class ReferenceGangSearch:
         return None
 
     def _pending(self, job: Job) -> _Pending:
-        """Return the sub-jobs with their pods to place, in order; of a ready job only the first."""
+        """Return a job's sub-jobs in placement order, each with its pending pods. For a ready job, return only the
+        first.
+        """
         ssn, required = self._ssn, required_sub_jobs(self._ssn, job)
 
         def compare(a: SubJob, b: SubJob) -> int:
@@ -161,7 +163,11 @@ class ReferenceGangSearch:
         return -1 if first < (-self._efficiency(b, need), b.job.key, b.tasks[0].uid) else 1
 
     def _efficiency(self, bundle: _Bundle, need: FloatArray) -> float:
-        """Return the part of the need that a bundle frees, divided by the part that its whole job requests."""
+        """Return the fraction of `need` that a bundle frees, divided by the fraction that the bundle's whole job
+        requests.
+
+        A bundle that does not break its job gets infinity.
+        """
         asked = need > 0
         gain = float((np.minimum(self._total(bundle.tasks), need)[asked] / need[asked]).sum())
         loss = float((self._total(list(bundle.job.tasks.values()))[asked] / need[asked]).sum())

@@ -21,13 +21,19 @@ FEW_OFFERS: Final = 40
 """Sets of victims are enumerated only among this many offers."""
 
 _Step = tuple[tuple[float, float, float, bool], list[Offer]]
-"""The work, gangs and pods lost for each slot gained, whether no partition on the node has lost a pod; the offers."""
+"""One greedy step: its cost, and the offers to evict.
+
+The cost is the work, gangs and pods lost per slot gained, and then whether the node has no pod of an already broken
+segment or sub-group.
+"""
 
 
 class Greedy:
-    """Evicts for one slot after another, each time where the least work, then the fewest gangs and the fewest pods
-    are lost for each slot gained. A gang that is evicted for one node frees its other nodes too, which counts in its
-    favour."""
+    """A greedy choice of victims, which frees the resources for one pending pod (a slot) after another.
+
+    Each step takes the node where the least work, then the fewest gangs, and then the fewest pods are lost per slot
+    gained. A gang that is evicted for one node frees its other nodes too, and those slots count as gained.
+    """
 
     def __init__(self, ctx: PreemptionContext, slots: Slots, offers: list[Offer]) -> None:
         self._ctx, self._slots = ctx, slots
@@ -75,7 +81,7 @@ class Greedy:
         return [*rows, *partners]
 
     def _step(self, row: int) -> _Step | None:
-        """Return the cheapest way to open one more slot on a node."""
+        """Return the cheapest victims that let one more pending pod fit a node, with their cost, or None."""
         best: _Step | None = None
         for number in range(len(self._slots.shapes)):
             short = self._slots.shortfall(number, row)
@@ -94,8 +100,11 @@ class Greedy:
         return best
 
     def _cover(self, row: int, short: dict[int, float]) -> list[Offer]:
-        """Return offers that free what a node lacks: those that lose the least work. If that is the same for all, those
-        that break no gang if they suffice, else the fewest."""
+        """Return offers on a node that together free the amounts in `short`, or [] if that is impossible.
+
+        The set that loses the least work wins. On a tie, offers that break no gang are taken if they suffice, and
+        otherwise as few as possible.
+        """
         available = [
             (offer, _still_held(offer, row) if offer.is_whole and offer.job in self._shrunk else amounts)
             for offer, amounts in self._on_row.get(row, [])
@@ -135,7 +144,10 @@ def _still_held(offer: Offer, row: int) -> dict[int, float]:
 def _largest_first(
     offers: list[tuple[Offer, dict[int, float]]], short: dict[int, float]
 ) -> tuple[list[Offer], dict[int, float]]:
-    """Take offers until nothing is short, and no more pods of a job than it can spare. Returns what is still short."""
+    """Choose offers, the most useful first, until the amounts in `short` are freed.
+
+    No job loses more single pods than it can spare. Return the chosen offers and the amounts that are still missing.
+    """
     taken: list[Offer] = []
     while short and offers:
         offer, amounts = offers.pop(_most_useful(offers, short))
@@ -167,8 +179,10 @@ class Enumeration:
         self.budget = budget
 
     def breaking(self, count: int, slots: Slots, offers: list[Offer], extra: int) -> list[list[Offer]]:
-        """Return the sets that break exactly so many gangs: each with the fewest other offers that suffice, and with
-        up to `extra` more."""
+        """Return the sets of offers that free enough slots and break exactly `count` gangs.
+
+        Each set has the fewest other offers that suffice, or up to `extra` more.
+        """
         whole, spared = [offer for offer in offers if offer.breaks], [offer for offer in offers if not offer.breaks]
         if len(offers) > FEW_OFFERS or comb(len(whole), count) > self.budget:
             return []

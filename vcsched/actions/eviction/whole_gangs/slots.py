@@ -26,7 +26,7 @@ Freed = dict[int, dict[int, float]]
 
 
 class PendingPods:
-    """The pending pods of one shape. `usable` marks the nodes that evictions could open for them."""
+    """The pending pods of a gang that have one shape. `usable` marks the nodes where evictions could make them fit."""
 
     def __init__(self, ssn: Session, ask: Ask, *, is_alone: bool) -> None:
         self.ask = ask
@@ -43,8 +43,11 @@ class PendingPods:
             self.usable[rows[ssn.reservations.reserved_for_others(ask, rows)]] = False
 
     def rule_out_unchanging(self, ssn: Session, with_victims: IntArray) -> None:
-        """Rule out the nodes that no pod will leave, and whose held resources do not suit these pods. Amounts miss
-        that, for example where the free memory of shared GPUs is spread over several cards."""
+        """Mark as unusable the nodes that no pod will leave, and whose devices or other held resources do not fit.
+
+        Comparing amounts misses such nodes, for example where the free memory of shared GPUs is spread over several
+        cards.
+        """
         if not self.ask.task.held or self.ask.task.nominated:
             return
         stays = ssn.node_table.releasing[PODS, : len(self.usable)] == 0
@@ -59,7 +62,7 @@ class PendingPods:
         return np.minimum(slots, self.count - max(0, self.exclusive - 1))
 
     def slots(self, free: FloatArray) -> FloatArray:
-        """Return how many such pods fit each node, given its free amounts."""
+        """Return how many of these pods fit each node, given the free resources of all nodes."""
         slots: FloatArray = slots_in(free[:, : len(self.usable)], self.ask.request.items) * self.usable
         return slots
 
@@ -102,7 +105,9 @@ class Slots:
         self._totals = [float(slots.sum()) for slots in by_row]
 
     def lacking(self, freed: Freed | None = None) -> float:
-        """Return how many more pods need a slot, now or after more is freed."""
+        """Return how many pods of the gang's minimum do not fit yet, now or once the amounts in `freed` are free
+        too.
+        """
         fitting = 0.0
         for number, wanted in enumerate(self.shapes):
             total = self._totals[number]
@@ -120,7 +125,9 @@ class Slots:
                 slots[row] = now
 
     def shortfall(self, number: int, row: int) -> dict[int, float]:
-        """Return what a node lacks for one more slot of a shape; nothing if such a slot would be of no use."""
+        """Return what a node lacks to fit one more pod of the shape with this index; {} if that would not help the
+        gang.
+        """
         wanted, future = self.shapes[number], self._ssn.node_table.cells.future
         if not self._usable[number][row] or self._totals[number] >= wanted.count:
             return {}

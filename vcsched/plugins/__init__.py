@@ -1,1 +1,4 @@
-"""Plugins, one file or folder each: who is first, what fits, what is best, who may go. None imports another."""
+"""The built-in plugins, one module or package each. They order jobs, filter and score nodes, and vote on victims.
+
+No plugin imports another.
+"""

@@ -1,7 +1,7 @@
 """binpack: prefers nodes that are fuller, so that whole nodes stay free (spec 06 §4).
 
-It uses the scheduler's own amounts, including oversubscription, without room that is being freed or promised. A
-requested resource with a weight lowers the score of nodes that do not have it.
+It uses the scheduler's own amounts, which include oversubscription, and ignores resources that are being freed or are
+pipelined. A requested resource with a weight lowers the score of nodes that do not have it.
 """
 
 from typing import TYPE_CHECKING, Any, override
@@ -20,7 +20,10 @@ MAX_SCORE = 100.0
 
 
 class Binpack(Plugin):
-    """`weights` by resource, in the order in which they are added up."""
+    """Prefers the nodes that are fullest.
+
+    `weights` maps each resource to its weight, in the order in which the scores are added up.
+    """
 
     name = "binpack"
 
@@ -40,7 +43,9 @@ class Binpack(Plugin):
             ssn.node_order.add(self, vector=self.score, reads="room")
 
     def score(self, ask: Ask, nodes: Nodes) -> Any:
-        """How full the node would be, 0 to 100 times the weight; 0 where the pod does not fit."""
+        """Score each node by how full it would be with the pod: 0 to 100 times the weight, and 0 if the pod does not
+        fit.
+        """
         maths = nodes.maths
         used, alloc = nodes.used, nodes.alloc
         total: Any = 0.0
@@ -64,6 +69,6 @@ class Binpack(Plugin):
 
 
 def _weight(args: Arguments, key: str) -> int:
-    """A weight; below 0 counts as 1."""
+    """Read the weight of one resource from the arguments. A negative weight counts as 1."""
     weight = args.int(key, 1, about=f"Weight of {key.removeprefix('binpack.').removeprefix('resources.')}.")
     return weight if weight >= 0 else 1

@@ -38,7 +38,7 @@ class Cooldown(Plugin):
         add_protection(ssn, self, self.cooled_down)
 
     def cooled_down(self, evictor: Any, candidates: Sequence[Task]) -> tuple[Sequence[Task], int]:
-        """The candidates that are not protected any more, in their order."""
+        """Return the candidates that are not in their cooldown time, in their order, and the vote PERMIT."""
         now = self._ssn.now
         free = []
         for task in candidates:
@@ -56,7 +56,7 @@ class Cooldown(Plugin):
 
 
 def cooldown_end(task: Task, queues: Mapping[str, Queue]) -> float | None:
-    """The unix time at which the cooldown of a running pod ends; None for a pod without one."""
+    """Return the unix time at which a running pod's cooldown ends, or None if the pod has no cooldown."""
     meta, status = task.pod.metadata, task.pod.status
     text = meta.labels.get(COOLDOWN_TIME, meta.annotations.get(COOLDOWN_TIME))
     if text is None or status.phase != "Running":

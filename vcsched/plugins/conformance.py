@@ -27,6 +27,6 @@ class Conformance(Plugin):
 
 
 def not_critical(evictor: Any, candidates: Sequence[Task]) -> tuple[Sequence[Task], int]:
-    """The candidates without critical pods and those of the system's namespace, in their order."""
+    """Return the candidates that are neither critical nor in the system namespace, in their order, and PERMIT."""
     job = None if evictor is None else evictor.job
     return [task for task in candidates if not is_critical(task) or is_waived(task, job)], PERMIT

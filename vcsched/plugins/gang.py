@@ -1,9 +1,9 @@
 """gang: a job starts with at least its minimum of pods or not at all (spec 05 §3).
 
-The plugin decides whether a job is valid, ready, promised enough room, and starving. Jobs below their minimum come
-first, and among them partly bound ones. Victims are only taken from gangs that keep their minimum. When a session
-closes, the plugin records what gangs lack. Roles and sub-groups have minima too, but the choice of victims and the
-recorded condition consider only the number of pods.
+The plugin decides whether a job is valid, ready, pipelined, and starving. Jobs below their minimum come first, and
+among them the partially bound ones. Victims are only taken from gangs that keep their minimum. When a session closes,
+the plugin records what gangs lack. Roles and sub-groups have minima too, but the choice of victims and the recorded
+condition consider only the number of pods.
 """
 
 from collections.abc import Sequence
@@ -38,14 +38,17 @@ type Victims = tuple[Sequence[Task], int]
 
 
 class Gang(Plugin):
-    """Keeps the gangs that are below their minimum from session to session; they change with touched jobs."""
+    """Starts a job with at least its minimum of pods, or not at all.
+
+    It tracks the gangs that are below their minimum across sessions, and updates only the jobs that have changed.
+    """
 
     name = "gang"
 
     def __init__(self, args: Arguments) -> None:
         super().__init__(args)
         self._unready: dict[str, Job] = {}
-        self._larger: dict[str, Job] = {}  # than their minimum
+        self._larger: dict[str, Job] = {}  # the jobs with more pods than their minimum
         self._complete_within_s = args.duration_s(
             "complete-within", "5m", about="How long a gang below its minimum may hold nodes that could be used."
         )
@@ -91,7 +94,7 @@ class Gang(Plugin):
 
     @override
     def close(self, ssn: Session) -> None:
-        """Conditions and metrics of the jobs that changed; the count of unready gangs is kept."""
+        """Set the conditions and metrics of the jobs that have changed, and update the count of unready gangs."""
         for key in ssn.cluster.departed:
             self._unready.pop(key, None)
         for job in ssn.touched.values():
@@ -121,14 +124,17 @@ class Gang(Plugin):
 
 
 def _look_at(job: Job) -> None:
-    """Find out whether a gang that changed is whole or in pieces. What it lacks because its minimum was raised it has
-    not lost, and it queues for that like others."""
+    """Update whether a changed gang is complete or partially bound.
+
+    A gang that lacks pods only because its minimum was raised is not partially bound, and waits for them like other
+    jobs.
+    """
     job.note_if_whole()
     job.partially_bound = job.is_partial_gang() and not 0 < job.whole_with < job.min_available
 
 
 def flaw(job: Job) -> Invalid | None:
-    """Why a job cannot start in its present form, or None."""
+    """Return why a job has too few valid pods or sub-groups for its minimums, or None if it has enough."""
     if job.role_minimum and not job.roles_valid():
         return Invalid(REASON_NOT_ENOUGH_PODS_OF_TASK, "Not enough valid pods of each task for gang-scheduling")
     if job.policies and not job.groups_reach("exists"):
@@ -141,25 +147,29 @@ def flaw(job: Job) -> Invalid | None:
 
 
 def unready_first(a: Job | SubJob, b: Job | SubJob) -> int:
-    """Jobs below their minimum come first."""
+    """Compare two jobs or sub-jobs so that one below its minimum comes first."""
     return int(a.is_ready()) - int(b.is_ready())
 
 
 def progress(job: Job) -> int:
-    """0: partly bound, so that its room is of no use until the others follow; 1: below its minimum; 2: at its
-    minimum."""
+    """Return a job's sort key: 0 if it is partially bound, 1 if it is below its minimum, and 2 if it has its minimum.
+
+    A partially bound gang comes first because its nodes are wasted until its other pods follow.
+    """
     if readiness.counted(job.counts) >= job.min_available and not (job.partially_bound and job.is_partial_gang()):
         return 2
     return 0 if job.partially_bound else 1
 
 
 def is_pipelined(job: Job) -> bool:
-    """Whether the gang reaches its minimum together with pods that are promised room."""
+    """Return whether the gang, its roles and its sub-groups reach their minimums if pipelined pods count."""
     return job.is_pipelined() and job.roles_pipelined() and job.groups_reach("is_pipelined")
 
 
 def is_leaving(job: Job) -> bool:
-    """Whether the gang is below its minimum only because running pods are being deleted, and no pod is waiting."""
+    """Return whether the gang is below its minimum only because running pods are being deleted, and no pod is
+    waiting.
+    """
     counts = job.counts
     return (
         job.releasing_placed > 0
@@ -170,22 +180,22 @@ def is_leaving(job: Job) -> bool:
 
 
 def placed_needlessly(job: Job) -> int:
-    """Pending tasks that had been placed, in a statement that was undone because the gang was not complete."""
+    """Return how many pending tasks had found a node in an attempt that was undone because the gang was incomplete."""
     return sum(t.attempt is not None and t.attempt.status in HOLDING for t in job.pending.values())
 
 
 def has_surplus(job: Job) -> bool:
-    """Whether the gang has more pods than its minimum."""
+    """Return whether the gang has more pods than its minimum, and can run without some of them."""
     return len(job.tasks) > _kept(job) < readiness.ready(job.counts) and job.attached and not job.is_indivisible()
 
 
 def _kept(job: Job) -> int:
-    """How many pods the plugin's vote leaves a job."""
+    """Return the number of pods below which this plugin does not let a job be shrunk by evictions."""
     return job.min_available if job.derived is None else max(job.min_available, job.derived.minimum_scale)
 
 
 def above_minimum(evictor: Task, candidates: Sequence[Task]) -> Victims:
-    """The candidates, in their order, without which their gangs still have their minimum."""
+    """Return the candidates, in their order, whose eviction leaves their gangs with their minimum, and PERMIT."""
     ready: dict[str, int] = {}
     victims = []
     for task in candidates:
@@ -203,5 +213,5 @@ def above_minimum(evictor: Task, candidates: Sequence[Task]) -> Victims:
 
 
 def whole_gangs(evictor: EvictionContext, candidates: Sequence[Task]) -> Victims:
-    """All candidates: the gang actions choose whole gangs, or the pods above a minimum, themselves."""
+    """Allow all candidates, because the gang actions themselves choose whole gangs or pods above a minimum."""
     return candidates, PERMIT

@@ -33,8 +33,11 @@ def _terms(job: Job | None) -> GroupAntiAffinity | None:
 
 
 class Rivals(Ledger):
-    """Cache of one session. Key: a job and one of its terms. Value: the nodes that share a domain with a selected
-    group. An entry is dropped when a pod of such a group is placed or evicted, or that is undone."""
+    """Cache of the nodes that share a domain with a PodGroup that a job must avoid, for one session.
+
+    The key is a job and one of its anti-affinity terms. An entry is dropped when a pod of a selected PodGroup is placed
+    or evicted, or that is undone.
+    """
 
     def __init__(self, ssn: Session, labelled: dict[Job, None]) -> None:
         self._ssn, self._labelled = ssn, labelled
@@ -87,7 +90,11 @@ class Rivals(Ledger):
 
 
 class GroupTopologyAffinity(Plugin):
-    """Keeps the groups that have labels, and the pending ones that have terms. Without the latter it costs nothing."""
+    """Keeps a PodGroup out of the domains in which certain other PodGroups run.
+
+    It tracks the PodGroups that have labels, and the pending ones that have anti-affinity terms. While no pending
+    PodGroup has terms, it registers nothing.
+    """
 
     name = "group-topology-affinity"
     kinds = (HyperNode,)
@@ -120,7 +127,7 @@ class GroupTopologyAffinity(Plugin):
             ssn.hyper_node_order.add(self, self.of_domains)
 
     def flaw(self, job: Job) -> Invalid | None:
-        """Return why a required term cannot be enforced. The job then waits."""
+        """Return why a required anti-affinity term of a job is invalid, or None. A job with an invalid term waits."""
         terms = self._asking.get(job)
         for number, term in enumerate(terms.required if terms is not None else ()):
             field = f"spec.topologyAffinity.podGroupAntiAffinity.required[{number}]"
@@ -135,17 +142,17 @@ class GroupTopologyAffinity(Plugin):
         return (ask.job, self._ssn.uid, self._rivals.version) if ask.job in self._asking else 0
 
     def filter(self, ask: Ask, nodes: Nodes, verdict: Any) -> None:
-        """Refuse the nodes that a required term closes."""
+        """Filter out the nodes in the domains that a required anti-affinity term of the job forbids."""
         if ask.job is not None and ask.job in self._asking:
             for term in self._asking[ask.job].required:
                 verdict.fail(self._rivals.near(ask.job, term)[nodes.rows], REASON)
 
     def score(self, ask: Ask, nodes: Nodes) -> Any:
-        """Subtract the weights of the preferred terms that a node violates."""
+        """Score each node by the negated sum of the weights of the preferred terms that it violates."""
         return -self._penalties(ask.job)[nodes.rows]
 
     def of_domains(self, sub: SubJob, names: list[str]) -> dict[str, float]:
-        """Subtract the mean penalty of a domain's nodes."""
+        """Score each domain by the negated mean penalty of its nodes under the job's preferred terms."""
         tree = self._ssn.topology.tree
         means = tree.sums(self._penalties(sub.job)) / np.maximum(tree.sizes, 1)
         return {name: -float(means[tree.by_name[name].index]) for name in names}

@@ -3,10 +3,12 @@
 Jobs that are admitted but not yet running count with their whole minimum, even if some of their pods already run. The
 plugin never revokes an admission.
 
-A job that was passed over, because no node takes it or its pods were not made in time, keeps nobody from room
-that is idle. It counts against the enlargement alone, for jobs that are no more important: else a full cluster
-would admit its whole backlog, part by part. Idle resources of cordoned, unhealthy and control-plane nodes count as
-part of the enlargement. A job that exceeds its user's cap does not count at all.
+An admitted job is *passed over* if no node takes it or its pods were not created in time. Such a job does not block
+idle resources. It still counts against the overcommit margin when jobs of equal or lower priority ask for admission.
+Otherwise a full cluster would admit its whole backlog.
+
+Idle resources of cordoned, unhealthy and control-plane nodes count as part of the margin. A job that exceeds its user's
+cap does not count at all.
 """
 
 from collections.abc import Mapping
@@ -58,7 +60,7 @@ class Overcommit(Plugin):
         ssn.job_enqueued.add(self, self.admitted)
 
     def vote(self, job: Job) -> int:
-        """Whether the job's minimum fits together with what is running and what was admitted before."""
+        """Permit a job if its minimum fits the enlarged cluster, together with the running and admitted jobs."""
         if job.min_resources is None:
             return PERMIT
         found = excesses(job.min_resources, partial(self._promised_before, job.priority), self._idle_of)
@@ -72,14 +74,14 @@ class Overcommit(Plugin):
         return REJECT
 
     def admitted(self, job: Job) -> None:
-        """From now on the job's minimum is taken."""
+        """Count the minimum of a job that was just admitted against the jobs after it."""
         if job.min_resources is None:
             return
         for name, amount in self._ssn.admission_minimum(job).items():
             self._promised[self._column[name]] += amount
 
     def _promised_before(self, priority: int, name: str) -> float:
-        """What admitted jobs hold against those of a priority."""
+        """Return how much of a resource admitted jobs keep from a new job of this priority."""
         column = self._column.get(name)
         if column is None:
             return 0.0
@@ -89,7 +91,7 @@ class Overcommit(Plugin):
         return self._promised[column] + min(max(0.0, asked), self._enlargement[column])
 
     def _asked_in_vain(self, priority: int) -> Mapping[str, float]:
-        """The minima of jobs of at least this priority that were passed over."""
+        """Return the summed minimums of the admitted jobs of at least this priority that cannot start (passed over)."""
         asked = self._passed_over.get(priority)
         if asked is None:
             asked = self._passed_over[priority] = self._ssn.cluster.passed_over.asked_from(priority)
@@ -100,5 +102,5 @@ class Overcommit(Plugin):
         return 0.0 if column is None else self._enlarged[column] - self._used[column]
 
     def _free_of(self, priority: int, name: str) -> float:
-        """How much of a resource may still be admitted for jobs of a priority."""
+        """Return how much of a resource is still available to admit jobs of this priority."""
         return self._idle_of(name) - self._promised_before(priority, name)

@@ -1,9 +1,11 @@
-"""pdb: evictions keep within the PodDisruptionBudgets of the pods (spec 05 §12).
+"""pdb: keeps evictions within the PodDisruptionBudgets of the pods (spec 05 §12).
 
-A budget is shared by all evictions of a session, those of earlier sessions included that its status does not show
-yet; pods without a budget may always be evicted, and of shuffle's victims only those that other plugins have named
-are considered. With `pdbStrict` each vote has the whole budget, pods without labels are never evicted, an empty
-selector matches no pod, and the plugin offers shuffle every pod that a budget allows to evict.
+All evictions of a session share a budget, and so do those of earlier sessions that its status does not show yet. Pods
+without a budget may always be evicted. For `shuffle`, the plugin only filters the victims that other plugins have
+named.
+
+With `pdbStrict` each vote has the whole budget, pods without labels are never evicted, an empty selector matches no
+pod, and the plugin offers `shuffle` every pod that a budget allows to be evicted.
 """
 
 from collections import Counter
@@ -32,20 +34,19 @@ FORGOTTEN_S = 120.0
 
 
 class Budget(NamedTuple):
-    """A budget with a selector that can match pods."""
+    """A PodDisruptionBudget with its compiled selector."""
 
     key: str
     obj: PodDisruptionBudget
     rule: LabelRule
 
     def covers(self, task: Task) -> bool:
-        """Whether evicting the pod would use the budget. An eviction that the budget's status already includes does
-        not."""
+        """Return whether evicting the pod would use this budget. It would not if the status already lists the pod."""
         return task.name not in self.obj.status.disrupted_pods and self.rule.matches(task.pod.metadata.labels)
 
 
 class Spent:
-    """How much of a budget evictions have used since its status last changed."""
+    """The evictions that have used a PodDisruptionBudget since its status last changed."""
 
     __slots__ = ("at", "count", "obj")
 
@@ -56,7 +57,9 @@ class Spent:
 
 
 class Budgets(Ledger):
-    """The budgets of the cluster, and how much of them was used. It lasts as long as its plugin."""
+    """The cluster's PodDisruptionBudgets, and how much of each the scheduler has used. It lasts as long as its
+    plugin.
+    """
 
     lasting = True
 
@@ -68,26 +71,28 @@ class Budgets(Ledger):
         self._evicted: Counter[str] = Counter()  # victims by budget, in this session
 
     def begin(self, ssn: Session) -> None:
-        """Called when a session opens; budgets are read when they are first needed."""
+        """Start a session. The budgets are read when they are first needed."""
         self._all = ssn.cluster.budgets
         self._now, self._ignores_empty = ssn.steady, ssn.compat.pdb_strict
         self._by_namespace, self._exposed, self._evicted = None, {}, Counter()
 
     def of(self, task: Task) -> list[Budget]:
-        """The budgets that an eviction of the task would use."""
+        """Return the budgets that an eviction of the task would use."""
         if self._by_namespace is None:
             self._by_namespace = self._read()
         return [budget for budget in self._by_namespace.get(task.namespace, ()) if budget.covers(task)]
 
     def left(self, budget: Budget) -> int:
-        """How many evictions the budget still allows."""
+        """Return how many more evictions the budget allows."""
         allowed = budget.obj.status.disruptions_allowed
         spent = self._spent.get(budget.key)
         return allowed if spent is None or not self._counts(spent, budget) else allowed - spent.count
 
     def exposed(self, budget: Budget, queue: Queue) -> int:
-        """How many pods of the budget were beyond the queue's own share when the session began, less the
-        session's victims."""
+        """Return how many pods of the budget may still be reclaimed despite it, being beyond the queue's own share.
+
+        The pods are counted once per session, and the session's victims are subtracted.
+        """
         if queue not in self._exposed:
             tasks = [task for job in queue.jobs.values() for task in job.tasks.values() if task.is_exposed]
             self._exposed[queue] = Counter([each.key for task in tasks for each in self.of(task)])
@@ -95,7 +100,7 @@ class Budgets(Ledger):
 
     @override
     def apply(self, op: Op, again: Any = None) -> list[str]:
-        """Subtract a victim from its budgets."""
+        """Count an eviction against the victim's budgets, and return their keys for `undo`."""
         taken = []
         for budget in self.of(op.task) if op.kind == EVICT else ():
             spent = self._spent.get(budget.key)
@@ -167,10 +172,10 @@ class Pdb(Plugin):
         return ""
 
     def within_budgets(self, tasks: Sequence[Task], evictor: Job | None = None) -> list[Task]:
-        """The tasks, in their order, that may be evicted one after the other.
+        """Return the tasks, in their order, that their budgets allow to be evicted one after the other.
 
-        A task that exceeds one budget still uses its others. Every victim relieves its queue's share, so a budget is
-        waived only for as many evictions in all as it has exposed pods.
+        A task that exceeds one budget still counts against its other budgets. Every victim relieves its queue's share,
+        so a budget is waived only for as many evictions in all as it has pods beyond that share.
         """
         taken: Counter[str] = Counter()
         free = []
@@ -186,7 +191,7 @@ class Pdb(Plugin):
         return free
 
     def _allows(self, budget: Budget, taken: int, task: Task, evictor: Job | None) -> bool:
-        """Whether a budget allows a task's eviction after so many others."""
+        """Return whether a budget allows a task's eviction after `taken` other evictions."""
         if taken < (budget.obj.status.disruptions_allowed if self._strict else self._budgets.left(budget)):
             return True
         queue = None if task.job is None else task.job.queue
@@ -194,7 +199,10 @@ class Pdb(Plugin):
 
 
 def _evictions_needed(job: Job, victim: Task) -> int:
-    """Return how many pods like the victim have what a job needs; all of its gang if that cannot spare so many."""
+    """Return how many pods like the victim must be evicted to free what a job needs.
+
+    If the victim's gang cannot spare that many, return at least the size of the whole gang.
+    """
     each, other = victim.request.by_name, victim.job
     needed = max([ceil(amount / each[name]) for name, amount in needs_of(job).amounts.items() if each.get(name)] or [1])
     if other is not None and readiness.ready(other.counts) - needed < other.min_available:

@@ -36,12 +36,15 @@ class Priority(Plugin):
 
 
 def higher_first(a: Job | SubJob | Task, b: Job | SubJob | Task) -> int:
-    """The higher priority first."""
+    """Compare two jobs, sub-jobs or tasks so that the higher priority comes first."""
     return compare(b.priority, a.priority)
 
 
 def lower_than_preemptor(preemptor: Task, candidates: Sequence[Task]) -> Victims:
-    """Tasks of jobs with a lower priority than the preemptor's, and tasks of its own job with a lower priority."""
+    """Return the candidates that have a lower priority than the preemptor, and PERMIT.
+
+    Tasks of other jobs are compared by job priority, and tasks of the preemptor's own job by task priority.
+    """
     job = preemptor.job
     if job is None or not job.attached:
         return (), PERMIT
@@ -55,7 +58,10 @@ def _is_lower(task: Task, preemptor: Task, job: Job) -> bool:
 
 
 def lower_than_job(evictor: EvictionContext, candidates: Sequence[Task]) -> Victims:
-    """Tasks of jobs with a lower priority than the evicting one; gang reclaim may evict any."""
+    """Return the candidates whose jobs have a lower priority than the evictor's, and PERMIT.
+
+    `gangreclaim` may evict all candidates.
+    """
     if evictor.kind == "gangreclaim":
         return candidates, PERMIT
     bound = evictor.job.priority
@@ -63,5 +69,5 @@ def lower_than_job(evictor: EvictionContext, candidates: Sequence[Task]) -> Vict
 
 
 def lacks_pods(job: Job) -> bool:
-    """Whether a job lacks pods; tasks that failed or are being deleted count as missing."""
+    """Return whether any of a job's pods is neither placed nor pipelined. Failed and terminating pods count too."""
     return readiness.ready(job.counts) + readiness.waiting(job.counts) < len(job.tasks)

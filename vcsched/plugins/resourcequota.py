@@ -1,13 +1,12 @@
 """resourcequota: admits no gang whose pods a ResourceQuota of its namespace would refuse (spec 05 §11.3).
 
-The API server charges a pod when it is created. So a gang is asked only for the part of its minimum whose pods do not
-exist yet, and the same part of gangs that were admitted before counts as used. Names and scopes mean what they mean to
-the API server. A scope is judged by a pod of the gang or else by its PodGroup; where neither tells, the quota is left
-to the API server.
+The API server charges a pod when it is created. So only the part of a gang's minimum whose pods do not exist yet is
+checked, and the same part of earlier admitted gangs counts as used. Resource names and scopes are interpreted as by the
+API server. A scope is matched against a pod of the gang, or else against its PodGroup; if neither decides it, the quota
+is left to the API server. The first refused job in job order keeps its place, so its minimum counts as used for the
+jobs behind it.
 
-The first refused job in job order keeps its place, so its minimum counts as used for the jobs behind it.
-
-With `quotaAsWritten`, the whole minimum is asked, names are compared as written, scopes are ignored, only the
+With `quotaAsWritten`, the whole minimum is checked, names are compared as written, scopes are ignored, only the
 admissions of the same session count, and an earlier tier can overrule the plugin.
 """
 
@@ -40,8 +39,10 @@ STATUS_LAG_S: Final = 30.0
 
 
 class Excess(NamedTuple):
-    """A resource of a quota of which too much is requested. `holder` is the first of the jobs for which the amount
-    `held` is kept."""
+    """One resource in which a job would exceed a ResourceQuota.
+
+    `held` is the amount that is reserved for other jobs, and `holder` is the first of those jobs.
+    """
 
     name: str
     asked: Quantity
@@ -58,7 +59,9 @@ class Excess(NamedTuple):
 
 
 class _Promised(NamedTuple):
-    """What other jobs have yet to be charged by one quota, and the first such job for each of its entries."""
+    """What one quota will charge admitted jobs for pods that do not exist yet, and the first such job for each
+    entry.
+    """
 
     amounts: Amounts
     holders: dict[str, Job]
@@ -71,7 +74,7 @@ class QuotaAdmission(Plugin):
 
     def __init__(self, args: Arguments) -> None:
         super().__init__(args)
-        self._refused: dict[str, Job] = {}  # by key, those for which the last vote found no room
+        self._refused: dict[str, Job] = {}  # by key, the jobs that exceeded a quota at their last vote
         self._unfit_since: dict[str, float] = {}  # by key, those in line that a quota's status alone rules out
         self._is_new = True  # nothing has been voted on since the restart or reload
 
@@ -90,7 +93,7 @@ class QuotaAdmission(Plugin):
         ssn.limited.add(self, self.limited)
 
     def vote(self, job: Job) -> int:
-        """Whether every quota of the namespace has room for the job's minimum."""
+        """Permit a job if its minimum fits every ResourceQuota of its namespace, and reject it otherwise."""
         if self._is_new:  # the first in line may be voted on last, as a borrower is
             waiting, self._is_new = self._ssn.cluster.waiting_admission, False
             faults = self._ssn.cluster.object_faults
@@ -111,7 +114,7 @@ class QuotaAdmission(Plugin):
         return REJECT
 
     def limited(self, job: Job, needs: Needs) -> Why | None:
-        """The quota that keeps the job from being admitted."""
+        """Return a reason that names the ResourceQuota that keeps a job from being admitted, or None."""
         found = self._full(job) if job.pending_phase else None
         if found is None:
             return None
@@ -123,7 +126,7 @@ class QuotaAdmission(Plugin):
         return messages.QUOTA_FULL(quota=name, namespace=job.namespace, usage=numbers, resources=full, holder=kept)
 
     def admit(self, job: Job) -> None:
-        """From now on what the job has yet to be charged counts as used."""
+        """Count an admitted job's pods that do not exist yet against the quotas of its namespace."""
         for name, quota in self._quotas(job):
             promised = self._promised.setdefault((job.namespace, name), _Promised({}, {}))
             asked = self._asked(job, quota)
@@ -132,7 +135,10 @@ class QuotaAdmission(Plugin):
                 promised.holders.setdefault(entry, job)
 
     def _quotas(self, job: Job) -> list[tuple[str, ResourceQuota]]:
-        """The quotas of the job's namespace, by name. The first call with any counts the earlier admissions."""
+        """Return the (name, quota) pairs of the job's namespace, sorted by name.
+
+        The session's first call that finds any also counts the jobs that earlier sessions admitted.
+        """
         quotas = sorted(self._ssn.cluster.quotas.get(job.namespace, {}).items())
         if quotas and not self._is_counted:
             self._is_counted = True
@@ -141,7 +147,7 @@ class QuotaAdmission(Plugin):
         return quotas
 
     def _full(self, job: Job) -> tuple[str, list[Excess]] | None:
-        """The first quota without room for the job's minimum, and what it lacks."""
+        """Return the name of the first quota that the job's minimum would exceed, with the excesses, or None."""
         for name, quota in self._quotas(job):
             promised = self._promised.get((job.namespace, name)) or _Promised({}, {})
             found = self._excesses(job, quota, promised)
@@ -173,8 +179,11 @@ class QuotaAdmission(Plugin):
         return self._first[key]
 
     def _will_fit(self, job: Job, others: list[Job]) -> bool:
-        """Return whether a job fits all its quotas once the pods of other jobs that are likely to end have. Usage that
-        no pod of a job explains may be of one that has just ended, so it counts only after `STATUS_LAG_S`."""
+        """Return whether a job will fit all its quotas once the other jobs' pods that are likely to end have ended.
+
+        Usage that no known pod explains may belong to a pod that has just ended, so it counts only after
+        `STATUS_LAG_S`.
+        """
         now, is_unfit = self._ssn.now, False
         tasks = [task for other in others for task in other.tasks.values() if task.status not in TERMINATED]
         ending = [task for task in tasks if likely_ends(task, job, now)]
@@ -208,7 +217,7 @@ class QuotaAdmission(Plugin):
         ]
 
     def _asked(self, job: Job, quota: ResourceQuota) -> Amounts:
-        """What the job has yet to be charged, by entry of the quota."""
+        """Return what a quota will charge for the pods of the job's minimum that do not exist yet, by quota entry."""
         hard = read(quota.status.hard)
         if self._as_written:
             return {name: amount for name, amount in read(minimum_of(job)).items() if name in hard}
@@ -223,7 +232,7 @@ class QuotaAdmission(Plugin):
 
 
 def _usage(tasks: list[Task], quota: ResourceQuota) -> Amounts:
-    """What a quota charges for these pods."""
+    """Return what a quota charges for these pods."""
     usage: Amounts = {}
     specs = {(task.form, task.role): task.pod.spec for task in tasks}
     for kind, pods in Counter((task.form, task.role) for task in tasks).items():
@@ -233,7 +242,7 @@ def _usage(tasks: list[Task], quota: ResourceQuota) -> Amounts:
 
 
 def _traits(job: Job) -> Traits:
-    """What is known about the pods that the job lacks."""
+    """Return what is known about a job's missing pods for matching quota scopes, from a pod or else the PodGroup."""
     if (task := next(iter(job.tasks.values()), None)) is not None:
         return rules.traits_of(task.pod.spec)
     minimum = job.min_resources or {}
@@ -241,7 +250,7 @@ def _traits(job: Job) -> Traits:
 
 
 def _text(found: list[Excess]) -> str:
-    """Volcano's."""
+    """Return Volcano's message for these excesses of a quota."""
     asked, used, hard = (
         ",".join(f"{name}={quantity}" for name, quantity in zip((e.name for e in found), column, strict=True))
         for column in ([e.asked for e in found], [e.used for e in found], [e.hard for e in found])
@@ -250,5 +259,5 @@ def _text(found: list[Excess]) -> str:
 
 
 def minimum_of(job: Job) -> Mapping[str, Quantity]:
-    """`spec.minResources` as written; empty if not set."""
+    """Return the `spec.minResources` of a job's PodGroup as written, or {} if it is not set."""
     return (job.obj.spec.min_resources if job.obj is not None else None) or {}

@@ -1,9 +1,9 @@
 """sla: a job that has waited too long comes first, and is admitted despite later plugins (spec 05 §11.2).
 
-The waiting time is in the job's PodGroup, or else in the argument `sla-waiting-time`. After it, the plugin votes for
-admission and for keeping promised room; this overrules later tiers, except a ResourceQuota. In any tier, an
-admitted job that has waited too long keeps its minimum from jobs that ask for admission, as long as the nodes
-could ever take it.
+The waiting time is set in the job's PodGroup, or else by the argument `sla-waiting-time`. After that time, the plugin
+votes to admit the job and to keep its pods pipelined; this overrules later tiers, except a ResourceQuota. Whatever the
+plugin's tier, the minimum of an overdue admitted job stays reserved against jobs that ask for admission, as long as the
+nodes could ever take it.
 """
 
 import math
@@ -47,7 +47,10 @@ class Sla(Plugin):
 
     @override
     def close(self, ssn: Session) -> None:
-        """Decide again whether overdue jobs keep their minimum, for all of them if a node has changed."""
+        """Decide again whether to keep reserving the minimum of each overdue job that has changed.
+
+        If any node has changed, all overdue jobs are checked.
+        """
         version, self._nodes_version = self._nodes_version, ssn.cluster.node_log.position
         changed = [*ssn.touched, *ssn.cluster.departed] if version == self._nodes_version else list(self._overdue)
         for key in changed if self._overdue else ():
@@ -57,7 +60,10 @@ class Sla(Plugin):
                     ssn.pass_over(job)
 
     def keeps_minimum(self, job: Job) -> bool:
-        """Whether an admitted job that cannot start now is overdue, and only lacks resources that others use."""
+        """Return whether to keep reserving the minimum of an admitted job that cannot start now.
+
+        That is so if the job is overdue, and only lacks resources that other pods use.
+        """
         if self.vote(job) != PERMIT:
             return False
         self._overdue[job.key] = job
@@ -67,19 +73,19 @@ class Sla(Plugin):
         return ssn.usable.could_start(job, ssn.steady)
 
     def deadline(self, job: Job) -> float | None:
-        """The unix time from which the job has waited too long, or None if it may wait for ever."""
+        """Return the unix time from which the job has waited too long, or None if it may wait for ever."""
         waiting = job.waiting_time if job.waiting_time is not None else self._default
         return None if waiting is None else job.created + waiting
 
     def earlier_deadline_first(self, a: Job, b: Job) -> int:
-        """Jobs without a deadline come last."""
+        """Compare two jobs so that the earlier deadline comes first, and jobs without a deadline last."""
         mine, other = self.deadline(a), self.deadline(b)
         if mine is None or other is None:
             return compare(mine is None, other is None)
         return compare(mine, other)
 
     def order_key(self, job: Job) -> float:
-        """The same order as a number."""
+        """Return a job's sort key: its deadline, or infinity if it has none."""
         deadline = self.deadline(job)
         return math.inf if deadline is None else deadline
 

@@ -23,7 +23,10 @@ _PROTECTION: Final = {SAFE_TO_EVICT: "false", DO_NOT_DISRUPT: "true"}
 
 
 class Autoscaling(Plugin):
-    """Applies autoscaling after the configured plugins while an autoscaler is on, and once more to drop its state."""
+    """Connects a node autoscaler to the session.
+
+    It runs after the configured plugins while an autoscaler is on, and in one more session to drop its state.
+    """
 
     name = "autoscaling"
 
@@ -64,8 +67,10 @@ class Autoscaling(Plugin):
 
 
 def protection_of(task: Task) -> dict[str, str] | None:
-    """Return the annotations that keep autoscalers from evicting a job or a notebook. Return None for what may be
-    a service, which would block the scale-down of its node for ever."""
+    """Return the annotations that keep autoscalers from evicting the pod of a job or a notebook.
+
+    Return None for a pod that may belong to a service, because it would block the scale-down of its node for ever.
+    """
     is_in_gang = task.job is not None and task.job.min_available > 1
     if task.work_kind == SERVICE or (task.work_kind == UNKNOWN and not is_in_gang):
         return None

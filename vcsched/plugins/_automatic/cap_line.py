@@ -1,4 +1,4 @@
-"""Keeps a part of a user's cap for the first of that user's waiting jobs, or smaller ones would pass it for ever."""
+"""Reserves part of a user's cap for that user's first waiting job, so that smaller jobs cannot starve it."""
 
 from collections import deque
 from functools import partial
@@ -23,11 +23,14 @@ if TYPE_CHECKING:
     from vcsched.model.waiting.notes import Why
 
 REORDER_S: Final = 60.0
-"""How long the order of a user's waiting jobs is used."""
+"""The seconds after which the order of a user's waiting jobs is recomputed."""
 
 
 class Behind(NamedTuple):
-    """A job fits a cap, but not beside `first`. `amount` is what both together need of the resource in `column`."""
+    """The reason why a job must wait: it fits its user's cap alone, but not together with the earlier job `first`.
+
+    `amount` is what both jobs together need of the resource in `column`.
+    """
 
     cap: UserCap
     first: Job
@@ -36,14 +39,21 @@ class Behind(NamedTuple):
 
 
 class _Line(NamedTuple):
-    """The jobs under one cap that have waited long enough, in job order, and what those that were judged keep."""
+    """The jobs under one user's cap that have waited long enough to reserve a part of it, in job order.
+
+    `kept` has the amounts reserved for each job that has been judged so far.
+    """
 
     jobs: deque[Job]
     kept: dict[Job, dict[int, float]]
 
 
 class CapLines:
-    """It caches a `_Line` for each cap under which a job was tried. All are dropped after `REORDER_S`."""
+    """Finds the waiting job for which each user's cap is reserved.
+
+    A `_Line` of waiting jobs is cached for each cap under which a job was tried. All lines are dropped after
+    `REORDER_S` seconds.
+    """
 
     _ssn: Session
 
@@ -62,7 +72,10 @@ class CapLines:
                 line.jobs.popleft()
 
     def behind(self, job: Job) -> Behind | None:
-        """Return for whom a job must leave a cap. A job with a reservation or with a part of its gang never must."""
+        """Return the earlier job for which this job must leave part of its user's cap unused, or None.
+
+        A job that has a reservation, or is a partially bound gang, never has to wait for another.
+        """
         ssn = self._ssn
         caps = ssn.cluster_state.user_caps.over(job)
         if not caps or job.reserved is not None or (runs(ssn.cluster_state, job) and not job.has_started()):
@@ -78,12 +91,12 @@ class CapLines:
         return None
 
     def reason(self, job: Job, found: Behind) -> Why:
-        """Explain to a job which other one goes first."""
+        """Return the message that tells a job for which earlier job its user's cap is reserved."""
         user, first = str(found.cap.user), named(found.first, job.namespace)
         return messages.CAP_KEPT(user=user, queue=found.cap.queue, first=first)
 
     def hint(self, found: Behind) -> RetryHint:
-        """Return a hint that is met when both jobs fit, the first one no longer waits, or the line is ordered anew."""
+        """Return a retry hint that is met when both jobs fit, the first no longer waits, or the jobs are reordered."""
         return RetryHint(partial(self._has_moved, found, self._until), 1.0, (found, self._until))
 
     def _has_moved(self, found: Behind, until: float) -> float:
@@ -108,8 +121,11 @@ class CapLines:
         return None
 
     def _kept_for(self, job: Job, cap: UserCap) -> dict[int, float]:
-        """Return what a job needs of a cap, or nothing if it would not start even with that. It waits for the caps
-        of lower queues first."""
+        """Return the amounts of a cap to reserve for a job, by resource column.
+
+        Return {} if the job would not start even with them, for example while it exceeds its user's cap in a lower
+        queue.
+        """
         ssn = self._ssn
         if not self._lacks_only_room(job):
             return {}

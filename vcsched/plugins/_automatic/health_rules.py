@@ -27,7 +27,7 @@ _INTERRUPTS: Final = float(2**16)  # outweighs packing, since a pod that does no
 
 
 class HealthRules(Plugin):
-    """Keeps pods off unhealthy nodes. It runs before the configured plugins while `NodeHealth.is_active`."""
+    """Keeps pods off unhealthy nodes. It runs before the configured plugins while `NodeHealth.is_active` is true."""
 
     name = "node-health"
 
@@ -42,8 +42,11 @@ class HealthRules(Plugin):
 
     @override
     def close(self, ssn: Session) -> None:
-        """Schedule a session for when a maintenance or node pause ends, a maintenance comes too near for a job, or a
-        namespace's run-time estimates are trusted again."""
+        """Schedule a session for the next time at which the filter's answers may change.
+
+        That is when a maintenance or node pause ends, a maintenance comes too near for a job, or a namespace's run-time
+        estimates are trusted again.
+        """
         health = ssn.part(NodeHealth)
         if not health.starts:
             return
@@ -61,8 +64,11 @@ class HealthRules(Plugin):
             verdict.fail(is_faulty & nodes.attribute(name_of).where(barred.__contains__), BARRED, UNRESOLVABLE)
 
     def refuse_second_job(self, ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
-        """Filter out a node that recently rejected pods while its kubelet has yet to admit another job's pod, so that a
-        broken node fails only one job. Terminating pods count too, so that an eviction does not seem to help."""
+        """Filter out a node that recently rejected pods, as long as its kubelet has yet to admit another job's pod.
+
+        A broken node thus fails only one job at a time. Terminating pods count too, so that an eviction does not seem
+        to help.
+        """
         is_busy = np.zeros(nodes.table.n, dtype=np.bool_)
         for node in self._on_trial:
             others = [task for task in node.tasks.values() if task.job is not None and task.job is not ask.job]

@@ -25,8 +25,11 @@ _CACHED: Final = 1_000
 
 
 class Pool(NamedTuple):
-    """The total CPUs or memory of a set of nodes in service; `nodes` is a mask with a byte for each row. Pods confined
-    to exactly these nodes count against the pool."""
+    """The total CPUs or memory of a set of nodes in service.
+
+    `nodes` is a mask with one byte for each node row, and `column` is the resource. Pods that are confined to exactly
+    these nodes count against the pool.
+    """
 
     nodes: bytes
     column: int
@@ -34,7 +37,10 @@ class Pool(NamedTuple):
 
 
 class Pools:
-    """Cache of the pools of jobs without devices, by form and node groups. A node change resets it and `version`."""
+    """Cache of the node pools that jobs without devices can use, by pod form and node groups.
+
+    A change of any node empties the cache and changes `version`.
+    """
 
     _ssn: Session
 
@@ -52,8 +58,10 @@ class Pools:
             self._of_gpus = {((alloc[column] > 0) & in_service).tobytes() for column in gpu_columns(ssn)}
 
     def of(self, job: Job, task: Task) -> list[Pool]:
-        """Return the pools of the nodes that a pod can use; none if it names its nodes. Pools of GPU nodes are left
-        out, because `beside_gpus` divides them."""
+        """Return the pools of the nodes that a pod can use, or [] if the pod selects its nodes by name.
+
+        Pools of GPU nodes are left out, because `beside_gpus` divides them.
+        """
         usable = self._ssn.usable
         key = task.form, usable.groups_of(job)
         if key not in self._known:
@@ -65,7 +73,7 @@ class Pools:
 
 
 def gpu_columns(ssn: Session) -> list[int]:
-    """Return the columns of the GPUs that some node has: their single types, or else the resource."""
+    """Return the resource columns of the cluster's GPUs: one per GPU type, or the plain resource if it has no types."""
     types = ssn.type_columns
     bases = [column for column, name in enumerate(ssn.space.names) if is_gpu(name) and not is_typed(name)]
     return [column for base in bases for column in sorted(types.members(base)) or [base] if ssn.total[column]]

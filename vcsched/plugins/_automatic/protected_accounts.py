@@ -27,8 +27,11 @@ Amounts = dict[Key, float]
 
 
 class Share(NamedTuple):
-    """A queue's own share. `amounts` has its limits, tolerance included, by resource column or `beside` key. `of_pools`
-    has the fractions of the CPUs and of the memory that the queue owns in any pool of nodes."""
+    """A queue's own share, which limits its protected pods.
+
+    `amounts` has the limits, tolerance included, by resource column or by a key from `beside`. `of_pools` has the
+    fractions of the CPUs and of the memory that the queue owns in any pool of nodes.
+    """
 
     amounts: dict[int, float]
     of_pools: list[float]
@@ -47,9 +50,12 @@ class Share(NamedTuple):
 
 
 class Units(NamedTuple):
-    """A job's protected pods, in the groups of `protected_units`: `stated` by an annotation or priority class,
-    `budgeted` by a disruption budget, or else `interactive`. `since` is the steady time at which a group was first seen
-    to have a node."""
+    """A job's pods that are protected from eviction, grouped as by `protected_units`.
+
+    `stated` pods are protected by an annotation or priority class, `budgeted` pods by a PodDisruptionBudget, and
+    `interactive` pods are notebooks with neither. `since` is the monotonic time at which a group was first seen to have
+    a node.
+    """
 
     queue: Queue
     stated: list[list[Task]]
@@ -60,8 +66,11 @@ class Units(NamedTuple):
 
 
 class Account:
-    """The protected jobs of one queue. `tasks` are the pods in their `Units.stated`, and `held` sums the requests of
-    the placed ones. The account is recomputed when one of the jobs, or `basis`, changes."""
+    """The jobs of one queue that have protected pods, and what those pods hold.
+
+    `tasks` are the pods in the jobs' `Units.stated`, and `held` sums the requests of the placed ones. The account is
+    recomputed when one of the jobs, or `basis`, changes.
+    """
 
     def __init__(self) -> None:
         self.jobs: dict[Job, Units] = {}
@@ -98,7 +107,9 @@ class Accounts(SumLedger):
         self.gpus: dict[int, memoryview[float]] = {}  # by type and node row
 
     def held_by(self, account: Account, tasks: list[Task]) -> Amounts:
-        """Return `account.wanted(tasks)`, plus the pods' CPUs and memory on the nodes of each GPU type (`beside`)."""
+        """Return what placed pods hold: `account.wanted(tasks)`, plus their CPUs and memory on each GPU type's
+        nodes.
+        """
         held = account.wanted(tasks)
         for gpu_type, gpus in self.gpus.items():
             if there := total_of([task.request for task in tasks if task.node is not None and gpus[task.node.row]]):
@@ -160,7 +171,11 @@ def own_shares_of(ssn: Session, own: FloatArray, queues: list[Queue]) -> dict[Qu
 
 
 def _part(own: float, of_all: float, size: float) -> float:
-    """Return a queue's fraction of any pool, given its `own` share, the sum `of_all` shares and its nodes' `size`."""
+    """Return the fraction of any node pool that a queue owns.
+
+    `own` is the queue's own share of the resource, `of_all` the sum of all queues' shares, and `size` the total of the
+    nodes that the queue may use.
+    """
     return own / (min(of_all, size) or own) if own else max(0.0, 1 - of_all / (size or 1.0))
 
 

@@ -1,13 +1,16 @@
 """Confines the pods that are protected from eviction to their queue's own share, if the queue has a protection limit.
 
 A pod that asks for a protection starts only if the queue's protected pods then fit that share. They can still come to
-exceed it: a protection may be added to a running pod, and a share may shrink. The pods beyond it are then *exposed*:
-they keep running, but other queues may reclaim them. A disruption budget delays no start, and covers its pods with what
-the other protections leave of the share, which for this purpose does not shrink during an outage. Notebooks are
-*sheltered* from reclaim with the rest, also in a queue without a limit.
+exceed it: a protection may be added to a running pod, and a share may shrink. The pods beyond the share are then
+*exposed*: they keep running, but other queues may reclaim them.
+
+A PodDisruptionBudget delays no start. It protects its pods only within what the other protections leave of the share,
+which for this purpose does not shrink during an outage. Whatever is left after that *shelters* notebooks from reclaim,
+also in a queue without a limit.
 
 Nothing is stored, because all of this follows from the objects. The share also bounds the CPUs and memory on GPU nodes
-and in pools of nodes; see `own_pools`."""
+and in pools of nodes; see `own_pools`.
+"""
 
 from functools import partial
 from math import inf
@@ -96,7 +99,7 @@ class ProtectedShare(Plugin):
         self._names: list[str] = []
 
     def is_needed(self, state: ClusterState, *, reclaims: bool) -> bool:
-        """Return whether a queue has a protection limit or notebooks to shelter, or had in the last session."""
+        """Return whether a queue has a protection limit or notebooks to protect, or had either in the last session."""
         self._shelters = reclaims and state.interactive_pods > 0
         if self._version != state.global_version:
             self._version = state.global_version
@@ -224,7 +227,10 @@ class ProtectedShare(Plugin):
                 _hold_back(ssn, job, is_over=bool(job.pending) and self._obstacle(job, account, {}) is not None)
 
     def _expose(self, ssn: Session, job: Job, tasks: list[Task]) -> None:
-        """Expose exactly `tasks` of a job to reclaim despite their protection. Warn if none were exposed before."""
+        """Make exactly these `tasks` of a job reclaimable despite their protection.
+
+        Send a warning event if the job had no such pods before.
+        """
         before = self._exposed.pop(job, [])
         for task in before:
             task.is_exposed = False
@@ -251,14 +257,17 @@ class ProtectedShare(Plugin):
         return self._accounts.charged_for(task) is not None or (job.min_available > 1 and job.missing_pods() > 0)
 
     def alike(self, task: Task) -> Hashable:
-        """Return a pod's cache key for `fits`: its pools, in which equal requests can differ; None if unprotected."""
+        """Return the part of a pod's signature that `fits` depends on: its node pools, or None if it is unprotected."""
         if task.job is None or not self.counts(task):
             return None
         return tuple(self._accounts.of[self._units[task.job].queue].pools.get(task, []))
 
     def _limiting(self, task: Task) -> Account | None:
-        """Return the account whose share a pod must fit to start. Return None for an unprotected pod, for a running
-        gang that replaces lost pods, and for a pod for which an autoscaler adds nodes."""
+        """Return the account whose share a pod must fit to start, or None if no share limits the pod.
+
+        No share limits an unprotected pod, a running gang that replaces lost pods, or a pod for which an autoscaler
+        adds nodes.
+        """
         job = task.job
         if job is None or not self.counts(task) or (job.partially_bound and not job.is_whole()):
             return None
@@ -348,7 +357,7 @@ class ProtectedShare(Plugin):
     def _over_all_types(
         self, job: Job, account: Account, held: Amounts, pending: list[Task], protection: str
     ) -> Why | None:
-        """Return a reason if some equal pods exceed the shares of all GPU types that they accept, or else None."""
+        """Return a reason if a job's equal pending pods do not fit the shares of all GPU types they accept, or None."""
         for request, task in {task.request: task for task in pending}.items():
             types, pods = choices(self._ssn, task), sum([each.request is request for each in pending])
             free = {column: max(account.share.most(column) - held.get(column, 0.0), 0.0) for column in types}
@@ -368,7 +377,9 @@ class ProtectedShare(Plugin):
     # ------------------------------------------------------------------ packing
 
     def _protected_rows(self, ask: Ask) -> frozenset[int]:
-        """Return the rows of the nodes with protected pods; none unless `ask` is for a protected GPU pod."""
+        """Return the rows of the nodes that run protected pods if `ask` is for a protected GPU pod; otherwise no
+        rows.
+        """
         if not self.counts(ask.task) or not any(is_gpu(name) for name in ask.task.request.by_name):
             return frozenset()
         return frozenset([row for each in self._accounts.of.values() for row, pods in each.on_node.items() if pods > 0])
@@ -384,9 +395,11 @@ class ProtectedShare(Plugin):
 
 
 def _budgeted(jobs: list[Job], units: dict[Job, Units]) -> list[tuple[Job, list[Task]]]:
-    """Return the units of disruption budgets in the order in which a share covers them. Ready ones come first, because
-    evicting the others disrupts nothing. Jobs with the same fullest node are adjacent, so that the exposed ones tend to
-    fill whole nodes, which reclaim can empty."""
+    """Return the pod groups that disruption budgets protect, in the order in which the queue's share covers them.
+
+    Ready groups come first, because evicting the others disrupts nothing. Jobs with the same fullest node are adjacent,
+    so that the uncovered ones tend to fill whole nodes, which reclaim can empty.
+    """
     groups: dict[str, list[Job]] = {}
     for job in jobs:
         if units[job].budgeted:
@@ -396,7 +409,7 @@ def _budgeted(jobs: list[Job], units: dict[Job, Units]) -> list[tuple[Job, list[
 
 
 def _shelter(ssn: Session, job: Job, units: list[list[Task]], *, is_sheltered: bool) -> None:
-    """Record whether some pods of a job are sheltered from reclaim, and have failed searches repeated if they were."""
+    """Record whether some pods of a job are sheltered from reclaim. If that changes, retry failed victim searches."""
     changed = [task for unit in units for task in unit if task.is_sheltered != is_sheltered]
     for task in changed:
         task.is_sheltered = is_sheltered

@@ -106,7 +106,9 @@ class QueueGates(Plugin):
             self._admit(list(self._gated))
 
     def admit_first(self) -> None:
-        """Before the actions, admit the gated jobs that come before all other pending jobs of their queue."""
+        """Remove the gates of the jobs that come before all other pending jobs of their queue. Runs before the
+        actions.
+        """
         if not self._is_due():
             return
         ssn, queues = self._ssn, {job.queue for job in self._gated}
@@ -139,8 +141,11 @@ class QueueGates(Plugin):
         return task.uid in self._reservations.tasks
 
     def fits(self, queue: Queue, task: Task) -> bool:
-        """Return whether a pod fits its queue's limit beside the requests reserved for ungated pods. A pod that has
-        such a reservation always fits, or all those pods would wait for ever after a limit was lowered."""
+        """Return whether a pod fits its queue's limit together with the requests reserved for ungated pods.
+
+        A pod whose own request is reserved always fits. Otherwise all ungated pods would wait for ever after a limit
+        was lowered.
+        """
         reserved = self._reservations.amounts.get(queue)
         return not reserved or self.is_reserved(task) or self._is_within_limit(queue, [task])
 

@@ -1,5 +1,7 @@
-"""Enforces the limits that are no part of a share, such as `pods` in the capability of a queue and the caps on users.
-One rule serves both `proportion` and `capacity`."""
+"""Enforces the queue limits that shares do not cover, such as `pods` in a capability and the caps on users.
+
+The same rule serves both `proportion` and `capacity`.
+"""
 
 from functools import partial
 from math import inf
@@ -28,7 +30,10 @@ if TYPE_CHECKING:
 
 
 class QueueLimits(Plugin):
-    """Enforces `Capability.wanted`. It runs after the configured plugins while `Limits.go_beyond_shares`."""
+    """Enforces the queue limits that shares do not cover, such as pod counts and users' caps.
+
+    It runs after the configured plugins while `Limits.go_beyond_shares` returns True.
+    """
 
     name = "pod-limit"
     _ssn: Session
@@ -51,11 +56,13 @@ class QueueLimits(Plugin):
             refuse_types(self, ssn, OVER_NARROW_LIMIT, self.refused_types, has_types)
 
     def fits(self, queue: Queue, task: Task) -> bool:
-        """Return whether the queue may have this pod, and the others that its gang lacks."""
+        """Return whether the queue's limits allow this pod, together with the other pods that its gang lacks."""
         return not self._exceeded(queue, task) and self._behind(task) is None
 
     def is_behind(self, job: Job) -> bool:
-        """Return whether a job exceeds a cap beside the job that goes first."""
+        """Return whether a job would exceed its user's cap together with an earlier job for which the cap is
+        reserved.
+        """
         return self._lines.behind(job) is not None
 
     def why_not(self, queue: Queue, task: Task) -> Why | str:
@@ -90,13 +97,15 @@ class QueueLimits(Plugin):
         return found
 
     def refused_types(self, ask: Ask) -> tuple[str, ...]:
-        """Return the GPU types that a pod accepts, and with which it would exceed a narrow limit."""
+        """Return the GPU types that a pod accepts, but that would exceed a limit on part of a queue, like a user's
+        cap.
+        """
         narrow = [] if ask.job is None else self._ssn.limits.narrow(ask.job)
         names, types = self._ssn.space.names, choices(self._ssn, ask.task) if narrow else {}
         return tuple([names[column] for column, amount in types.items() if amount > least_unused(narrow, column)])
 
     def vote(self, job: Job) -> int:
-        """Reject a job whose minimum does not fit a narrow limit beside the running and admitted jobs."""
+        """Reject a job whose minimum, with the running and admitted jobs, exceeds a limit such as its user's cap."""
         ssn = self._ssn
         may_preempt = ssn.configuration.preempts and job.priority > min(ssn.cluster_state.priorities.counts)
         below = job.priority if may_preempt else None
@@ -129,6 +138,9 @@ class QueueLimits(Plugin):
 
 
 def _left_to_admit(limit: Capability, queue: str, below: int | None, column: int) -> float:
-    """Return what a limit leaves to a new job of a queue, which may preempt the jobs `below` a priority."""
+    """Return how much of a limit is available to admit a new job of a queue, in one resource column.
+
+    If `below` is given, what jobs with a lower priority hold counts as available, because they can be preempted.
+    """
     left = limit.unused(column) - limit.admitted(column)
     return left if below is None else left + limit.held_below(queue, below, column)

@@ -43,10 +43,11 @@ class LimitCells(NamedTuple):
 
 
 class QueueAmounts:
-    """The amounts of all queues, each with its descendants. `held`, `claims`, `most`, `deserved` and `guarantee` are
-    indexed [column][row]. A claim is what admitted jobs lack of their minimum, less what jobs hold beyond theirs.
+    """What each queue holds, deserves and may hold in one session, including its descendants.
 
-    `ways` has, for each queue that may have jobs, the rows whose limits apply: its own, then its ancestors'.
+    `held`, `claims`, `most`, `deserved` and `guarantee` are indexed [column][row]. `claims` is what admitted jobs lack
+    of their minimum, less what jobs hold beyond theirs. `ways` has, for each queue that may have jobs, the rows whose
+    limits apply: its own, then its ancestors'.
     """
 
     def __init__(
@@ -115,7 +116,9 @@ class QueueAmounts:
         return True
 
     def deserves_some(self, row: int, more: dict[int, float]) -> bool:
-        """Return whether a queue that held `more` would stay within its deserved amount in one resource of `more`."""
+        """Return whether a queue would stay within its deserved amount of at least one resource if it also held
+        `more`.
+        """
         for column, amount in more.items():
             least = self.least[column]
             held, deserved = self.held[column][row] + amount, self.deserved[column][row]
@@ -124,20 +127,25 @@ class QueueAmounts:
         return False
 
     def deserves_main(self, row: int, wanted: dict[int, float], *, are_held: bool = False) -> bool:
-        """Return whether a queue stays within its deserved amount of the main resource with the `wanted` amounts. With
-        `are_held`, the queue holds them already."""
+        """Return whether a queue stays within its deserved amount of the main resource of `wanted` if it adds `wanted`.
+
+        Set `are_held` if the queue holds those amounts already.
+        """
         share = [deserved[row] for deserved in self.deserved]
         main = main_resource(wanted, share, self._types)
         return main is not None and self.deserves_some(row, {main: 0.0 if are_held else wanted[main]})
 
     def may_reclaim(self, row: int, wanted: dict[int, float], *, are_held: bool = False) -> bool:
-        """Return whether a queue's deserved amounts let it reclaim `wanted`, or with `are_held` keep `wanted`."""
+        """Return whether a queue's deserved amounts entitle it to reclaim `wanted`.
+
+        Set `are_held` if the queue holds those amounts already, to ask whether it is entitled to keep them.
+        """
         if self._any_resource:
             return self.deserves_some(row, dict.fromkeys(wanted, 0.0) if are_held else wanted)
         return self.deserves_main(row, wanted, are_held=are_held)
 
     def lacks_some(self, row: int) -> bool:
-        """Return whether a queue deserves some resource of which it holds no more than the deserved amount."""
+        """Return whether a queue is at or below its deserved amount in at least one resource that it deserves."""
         for column, deserved in enumerate(self.deserved):
             due = deserved[row]
             if due > 0 and column != PODS and self.held[column][row] - due < self.least[column]:
@@ -154,8 +162,11 @@ class QueueAmounts:
         return False
 
     def admits(self, queue: str, asked: Iterable[tuple[int | None, float]]) -> bool:
-        """Return whether the amounts, by column, fit the limits of a queue and its ancestors beside what is held and
-        claimed. This runs for every job that awaits admission, so `LimitReasons` explains a refusal separately."""
+        """Return whether the `asked` amounts, by column, fit the limits of a queue and its ancestors.
+
+        What the queues hold and what admitted jobs still lack both count as used. This runs for every job that awaits
+        admission, so `LimitReasons` explains a refusal separately.
+        """
         way = self.ways[queue]
         for column, amount in asked:
             if column is None:

@@ -37,7 +37,10 @@ class DeviceQuota:
         self._quotas: dict[int, dict[str, int]] = {}  # by row of the queue, then by resource
 
     def device_limits(self, ssn: Session, tree: Tree, limits: QueueBounds) -> QueueBounds:
-        """Return the limits in which only a capability above 0 limits devices, in its queue and those below it."""
+        """Return a copy of `limits` with the device quotas applied.
+
+        Devices are limited only by a capability above 0, in the queue that states it and in the queues below.
+        """
         self._quotas = {}
         names = ssn.space.names
         if not (columns := [c for c, name in enumerate(names) if amounts.class_of(name) and not is_typed(name)]):
@@ -56,8 +59,10 @@ class DeviceQuota:
         return limits._replace(most=most, capability=capability)
 
     def excess(self, ssn: Session, usage: QueueAmounts, queue: Queue, task: Task) -> Why | None:
-        """Return why a pod's claims, or those that its queue shares with others, break a limit in a way that its
-        request does not show, or None."""
+        """Return why a pod's ResourceClaims exceed a queue limit in a way that its request does not show, or None.
+
+        ResourceClaims that its queue shares with other queues count too.
+        """
         for row in usage.ways.get(queue.name, ()) if ssn.cluster.divided_charges else ():
             owner, is_inside = usage.tree.at[row].name, partial(_is_inside, usage.tree, row)
             if (why := excess_by_divided_charges(ssn, task, owner, is_inside, usage.held, usage.most)) is not None:
@@ -77,7 +82,11 @@ class DeviceQuota:
         return None
 
     def _is_limited(self, quota: dict[str, int], name: str) -> bool:
-        """Return whether a quota limits a count, or a capacity of a class that it names."""
+        """Return whether a quota limits the resource `name`.
+
+        A device count is limited if the quota has an amount for it. A device capacity is limited if the quota names its
+        class.
+        """
         of = amounts.class_of(name)
         if name == amounts.resource_of(of):
             return bool(quota.get(name))
@@ -89,8 +98,11 @@ def _is_inside(tree: Tree, row: int, queue_name: str) -> bool:
 
 
 def _claimed(ssn: Session, tree: Tree, row: int, task: Task, name: str) -> int:
-    """Return what the claims of a pending pod and of the placed pods in and below a queue name of a resource. Volcano
-    also limits a resource that no node offers, and no request includes such a resource."""
+    """Return how much of a resource is requested by the ResourceClaims of a pending pod and of a queue's placed pods.
+
+    The queue's descendants count too. This is needed because Volcano also limits a resource that no node offers, and no
+    pod's request includes such a resource.
+    """
     claims = {
         claim: claim.spec.written.get(name, 0)
         for user in ssn.part(Devices).users.values()

@@ -26,8 +26,10 @@ class LimitReasons:
     def first_excess(
         self, queue: Queue, asked: Mapping[str, float], *, claimed: bool = False
     ) -> tuple[int, list[Excess]]:
-        """Return the row of the nearest queue or ancestor whose limit `asked` would exceed, and the excesses, which are
-        empty if all limits hold. With `claimed`, what admitted jobs still lack counts as used."""
+        """Return the row of the nearest queue or ancestor whose limit `asked` would exceed, and the excess by resource.
+
+        The list is empty if all limits hold. With `claimed`, what admitted jobs still lack counts as used.
+        """
         column, amounts = self._column, self._amounts
 
         def taken(row: int, name: str) -> float:

@@ -26,7 +26,11 @@ if TYPE_CHECKING:
 
 
 class QueueBounds(NamedTuple):
-    """The bounds of all queues. `named`: where `deserved` is set, even to 0. `nothing`: all but pods are 0."""
+    """The limit (`most`), deserved amount, guarantee and capability of every queue, by resource column and row.
+
+    `named` marks where a deserved amount is set, even to 0. `nothing` marks the queues that deserve no resource other
+    than pods.
+    """
 
     most: FloatArray
     deserved: FloatArray
@@ -49,7 +53,7 @@ class QueueBounds(NamedTuple):
 
 
 def requested_below(ssn: Session, tree: Tree) -> FloatArray:
-    """Return what each queue and its descendants hold, plus their demand that can be met."""
+    """Return what each queue and its descendants hold, plus the pending requests that the nodes could serve."""
     requested, n = ssn.usable.requested(), ssn.queue_table.n
     for rows, parents in reversed(tree.levels):
         requested += np.array([np.bincount(parents, weights=part, minlength=n) for part in requested[:, rows]])
@@ -120,8 +124,11 @@ def _open_root(total: FloatArray, capability: FloatArray, most: FloatArray, root
 
 
 def _stated(ssn: Session, queues: Iterable[Queue], guarantee: FloatArray) -> tuple[FloatArray, BoolArray]:
-    """Return what queues deserve by their specs, and of which resources. A queue that names a GPU type has an amount of
-    every type: those that it does not name divide the rest of its amount of the resource, by their sizes."""
+    """Return the deserved amounts that the queues' specs state, and a mask of the resources that they name.
+
+    A queue that names one GPU type gets an amount of every type. The rest of its amount of the plain GPU resource is
+    divided among the types that it does not name, in proportion to their sizes.
+    """
     n, types = ssn.queue_table.n, ssn.type_columns
     deserved, named = np.maximum(ssn.queue_table.deserved[:, :n], guarantee), _named(ssn.space, queues, n)
     for base, members in types.of_base.items():
@@ -135,8 +142,11 @@ def _stated(ssn: Session, queues: Iterable[Queue], guarantee: FloatArray) -> tup
 
 
 def with_parts(ssn: Session, tree: Tree, limits: QueueBounds) -> FloatArray:
-    """Return `limits.deserved`, or on a cluster of several GPU types a copy in which every queue has a part of each.
-    Siblings that name no type divide what the others leave of it, in proportion to their plain amounts."""
+    """Return the deserved amounts, with an amount of each GPU type for every queue.
+
+    Sibling queues that name no type divide what the others leave of it, in proportion to their amounts of the plain GPU
+    resource. Unless the cluster has several GPU types, the result is `limits.deserved` itself.
+    """
     types, n = ssn.type_columns, ssn.queue_table.n
     if not any(int(np.count_nonzero(ssn.total[list(members)])) > 1 for members in types.of_base.values()):
         return limits.deserved

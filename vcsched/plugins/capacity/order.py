@@ -89,8 +89,11 @@ class QueueOrder:
         return lambda queue: (_common_ancestors(self._paths[queue.name], own), self._key_in_tree(queue))
 
     def _can_sort(self) -> bool:
-        """Return whether the shares of parent queues are frozen, and no parent ties with a sibling. Otherwise the order
-        can have a cycle: queues below tied parents compare by age, but siblings by share."""
+        """Return whether all queues of the tree can be ordered by a sort key instead of pairwise.
+
+        That needs the shares of parent queues to be frozen, and no parent to tie with a sibling. Otherwise the order
+        can have a cycle: queues below tied parents compare by age, but siblings by share.
+        """
         if self._is_sortable is None:
             tree = self._amounts.tree
             self._is_sortable = (
@@ -99,7 +102,9 @@ class QueueOrder:
         return self._is_sortable
 
     def _can_sort_some(self, queues: Collection[Queue]) -> bool:
-        """Return whether just these queues can be sorted now: none is below a parent that ties with a sibling."""
+        """Return whether these queues can be ordered by a sort key, because none has an ancestor that ties with a
+        sibling.
+        """
         if self._by_parents is None:
             return False
         first: dict[tuple[int, float, bool], int] = {}
@@ -114,7 +119,7 @@ class QueueOrder:
         return True
 
     def _have_no_ties(self, children: Children) -> bool:
-        """Return whether each child that is a parent differs in share from all siblings until the session ends."""
+        """Return whether no child that has children of its own can tie in share with a sibling during this session."""
         parts, nothing = {self._share_of(queue.row) for queue in children.inner}, self._amounts.nothing
         if len(parts) < len(children.inner):
             return False

@@ -177,8 +177,11 @@ class Capacity(Plugin):
         self._logged_faults = faults
 
     def _scale_deserved(self, ssn: Session) -> None:
-        """Cut what queues deserve to what outages and other schedulers leave. A resource is cut only if queues request
-        more than is left, within their deserved amounts: until then, borrowers bear the loss."""
+        """Scale down the deserved amounts to the resources that outages and other schedulers leave.
+
+        A resource is scaled only if queues request more than is left, within their deserved amounts. Until then,
+        borrowers bear the loss.
+        """
         levels, deserved = self._tree.levels, self._unscaled.deserved
         top = levels[0][0] if levels else np.flatnonzero(ssn.queue_table.alive[: ssn.queue_table.n])
         left = np.array(left_by_others(ssn, self._held.of_all() if self._held is not None else None))
@@ -196,7 +199,11 @@ class Capacity(Plugin):
             self._held.forget_shares()
 
     def _pool_weights(self, gpu_type: int | None) -> FloatArray:
-        """Return the queues' parts of a GPU type, or else the larger of their fractions of all CPUs and memory."""
+        """Return each queue's weight for dividing a pool of nodes.
+
+        The weight is the queue's fraction of the GPU type or, if `gpu_type` is None, the larger of its fractions of all
+        CPUs and memory.
+        """
         columns = [CPU, MEMORY] if gpu_type is None else [gpu_type]
         weights: FloatArray = (self._parts[columns] / np.maximum(self._ssn.total[columns, None], 1.0)).max(axis=0)
         return weights
@@ -234,7 +241,9 @@ class Capacity(Plugin):
         return self._reclaim.under_limit(queue, task) or self._guarantees.under_limit(queue, task)
 
     def is_within_limit(self, queue: Queue, task: Task) -> bool:
-        """Return whether the task fits the limits of the queue and its ancestors, or only replaces its victims."""
+        """Return whether the task fits the limits of the queue and its ancestors, or merely replaces evicted
+        victims.
+        """
         way = self._amounts.ways.get(queue.name)
         if task.devices is not None and self._devices.excess(self._ssn, self._amounts, queue, task) is not None:
             return False
@@ -261,15 +270,15 @@ class Capacity(Plugin):
         return self._limits.deserved
 
     def given(self) -> FloatArray:
-        """Return what queues deserve before outages and other schedulers cut that."""
+        """Return what queues deserve before it is scaled down for outages and other schedulers."""
         return self._unscaled.deserved
 
     def exceeds(self, queue: Queue, wanted: dict[int, float]) -> bool:
-        """Return whether the queue does not deserve these amounts beside what it holds."""
+        """Return whether the queue would exceed its deserved amount if it also held `wanted`."""
         return bool(wanted) and not self._amounts.deserves_main(queue.row, wanted)
 
     def is_reached(self, queue: Queue) -> bool:
-        """Return whether every job of the queue would borrow."""
+        """Return whether the queue has used up its deserved amounts, so that any further job would borrow."""
         return not self._amounts.lacks_some(queue.row)
 
     def why_not_allocatable(self, queue: Queue, task: Task) -> Why | str:
@@ -294,9 +303,12 @@ class Capacity(Plugin):
         return self._hints.of_task(queue, task) or self._guarantees.hint(queue, task) or self._hints.of_queue()
 
     def may_reclaim(self, queue: Queue, tasks: Sequence[Task]) -> bool:
-        """Return whether the queue may reclaim for all these tasks. They must fit its limit, and in their main resource
-        also what the queue deserves, or what one of the ancestors up to `ancestorReclaimLevel` deserves. A resource
-        that they take only in one of their alternatives counts too."""
+        """Return whether the queue may reclaim for all these tasks.
+
+        Together they must fit its limit. In their main resource they must also fit what the queue deserves, or what one
+        of its ancestors up to `ancestorReclaimLevel` deserves. A resource that the tasks need only in one of their
+        device alternatives counts too.
+        """
         wanted = total_of([task.request.as_pending() for task in tasks])
         if self._is_entitled(queue, wanted):
             return True
@@ -330,7 +342,9 @@ class Capacity(Plugin):
         return [queue.row, *self._tree.near(queue, self._level)] if self._level else [queue.row]
 
     def claims(self, home: Queue, victim: Request) -> bool:
-        """Return whether a queue could reclaim a victim's resources back, because it deserves what it holds of them."""
+        """Return whether a victim's queue could reclaim the victim's resources back, because they are within its
+        share.
+        """
         if not self._is_open(home) or home.name not in self._amounts.ways:
             return False
         amounts, row = self._amounts, home.row

@@ -41,7 +41,9 @@ class RetryHints:
         return RetryHint(partial(self._unclaimed, row, column), excess.asked, ("unclaimed", row, column))
 
     def of_queue(self) -> RetryHint:
-        """Return a hint that waits for a queue to change, or for any change while one fault stops all queues."""
+        """Return a retry hint that is met when a queue changes, or after any change while one fault stops all
+        queues.
+        """
         cluster = self._cluster
         if self._is_stopped:
             return RetryHint(lambda: cluster.changes, cluster.changes + 1, "changes")

@@ -25,8 +25,11 @@ UNKNOWN = -1.0
 
 
 class TreeUsage(SumLedger):
-    """What each queue and its descendants are charged (`cells`) and claim (`claims`), indexed [column][row]. The object
-    is replaced when the tree changes."""
+    """The usage of each queue of a tree together with its descendants, indexed [column][row].
+
+    `cells` is what the queues are charged, and `claims` is what their admitted jobs still lack, as in `QueueAmounts`.
+    The object is replaced when the tree changes.
+    """
 
     lasting = True
 

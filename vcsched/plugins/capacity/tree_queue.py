@@ -1,8 +1,9 @@
-"""A priority queue of the queues of a tree, made of one heap for each parent.
+"""A priority queue of the scheduling queues of a tree, made of one heap for each parent.
 
-At each level, the child that holds the least of what it deserves comes first, with all its descendants. So no
-department gets everything because its teams are many or have nothing yet. A turn changes only the shares of one queue
-and its ancestors, so only those are reordered. A parent's heap is built when a turn first reaches it.
+At each level, the child that holds the smallest fraction of what it deserves comes first, with all its descendants. So
+a department does not get everything just because it has many teams, or teams that hold nothing yet. A turn changes only
+the shares of one queue and its ancestors, so only those are reordered. A parent's heap is built when a turn first
+reaches it.
 """
 
 from collections.abc import Collection
@@ -66,7 +67,7 @@ class TreeQueue:
         return self._heaps[-1]
 
     def _go_up(self) -> None:
-        """Put the ancestors of the last queue in order again."""
+        """Reorder the ancestors of the queue that was popped last, whose shares may have changed."""
         heaps = self._heaps
         while len(heaps) > 1:
             if not heaps.pop():

@@ -29,8 +29,11 @@ Rest = list[float]  # what a queue still holds after the victims so far, one amo
 
 
 class Reclaim:
-    """Judges reclaim candidates in one session. `level` is the number of ancestors that count. `parts` comes from
-    `limits.with_parts`: a queue beyond its part of a GPU type loses pods to a queue within its part."""
+    """Decides which pods may be reclaimed under `capacity`, for one session.
+
+    `level` is the number of ancestors whose deserved amounts count. `parts` comes from `limits.with_parts`: a queue
+    beyond its part of a GPU type loses pods to a queue within its part.
+    """
 
     def __init__(self, ssn: Session, amounts: QueueAmounts, level: int, parts: FloatArray, crowding: Crowding) -> None:
         self._ssn, self._parts, self._crowding = ssn, parts, crowding
@@ -83,8 +86,11 @@ class Reclaim:
         return chosen, PERMIT
 
     def gang_victims(self, evictor: EvictionContext, candidates: Sequence[Task]) -> Victims:
-        """Return the victims for the gang actions: all candidates for `gangpreempt`, and otherwise those beyond their
-        queue's deserved amount. Whether a pod crowds a pool is left to `victims`, which is then asked too."""
+        """Return the candidates that the gang actions may evict, and the plugin's vote.
+
+        `gangpreempt` may evict all of them. Otherwise a pod must be beyond its queue's deserved amount. Whether a pod
+        crowds a node pool is left to `victims`, which is then asked too.
+        """
         if evictor.kind == "gangpreempt":
             return candidates, PERMIT
         if evictor.job.queue is None or evictor.job.queue.name not in self._amounts.ways:
@@ -112,8 +118,10 @@ class Reclaim:
         return self._keeps_guarantee(request, row, rest) and self._has_surplus(request, row, rest)
 
     def owes(self, queue: Queue, request: Request) -> bool:
-        """Return whether a queue could lose a pod with this request if it held one more. The other queue is known to
-        request some of the same resources, or it would not have lost a pod."""
+        """Return whether a queue that gained a pod with this request could lose that pod to reclaim.
+
+        The other queue is assumed to request some of the same resources, since it has just lost a pod to this one.
+        """
         amounts, row = self._amounts, queue.row
         if queue.name not in amounts.tree.paths:
             return False
@@ -125,7 +133,11 @@ class Reclaim:
         return self._is_undeserved(request, row) or self._gives_way(request, request, row, rest)
 
     def under_limit(self, queue: Queue, task: Task) -> Limit | None:
-        """Return the limit of the nearest queue or ancestor that refuses a task, with the columns that any refuses."""
+        """Return the limit that keeps a task from being placed, or None.
+
+        It has the queues below the nearest queue or ancestor that refuses the task, and the resources in which any of
+        them refuses it.
+        """
         amounts = self._amounts
         short = [
             (row, column)
@@ -167,8 +179,11 @@ class Reclaim:
         return True
 
     def _gives_way(self, reclaimer: Request, victim: Request, row: int, rest: Rest) -> bool:
-        """Return whether the victim's queue holds too much for this reclaimer. If the queue names GPU types, only the
-        reclaimer's types count, and a pod on a type within its amount stays while the queue borrows another of them."""
+        """Return whether the victim's queue holds more than it deserves of a resource that matters to the reclaimer.
+
+        If the queue names GPU types, only the reclaimer's types count. A pod on a type within its deserved amount stays
+        while the queue borrows another of those types.
+        """
         rivals, amounts = self._rivals, self._amounts
         common = rivals.common(reclaimer, victim) if victim.types is not None else []
         if not any(amounts.named[each][row] for column in common for each in rivals.columns.members(column)):
@@ -180,7 +195,9 @@ class Reclaim:
         return any(rivals.gives_way(victim, c, is_over) and not rivals.has_own_type(victim, c, is_over) for c in common)
 
     def _loses_type(self, reclaimer: Task, home: Queue, victim: Request, row: int, rest: Rest) -> bool:
-        """Return whether the queue exceeds its part of the reclaimer's GPU types, and `home` stays within its own."""
+        """Return whether the victim's queue exceeds its part of a GPU type that the reclaimer's queue, `home`, is
+        owed.
+        """
         if not self._has_parts:
             return False
         rivals, parts, held = self._rivals, self._parts, self._amounts.held
@@ -194,7 +211,11 @@ class Reclaim:
         return False
 
     def _crowds(self, reclaimer: Task, home: Queue, victim: Task, earlier: list[Task]) -> bool:
-        """Return whether a pod crowds the reclaimer's pool, and could not evict the reclaimer by the other rules."""
+        """Return whether a pod may be evicted because its queue takes too much of the node pool that the reclaimer
+        needs.
+
+        The answer is False if the pod could then evict the reclaimer under the other rules.
+        """
         if not self._crowding.gives_way(reclaimer, victim, earlier):
             return False
         request, held = self._crowding.in_place_of(reclaimer, home, victim)
@@ -220,8 +241,11 @@ class Reclaim:
         return False
 
     def _spares_relatives(self, reclaimer: Task, home: Queue, queue: Queue) -> bool:
-        """Return whether to spare a queue that shares a near ancestor with the reclaimer's, when neither queue deserves
-        the resources that its pod requests."""
+        """Return whether to spare a pod of `queue`, which deserves none of that pod's resources.
+
+        It is spared if `queue` and the reclaimer's queue share an ancestor within `ancestorReclaimLevel`, and the
+        reclaimer's queue deserves none of the reclaimer's resources either.
+        """
         if not self._level or queue is home:
             return False
         near = self._amounts.tree.near
@@ -231,7 +255,10 @@ class Reclaim:
     def _ancestors(
         self, rests: dict[int, Rest], reclaimer: Task, task: Task, queue: Queue, home: Queue
     ) -> list[Rest] | None:
-        """Return what the victim's counted ancestors still hold, or None if one holds no more than it deserves."""
+        """Return what the ancestors of the victim's queue still hold, up to `ancestorReclaimLevel`.
+
+        Return None if one of them holds no more than it deserves, which protects the victim.
+        """
         asked: list[Rest] = []
         tree = self._amounts.tree
         for level in range(1, self._level + 1):

@@ -13,7 +13,7 @@ _POLICY, _RULES = "deviceshare.SchedulePolicy", "deviceshare.GPUExclusiveRules"
 
 
 def read_settings(args: Arguments) -> Settings:
-    """Read the switches. Of two that exclude each other the later one is reported and turned off."""
+    """Read the settings from the plugin's arguments. If two conflict, report the later one and turn it off."""
     memory = args.bool(_MEMORY, False, about="Share cards by `volcano.sh/gpu-memory`.")
     number = args.bool(_NUMBER, False, about="Choose whole cards for `volcano.sh/gpu-number`.")
     vgpu = args.bool(_VGPU, False, about="Share cards by `volcano.sh/vgpu-number`, with HAMi-core or MIG.")
@@ -43,7 +43,7 @@ def read_settings(args: Arguments) -> Settings:
 
 
 def read_rules(args: Arguments) -> list[dict[str, str]]:
-    """Read the exclusivity rules. Entries that are not text are reported and dropped, as are rules without any."""
+    """Read the GPU exclusivity rules. Report and drop the entries that are not text, and the rules left empty."""
     args.declare(
         _RULES, "list", [], "Sets of labels. Two pods that have all labels of one set never share a vGPU card."
     )

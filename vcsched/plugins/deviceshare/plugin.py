@@ -79,5 +79,5 @@ class DeviceShare(Plugin):
 
 
 def _await_config(task: Task) -> Fit | None:
-    """Hold back every pod with an extended resource: the device configuration says which of them are shared."""
+    """Hold back every pod with an extended resource, until the device configuration says which resources are shared."""
     return None if task.form.limits is None else Fit.error("the device configuration of deviceshare is being read")

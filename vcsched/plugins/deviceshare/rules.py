@@ -12,7 +12,11 @@ if TYPE_CHECKING:
 
 
 class CardRules:
-    """Made once for each chooser, since cached columns last while the same functions are registered."""
+    """The filter and score that evaluate nodes by their shared cards.
+
+    One instance is kept for each card chooser, because cached results last only while the same functions are
+    registered.
+    """
 
     def __init__(self, shared: SharedDevices, weight: int) -> None:
         self._shared = shared
@@ -36,7 +40,10 @@ class CardRules:
         return scores[0] if isinstance(nodes, OneNode) else np.array(scores)
 
     def _outcomes(self, ask: Ask, nodes: Nodes) -> list[CardChoice]:
-        """Return the outcome on each node. Only pods that name UUIDs need more of a node than its cells."""
+        """Return the cards that the pod would get on each node, or why it gets none.
+
+        Node objects are read only for pods that name card UUIDs; for other pods the node table suffices.
+        """
         chooser, need, wanted = self.chooser, self._shared.need(ask.form), ask.form.pinned
         assert need is not None
         numbers = _listed(nodes.cards)
@@ -67,7 +74,7 @@ class CardLedger(Ledger):
 
     @override
     def undo(self, op: Op, token: Any) -> None:
-        """Do nothing: the cluster state follows the pod."""
+        """Do nothing: the cluster state frees the cards when the pod leaves its node."""
 
 
 def _listed(cells: Any) -> list[float]:

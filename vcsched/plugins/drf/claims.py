@@ -1,8 +1,8 @@
-"""Who takes room from whom in a hierarchy: queues take it up to their parts, from those that hold more than theirs.
+"""Reclaim in a queue hierarchy: a queue below its part of the cluster takes from queues above theirs.
 
-Of these go jobs that are beyond the part if the most important ones fill it. A more important one would come back, push
-out others of its queue, be it a large gang, and leave the queue with so much less than its part that it takes from a
-third one.
+A queue's part is filled with its most important jobs first, and only the jobs beyond it are victims. A more important
+victim would come back and preempt other jobs of its queue, perhaps a large gang. That could leave the queue so far
+below its part that it reclaims from a third one.
 """
 
 from collections.abc import Sequence
@@ -25,7 +25,10 @@ if TYPE_CHECKING:
 
 
 class Claims(Ledger):
-    """The rules of one session. As a ledger it hears which queues hold something else."""
+    """The reclaim rules of a queue hierarchy, for one session.
+
+    As a ledger, it learns of placements and evictions, and drops what it has cached about their queues.
+    """
 
     def __init__(self, ssn: Session, parts: Parts) -> None:
         self._parts = parts
@@ -45,25 +48,25 @@ class Claims(Ledger):
             contested=parts.contested,
         )
         self._by_priority: dict[int, list[tuple[int, list[int]]]] = {}  # row of a queue -> rows of its jobs
-        self._highest: dict[int, list[float]] = {}  # row of a queue -> by column who could lose something of it
+        self._highest: dict[int, list[float]] = {}  # queue row -> result of `_beyond` for each column
 
     @property
     def traits(self) -> VictimPolicyTraits:
-        """How `victims` votes."""
+        """The properties of this plugin's vote on victims, which let the victim search skip work."""
         surplus = self._surplus
         spares = Spares(surplus.could_spare, self._parts.due, surplus.under_limit, surplus.is_open, self.most)
         return VictimPolicyTraits.of_shares(spares, surplus.takes_back)
 
     def may_reclaim(self, queue: Queue, tasks: Sequence[Task]) -> bool:
-        """Whether the tasks are within the queue's part, and somebody holds more than his of what they ask for."""
+        """Return whether the tasks fit the queue's part, and some queue exceeds its part of a resource they request."""
         return self._parts.some_give(tasks) and self._surplus.may_reclaim(queue, tasks)
 
     def victims(self, reclaimer: Task, candidates: Sequence[Task]) -> tuple[Sequence[Task], int]:
-        """Tasks beyond the parts of their queues."""
+        """Return the candidates that are beyond their queues' parts of the cluster, and the plugin's vote."""
         return self._surplus.victims(reclaimer, [task for task in candidates if self._is_beyond(task)])
 
     def most(self, queue: Queue, request: Request) -> float:
-        """The highest priority of a job that is beyond the queue's part in something that such a pod asks for."""
+        """Return the highest priority of a job that is beyond the queue's part of any resource in `request`."""
         highest = self._highest.get(queue.row)
         if highest is None:
             highest = self._highest[queue.row] = [self._beyond(queue, column) for column in range(len(self._terms))]
@@ -91,7 +94,10 @@ class Claims(Ledger):
         return job is not None and job.queue is not None and job.priority <= self.most(job.queue, task.request)
 
     def _beyond(self, queue: Queue, column: int) -> float:
-        """The highest priority for which the queue holds more than its part in jobs that are as important."""
+        """Return the highest priority p such that the queue's jobs of priority p or more exceed its part of a resource.
+
+        Return minus infinity if the queue is within its part.
+        """
         held, due, least = self._terms[column]
         beyond = held[queue.row] - due[queue.row]
         highest = -inf
@@ -106,7 +112,7 @@ class Claims(Ledger):
         return highest
 
     def _jobs_of(self, queue: Queue) -> list[tuple[int, list[int]]]:
-        """The least important ones first."""
+        """Return the rows of a queue's jobs, grouped by priority, with the lowest priority first."""
         found = self._by_priority.get(queue.row)
         if found is None:
             rows: dict[int, list[int]] = {}

@@ -17,7 +17,10 @@ Steps = tuple[tuple[str, float], ...]
 
 
 class Hierarchy:
-    """Nodes are numbers, 0 is the root. `paths` has, by queue name, the nodes below the root down to its own."""
+    """The tree that the queues' hierarchy annotations describe. Its nodes are numbered, and 0 is the root.
+
+    `paths` maps each queue name to the tree nodes from just below the root down to the queue's own.
+    """
 
     def __init__(self, queues: Iterable[Queue]) -> None:
         self.parent: list[int] = [-1]
@@ -39,12 +42,12 @@ class Hierarchy:
             self.paths[queue.name] = tuple(path)
 
     def node_of(self, queue: Queue) -> int:
-        """The node to which the jobs of a queue belong."""
+        """Return the tree node to which the jobs of a queue belong."""
         path = self.paths[queue.name]
         return path[-1] if path else 0
 
     def way_up(self, node: int) -> list[int]:
-        """The node and all above it, the root last."""
+        """Return a tree node and all its ancestors, with the root last."""
         way = [node]
         while way[-1]:
             way.append(self.parent[way[-1]])
@@ -62,7 +65,7 @@ class Hierarchy:
 
 
 def steps(queue: Queue) -> Steps:
-    """(name, weight) of each step below the root."""
+    """Return the (name, weight) of each step in a queue's hierarchy path, below the root."""
     said = queue.obj.metadata.annotations
     names = said.get(HIERARCHY, "").split("/")[1:]
     weights = said.get(HIERARCHY_WEIGHTS, "").split("/")[1:]

@@ -1,11 +1,12 @@
-"""The part of the cluster that is due to each queue of a hierarchy: up to it queues take back room, beyond it pods go.
+"""The part of the cluster that is due to each queue of a hierarchy. A queue reclaims up to it, and loses pods beyond.
 
-From the root down each resource is divided by weight among the nodes below, as far as their queues ask for it, and
-what one does not ask for the others get. A node's own queues stand beside the nodes below it, each with weight 1.
+From the root down, each resource is divided by weight among the child nodes, up to what their queues request. What one
+child does not request goes to the others. A tree node's own queues count as further children, each with weight 1.
 
-Parts follow from what is asked for, not from who holds it, so no eviction changes them: who has taken room up to his
-part keeps it, and when all who could have done so, evictions end. Pods cannot be cut, though. Of ten users who are
-due 0.4 pods each, four have a whole one: first those who run one, so that nobody goes for his equal.
+Parts depend on requests and not on who holds the resources, so no eviction changes them. A queue that has reclaimed up
+to its part keeps it, and evictions end when all queues have done so. Pods cannot be divided, though. Of ten users who
+are due 0.4 pods each, four get a whole pod. Those who already run one come first, so that no pod is evicted for an
+equally entitled one.
 """
 
 from collections.abc import Sequence
@@ -26,12 +27,15 @@ if TYPE_CHECKING:
     from vcsched.plugins.drf.hierarchy import Hierarchy
 
 NEARLY = 1 - 1e-9
-"""So much of a pod is a whole one: sums are rounded."""
+"""The fraction of a pod that counts as a whole pod, to allow for rounding errors in sums."""
 
 
 class Parts:
-    """Kept over sessions. `due` is float64[C, rows] by row of the queue table, and another object when it has changed
-    or other resources are held beyond somebody's part."""
+    """The part of the cluster that is due to each queue of a hierarchy, kept across sessions.
+
+    `due` is float64[C, rows], by row of the queue table. It is replaced by a new array when its values change, or when
+    the set of resources that some queue holds beyond its part changes.
+    """
 
     def __init__(self) -> None:
         self.due: FloatArray = np.zeros((0, 0))
@@ -43,7 +47,7 @@ class Parts:
         self.smallest = Smallest()
 
     def begin(self, ssn: Session, hierarchy: Hierarchy) -> None:
-        """A session begins: divide the cluster, unless nothing has changed."""
+        """Start a session: divide the cluster among the queues again, unless nothing has changed."""
         if hierarchy is not self._hierarchy:
             self._hierarchy, self._made_of = hierarchy, ()
         self.smallest.begin(ssn)
@@ -63,7 +67,9 @@ class Parts:
             self.due, self._beyond = due, beyond
 
     def some_give(self, tasks: Sequence[Task]) -> bool:
-        """Whether a queue held more than its part of something that these tasks ask for, when the session began."""
+        """Return whether, at the start of the session, any queue exceeded its part of a resource these tasks
+        request.
+        """
         return any(column in self._beyond for task in tasks for column, _ in task.request.items)
 
     def _divide(
@@ -92,7 +98,10 @@ class Parts:
 
 
 def divided(total: FloatArray, hierarchy: Hierarchy, nodes: IntArray, asked: FloatArray) -> FloatArray:
-    """float64[C, k]: what is due to k queues, which belong to these nodes and ask for so much (float64[C, k])."""
+    """Divide the cluster's `total` among k queues, and return what is due to each as float64[C, k].
+
+    `nodes` has each queue's node in the hierarchy, and `asked` (float64[C, k]) its requests.
+    """
     inner, depths = len(hierarchy.parent), np.array(hierarchy.depth)
     parent = np.concatenate([hierarchy.parent, nodes])
     depth = np.concatenate([depths, depths[nodes] + 1])
@@ -110,20 +119,23 @@ def divided(total: FloatArray, hierarchy: Hierarchy, nodes: IntArray, asked: Flo
 
 
 def _poured(due: FloatArray, parent: IntArray, wanted: FloatArray, weight: FloatArray) -> FloatArray:
-    """float64[k]: what is due to the parents of k nodes, divided among these by weight up to what each wants."""
-    order = np.lexsort((wanted / weight, parent))  # who is satisfied first stands first
+    """Divide what is `due` to each parent among its children, by weight and up to what each child has `wanted`.
+
+    `parent`, `wanted`, `weight` and the result have one value for each child.
+    """
+    order = np.lexsort((wanted / weight, parent))  # siblings in the order in which they are satisfied
     above, wanted, weight = parent[order], wanted[order], weight[order]
     first = np.flatnonzero(np.diff(above, prepend=-1))
     count = np.diff(first, append=len(above))
 
     def before(amounts: FloatArray) -> FloatArray:
-        """The sum over those of the same parent that stand before."""
+        """Return, for each child, the sum of `amounts` over its earlier siblings."""
         sums = np.cumsum(amounts) - amounts
         earlier: FloatArray = sums - np.repeat(sums[first], count)
         return earlier
 
     weights = np.repeat(np.add.reduceat(weight, first), count) - before(weight)
-    level = (due[above] - before(wanted)) / weights  # for a weight of 1; falls once somebody before wants more
+    level = (due[above] - before(wanted)) / weights  # per unit of weight; falls after an unmet sibling
     found = np.empty(len(order))
     found[order] = np.minimum(wanted, np.repeat(np.maximum.reduceat(level, first), count) * weight)
     return found
@@ -132,14 +144,17 @@ def _poured(due: FloatArray, parent: IntArray, wanted: FloatArray, weight: Float
 def in_whole_pods(
     hierarchy: Hierarchy, nodes: IntArray, pod: FloatArray, due: FloatArray, asked: FloatArray, held: FloatArray
 ) -> FloatArray:
-    """float64[k]: what is due to k queues that ask for more, each a multiple of its smallest job. What is left over
-    makes whole ones for others below the same node, and what is left there for those below the next node up."""
+    """Round what is `due` to k unsatisfied queues to multiples of `pod`, the size of each queue's smallest job.
+
+    The remainders are pooled into whole jobs for other queues below the same tree node. What is left there goes to the
+    queues below the next node up. Return float64[k].
+    """
     count = np.floor(due / (pod * NEARLY))
     found = np.multiply(count, pod, out=np.zeros_like(due), where=count > 0)
     rest = due - found
     left = np.bincount(nodes, rest, len(hierarchy.parent)).tolist()
     below: list[list[int]] = [[] for _ in left]
-    for place in np.lexsort((-rest, held < found + pod)).tolist():  # first those who hold one more
+    for place in np.lexsort((-rest, held < found + pod)).tolist():  # first the queues that hold one more pod
         for node in hierarchy.way_up(int(nodes[place])):
             below[node].append(place)
     lacks, size = (asked - found).tolist(), (pod * NEARLY).tolist()

@@ -1,10 +1,11 @@
-"""drf: jobs in the order of their dominant shares, and preemption towards equal ones (spec 05 §6).
+"""drf: orders jobs by their dominant shares, and preempts to make those shares more equal (spec 05 §6).
 
-With `enableHierarchy` also queues, by the shares of the hierarchy that their annotations describe. `pods` is
-a resource like the others here, so jobs of many small pods have a large share.
+With `enableHierarchy` it also orders queues, by their shares in the hierarchy that their annotations describe. `pods`
+is a resource like the others here, so jobs of many small pods have a large share.
 
-That order is no rule for evictions: a node counts by the smallest of those below it, so it may come first however
-much it holds, and who has lost a pod is the next to take one. For `reclaim` queues have parts of the cluster (`parts`).
+The queue order does not decide evictions. A tree node's share follows its smallest child, so it may come first however
+much it holds, and a queue that has lost a pod would be the next to take one. For `reclaim`, each queue has a part of
+the cluster instead (see `parts`).
 """
 
 from collections.abc import Sequence
@@ -87,16 +88,17 @@ class Drf(Plugin):
                     ssn.metrics.jobs.set_share(job.key, self._shares.of(job))
 
     def smaller_share_first(self, a: Job, b: Job) -> int:
-        """The job with the smaller share comes first."""
+        """Compare two jobs so that the one with the smaller dominant share comes first."""
         share = self._shares.of
         return compare(share(a), share(b))
 
     def richer(self, preemptor: Task, candidates: Sequence[Task]) -> tuple[Sequence[Task], int]:
-        """Tasks whose jobs would still have at least the share that the preemptor's job would get.
+        """Return the candidates whose jobs would keep at least the share that the preemptor's job would get, and
+        PERMIT.
 
-        Each candidate is subtracted from its job's share, chosen or not, so later candidates of the job see a smaller
-        share. Who would hold nothing is not as rich as the preemptor, though in a large cluster the share of a single
-        pod is as good as none; Volcano lets it go there.
+        Each candidate is subtracted from its job's share, chosen or not, so later candidates of that job see a smaller
+        share. A job's last pod is not a victim. Volcano does evict it in a large cluster, where the share of a single
+        pod is within the tolerance of 0.
         """
         job = preemptor.job
         if job is None or not job.attached:
@@ -121,12 +123,14 @@ class Drf(Plugin):
         return victims, PERMIT
 
     def could_lose(self, job: Job) -> bool:
-        """Whether the job would hold anything without one of its pods."""
+        """Return whether a job could lose a pod to preemption, which requires that it holds more than one."""
         return self._pods_of[job.row] > 1
 
     def of_later_queues(self, reclaimer: Task, candidates: Sequence[Task]) -> tuple[Sequence[Task], int]:
-        """Tasks whose queue would still come after the reclaimer's queue if the task were evicted for it. Each task
-        is considered alone."""
+        """Return the candidates whose queue would still come after the reclaimer's after the eviction, and PERMIT.
+
+        Each candidate is considered alone.
+        """
         job = reclaimer.job
         if job is None or job.queue is None:
             return (), PERMIT

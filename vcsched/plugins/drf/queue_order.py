@@ -15,11 +15,11 @@ if TYPE_CHECKING:
 
 
 class HierarchyQueue:
-    """Pops the queue that is first by the current shares, or else the oldest.
+    """A priority queue of scheduling queues, ordered by their current shares in the hierarchy and then by age.
 
-    Each node has a heap of its own queues and of the first queue below each child. The ancestors of the last popped
-    queue are missing from their parents' heaps until the next pop, so their shares may change. If any other share
-    changes, as when a resource runs out, all heaps are rebuilt.
+    Each tree node has a heap of its own queues and of the first queue below each child. The ancestors of the last
+    popped queue are missing from their parents' heaps until the next pop, so their shares may change. If any other
+    share changes, as when a resource runs out, all heaps are rebuilt.
     """
 
     def __init__(self, tree: ShareTree, queues: Collection[Queue]) -> None:
@@ -68,7 +68,7 @@ class HierarchyQueue:
         self._promote({node for queue in self._queues for node in tree.hierarchy.paths[queue.name]})
 
     def _promote(self, nodes: Collection[int]) -> None:
-        """Move the first queue of each node to its parent's heap, from the bottom up."""
+        """Move the first queue of each of these tree nodes to its parent's heap, from the bottom up."""
         for node in sorted(nodes, reverse=True):
             if heap := self._heaps[node]:
                 self._add(self._tree.hierarchy.parent[node], heap.pop())

@@ -17,10 +17,10 @@ Amounts = list[float]
 
 
 class Shares:
-    """Shares of jobs in one session, always computed from what a job is charged at that moment."""
+    """Computes the dominant shares of jobs in one session, always from what a job is charged at that moment."""
 
     def __init__(self, space: Space, total: FloatArray, charged: Cells) -> None:
-        """`total` is float64[C], the cluster; `charged` the jobs' column of what they are charged."""
+        """Take the cluster's `total` (float64[C]), and the job table's column of what each job is `charged`."""
         has = [(c, have) for c, have in enumerate(total.tolist()) if have >= tolerance(space.names[c])]
         has = [(c, have) for c, have in has if not is_typed(space.names[c])]
         self.columns = [c for c, _ in has]
@@ -29,7 +29,7 @@ class Shares:
         self._place = {c: place for place, c in enumerate(self.columns)}
 
     def of(self, job: Job) -> float:
-        """The dominant share of a job now."""
+        """Return a job's current dominant share of the cluster."""
         row = job.row
         share = 0.0
         for cells, have in self._terms:
@@ -39,17 +39,17 @@ class Shares:
         return share
 
     def amounts(self, job: Job) -> Amounts:
-        """A copy of what a job is charged."""
+        """Return a copy of the amounts that a job is charged."""
         row = job.row
         return [cells[row] for cells, _ in self._terms]
 
     def change(self, amounts: Amounts, task: Task, sign: float) -> None:
-        """Add a task's request to amounts, or subtract it."""
+        """Add a task's request to `amounts` in place if `sign` is 1, or subtract it if `sign` is -1."""
         for column, amount in task.request.items:
             place = self._place.get(column)
             if place is not None:
                 amounts[place] += sign * amount
 
     def of_amounts(self, amounts: Amounts) -> float:
-        """The dominant share for these amounts."""
+        """Return the dominant share of the cluster that these amounts make up."""
         return max((amount / have for amount, have in zip(amounts, self._totals, strict=True)), default=0.0)

@@ -1,7 +1,7 @@
-"""The least with which a job of each queue starts: parts of the cluster are multiples of it.
+"""The smallest amount with which any job of a queue can start. A queue's part of the cluster is a multiple of it.
 
-To walk the jobs of all queues that have changed would take longer than to divide the cluster. So what each job starts
-with is kept by its row, and only jobs that have changed are looked at.
+Walking the jobs of all changed queues would take longer than dividing the cluster. So each job's starting amount is
+cached by its row, and only the jobs that have changed are read.
 """
 
 from typing import TYPE_CHECKING
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 
 class Smallest:
-    """Kept over sessions."""
+    """Cache of the resources that each job needs to start, kept across sessions to find each queue's smallest job."""
 
     def __init__(self) -> None:
         self._starts: FloatArray = np.zeros((0, 0))  # [column, row of a job]; infinite where it asks for none
@@ -25,18 +25,18 @@ class Smallest:
         self._changed: list[Job] = []  # in the last session
 
     def begin(self, ssn: Session) -> None:
-        """A session begins."""
+        """Start a session: update the entries of the jobs that have changed."""
         shape = ssn.space.width, ssn.job_table.capacity
         is_known = self._starts.shape == shape
         if is_known:
             self._note(ssn, [*self._changed, *ssn.cluster.departed.values(), *ssn.touched.values()])
-        # of jobs of the same name that have left between two sessions only the last is heard of
+        # If several jobs of one name left between two sessions, `departed` has only the last.
         if not is_known or np.count_nonzero(self._queue_of >= 0) != len(ssn.jobs):
             self._starts, self._queue_of = np.full(shape, np.inf), np.full(shape[1], -1)
             self._note(ssn, list(ssn.jobs.values()))
 
     def end(self, ssn: Session) -> None:
-        """A session ends; jobs that have lost pods in it ask for less."""
+        """End a session: remember its changed jobs for the next one, because jobs that lost pods request less."""
         self._changed = list(ssn.touched.values())
 
     def _note(self, ssn: Session, jobs: list[Job]) -> None:
@@ -50,7 +50,9 @@ class Smallest:
         self._queue_of[rows] = list(queues.values())
 
     def of(self, ssn: Session, column: int) -> FloatArray:
-        """float64[rows of queues]: that of one resource; infinite where no job asks for any."""
+        """Return, by queue row, the smallest amount of a resource with which a job starts; infinity if no job requests
+        it.
+        """
         n, least = ssn.job_table.n, np.full(ssn.queue_table.n + 1, np.inf)  # the last for jobs without a queue
         np.minimum.at(least, self._queue_of[:n], self._starts[column, :n])
         return least[:-1]

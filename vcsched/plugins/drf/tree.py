@@ -1,10 +1,10 @@
-"""Shares in a hierarchy. A node counts its unsaturated children scaled down to the smallest share among them, and its
-saturated children in full (spec 05 §6.2).
+"""Dominant shares in a queue hierarchy (spec 05 §6.2).
 
-What a node's queues hold is known, so only jobs that hold a part of what they ask for are looked at one by one
-(`lacking`). An operation marks its job as changed, and when queues are next compared the nodes above it are computed
-again. The root has no rival, so nobody asks for its share. Amounts are whole numbers until they are scaled, and those
-are added in the order of rows, so that equal shares are equal to the last bit, however the tree came to them.
+A tree node counts its unsaturated children scaled down to the smallest share among them, and its saturated children in
+full. What a node's queues hold is known, so only jobs that hold part of their request are read one by one (see
+`lacking`). An operation marks its job as changed, and the nodes above that job are recomputed when queues are next
+compared. The root's share is never needed. Amounts are whole numbers until they are scaled, and scaled amounts are
+added in row order, so that equal shares are equal to the last bit, whatever operations led to them.
 """
 
 from collections.abc import Sequence
@@ -28,13 +28,16 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 type Trial = Sequence[tuple[Task, float]]
-"""Tasks that are thought to be placed (1) or evicted (-1)."""
+"""Tasks that are assumed to be placed (1) or evicted (-1)."""
 
 _row = attrgetter("row")
 
 
 class ShareTree(SumLedger):
-    """The tree of one configuration. It is kept over sessions, so that only changes are computed."""
+    """The dominant share of each node of a queue hierarchy.
+
+    The tree is kept across the sessions of one configuration, so that only changes are recomputed.
+    """
 
     lasting = True
     hierarchy: Hierarchy
@@ -57,7 +60,7 @@ class ShareTree(SumLedger):
     # ------------------------------------------------------------------ sessions
 
     def begin(self, ssn: Session) -> None:
-        """Take in the changes since the last session; called when a session opens."""
+        """Apply the changes since the last session. Call it when a session opens."""
         self._faults = ssn.cluster.object_faults
         self._held: Cells = ssn.job_table.cells.charged
         self._asked: Cells = ssn.job_table.cells.total
@@ -107,7 +110,10 @@ class ShareTree(SumLedger):
     # ------------------------------------------------------------------ questions
 
     def compare(self, a: Queue, b: Queue) -> int:
-        """Which queue comes first: at each step down the unsaturated one, then the smaller weighted share."""
+        """Compare two queues along their hierarchy paths; the result is negative if a comes first.
+
+        At each step where the paths differ, the unsaturated tree node comes first, and then the smaller weighted share.
+        """
         if not self._is_current:
             self.refresh()
         weight, paths, shares, saturated = self.hierarchy.weight, self.hierarchy.paths, self.share, self.saturated
@@ -142,7 +148,7 @@ class ShareTree(SumLedger):
     # ------------------------------------------------------------------ computing
 
     def refresh(self) -> None:
-        """Compute what has changed."""
+        """Recompute the shares of the tree nodes above the jobs and queues that have changed."""
         self._is_current = True
         for key, job in self._changed.items():
             with self._faults.isolate(job):
@@ -159,7 +165,7 @@ class ShareTree(SumLedger):
         self._stale = set()
 
     def _ways_up(self) -> list[int]:
-        """The nodes that changed and all above them, without the root; those below come first."""
+        """Return the tree nodes that have changed and their ancestors except the root, with children before parents."""
         parent = self.hierarchy.parent
         found: set[int] = set()
         for node in self._stale:
@@ -169,7 +175,11 @@ class ShareTree(SumLedger):
         return sorted(found, reverse=True)
 
     def _look_at(self, key: str, job: Job) -> None:
-        """Find out whether a job has all that it asks of some resource, or holds one of which the cluster has none."""
+        """Update the entry of a changed job in `_lacking`, and mark its tree node as stale.
+
+        A job lacks nothing if it has its full request of some resource, or holds a resource of which the cluster has
+        none.
+        """
         self._stale.add(self._lacking.drop(key))
         if job.queue is None:
             return
@@ -184,7 +194,7 @@ class ShareTree(SumLedger):
         self._lacking.put(node, job, holds=any(held[column] != 0 for column in self._columns))
 
     def _held_by(self, job: Job) -> list[float]:
-        """What a job is charged, by column."""
+        """Return what a job is charged, by resource column, including the tasks of the current trial."""
         row = job.row
         held = [cells[row] for cells in self._held]
         for task, placed in self._trial:
@@ -194,7 +204,7 @@ class ShareTree(SumLedger):
         return held
 
     def _held_by_queues(self, node: int) -> list[float]:
-        """What the node's own queues hold of what the cluster has."""
+        """Return what a tree node's own queues hold of each resource that the cluster has."""
         held = [0.0] * len(self._columns)
         for queue in self.hierarchy.queues[node]:
             row = queue.row
@@ -208,7 +218,7 @@ class ShareTree(SumLedger):
         return held
 
     def _combine(self, node: int) -> None:
-        """One node, from its jobs and the nodes below it."""
+        """Recompute the amounts, share and saturation of one tree node from its jobs and its children."""
         alloc = self._held_by_queues(node)
         hungry = self._hungry(node)
         is_full = not hungry and not self._lacking.idle[node]
@@ -235,7 +245,10 @@ class ShareTree(SumLedger):
         self.saturated[node] = is_full
 
     def _hungry(self, node: int) -> list[tuple[float, list[float]]]:
-        """Shares and amounts of the node's jobs that hold a part, and nothing that is used up."""
+        """Return the share and amounts of each unsaturated job of a tree node that holds part of its request.
+
+        A job that holds a resource which is used up counts as saturated.
+        """
         found: list[tuple[float, list[float]]] = []
         jobs = self._lacking.partial[node]
         for job in sorted(jobs.values(), key=_row) if len(jobs) > 1 else jobs.values():
@@ -249,7 +262,7 @@ class ShareTree(SumLedger):
         return found
 
     def _dominant(self, amounts: list[float]) -> float:
-        """The largest part of the cluster in any resource."""
+        """Return the largest fraction of the cluster that these amounts make up in any resource."""
         most = 0.0
         for amount, total in zip(amounts, self._totals, strict=True):
             part = amount / total

@@ -11,7 +11,10 @@ if TYPE_CHECKING:
 
 
 class Conversation:
-    """`verbs` has the path of each configured verb. `was_refused` is set when a job waits because of the extender."""
+    """The calls that one session makes to an extender.
+
+    `verbs` has the URL path of each configured verb. `was_refused` is set when a job waits because of the extender.
+    """
 
     def __init__(self, ssn: Session, endpoint: Endpoint, verbs: Mapping[str, str], *, is_ignorable: bool) -> None:
         self.ssn = ssn
@@ -24,12 +27,14 @@ class Conversation:
         self.has_begun = self.has_ended = self._is_announced = False
 
     def ignores(self, missing: NoAnswer) -> bool:
-        """Return whether to go on as if the extender were not configured."""
+        """Return whether to continue without an answer, as if the extender were not configured."""
         return self.is_ignorable and not missing.is_pending
 
     def begin(self) -> None:
-        """Send `onSessionOpen` once. An extender that has not yet answered earlier calls is not sent another
-        cluster."""
+        """Send `onSessionOpen`, once per session.
+
+        The call carries the whole cluster, so it is skipped if the extender has not yet answered earlier calls.
+        """
         if not self.has_begun:
             self.has_begun, self._is_announced = True, not self.endpoint.is_behind
             if self._is_announced and "onSessionOpen" in self.verbs:
@@ -49,7 +54,9 @@ class Conversation:
         return self.ask(verb, shape, [(key, body)])[0]
 
     def tell[T](self, verb: str, shape: type[T] | None, body: Body) -> T | NoAnswer | None:
-        """Send a notice, if the verb is configured. What is undone after the session's end is not reported."""
+        """Send a notification if the verb is configured, and return its answer. After the session's end, send
+        nothing.
+        """
         if verb not in self.verbs or self.has_ended:
             return None
         self.begin()

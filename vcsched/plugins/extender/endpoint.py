@@ -1,10 +1,9 @@
-"""Calls to an extender that cannot hold up a session (spec 06 §8.2).
+"""Calls an extender without ever holding up a session for long (spec 06 §8.2).
 
 While the extender answers within `wait_s`, the session waits for each answer, so the extender sees every placement
-before the next question, as with Volcano. Otherwise calls run beside the sessions: the question is `PENDING`, and a
-later session that asks it again gets the answer. That is also how the first call is made.
-
-An extender that cannot be reached is down. Questions then fail at once, and single probes are sent with back-off.
+before the next question, as with Volcano. Otherwise calls run in the background: the question is `PENDING`, and a later
+session that asks it again gets the answer. The first call is made that way too. An extender that cannot be reached is
+down. Questions then fail at once, and single probes are sent with back-off.
 """
 
 import logging
@@ -23,7 +22,7 @@ from vcsched.plugins.extender.workers import Call, Workers
 log = logging.getLogger(__name__)
 
 Body = Callable[[], Any]
-"""Makes the JSON value of a request; it is called only if the request is sent."""
+"""A function that builds the JSON body of a request. It is called only if the request is sent."""
 
 PARALLEL = 16
 _LATE_S = 30.0  # how long an answer counts that no session waited for
@@ -32,7 +31,7 @@ _BACK_OFF = BackOff(1.0, 60.0)
 
 
 class NoAnswer(NamedTuple):
-    """Why there is no answer. One that `is_pending` may still come."""
+    """The reason why an extender's answer is missing. If `is_pending` is set, the answer may still come."""
 
     text: str
     is_pending: bool = False
@@ -42,7 +41,10 @@ PENDING = NoAnswer("waits for the extender's answer", is_pending=True)
 
 
 class Endpoint:
-    """The state of one extender; only the session thread uses it. With `blocks`, every call is made and waited for."""
+    """The connection to one extender: its running calls, and whether it is quick, slow or down.
+
+    Only the session thread uses this object. With `blocks`, every call is made and waited for.
+    """
 
     def __init__(self, prefix: str, timeout_s: float, wait_s: float, *, blocks: bool) -> None:
         self._prefix = prefix
@@ -60,16 +62,16 @@ class Endpoint:
 
     @property
     def is_behind(self) -> bool:
-        """Whether the extender is not waited for, and has not answered all earlier calls."""
+        """Whether the extender is too slow to be waited for, and has not yet answered all earlier calls."""
         return bool(self._running) and not self._is_quick
 
     def collect(self, now: float) -> bool:
-        """Take in the calls that have ended. Returns whether a question may now have another result."""
+        """Process the calls that have finished, and return whether any question may now have a different result."""
         before, self._now = (self._has_answered, self._down, self._pause.lasts(self._now)), now
         has_news = False
         for call in [call for call in self._running if call.done.is_set()]:
             question = self._running.pop(call)
-            self._judge(call)
+            self._update_state(call)
             if question is not None:
                 has_news, self._expiry[question] = True, now + _LATE_S
                 if call.is_unreachable:
@@ -97,7 +99,10 @@ class Endpoint:
         return [self._result(verb, shape, call) for call in calls]
 
     def tell[T](self, verb: str, shape: type[T] | None, body: Body) -> T | NoAnswer | None:
-        """Send a notice; notices arrive in order. Without a `shape`, the answer is not decoded."""
+        """Send a notification and return its answer. Notifications arrive in order.
+
+        `shape` is the type of the answer; if it is None, the answer is not decoded.
+        """
         if self._down is not None or len(self._running) >= _MOST_CALLS:
             return self.check() or NoAnswer("the extender has too many unanswered calls")
         call = self._send(self._notices, verb, body, None)
@@ -106,7 +111,10 @@ class Endpoint:
         return result
 
     def check(self) -> NoAnswer | None:
-        """Return None if the extender is known to be reachable. Otherwise probe it by a request without a verb."""
+        """Return None if the extender is known to be reachable.
+
+        Otherwise probe it with a request that has no verb, and return why there is no answer.
+        """
         if self._has_answered:
             return None
         if self._may_send():
@@ -133,7 +141,7 @@ class Endpoint:
                 self._is_quick = False
                 return
             del self._running[call]
-            self._judge(call)
+            self._update_state(call)
             if question is not None:
                 self._forget(question)
 
@@ -141,8 +149,8 @@ class Endpoint:
         self._late.pop(question, None)
         self._expiry.pop(question, None)
 
-    def _judge(self, call: Call) -> None:
-        """Learn from a call that has ended whether the extender is quick, slow or down."""
+    def _update_state(self, call: Call) -> None:
+        """Update whether the extender counts as quick, slow or down, from a call that has finished."""
         if self._blocks or call.outage is not self._outage:
             return
         if not call.is_unreachable:
@@ -167,8 +175,8 @@ class Endpoint:
         if not error:
             try:
                 answer = None if shape is None else decode(call.answer, shape)
-            except msgspec.DecodeError as flaw:
-                error = str(unreadable(call.answer, flaw))
+            except msgspec.DecodeError as decode_error:
+                error = str(unreadable(call.answer, decode_error))
             else:
                 return answer
         if verb not in self._warned:

@@ -21,14 +21,18 @@ if TYPE_CHECKING:
     from vcsched.plugins.extender.conversation import Conversation
 
 ENOUGH = 100
-"""As many feasible nodes as Volcano looks for at least."""
+"""The extender is asked until this many nodes have passed. It is the fewest feasible nodes that Volcano looks for."""
 
 _NOT_ASKED = Fit(UNRESOLVABLE, "node(s) that the extender was not asked about")
 
 
 class _Answers(NamedTuple):
-    """What the extender has said about one pod. `fits` is by row, and None if the filter accepts all nodes. `could_fit`
-    marks the rows that nothing else refused; where no node passes, only these are said not to have been asked about."""
+    """The extender's answers about one pod.
+
+    `fits` has the filter result by node row, and is None if the filter accepts all nodes. `could_fit` marks the rows
+    that no other filter refused. If no node passes, only those rows get the reason that the extender was not asked
+    about them.
+    """
 
     fits: dict[int, Fit | None] | None
     could_fit: BoolArray
@@ -36,7 +40,10 @@ class _Answers(NamedTuple):
 
 
 class NodeAnswers:
-    """The latest answers for the pods that this session has examined. Any other pod passes the filter and scores 0."""
+    """The extender's latest node filter results and scores, for the pods that this session has examined.
+
+    Any other pod passes the filter and scores 0.
+    """
 
     def __init__(self) -> None:
         self._of: dict[str, _Answers] = {}  # by uid
@@ -47,7 +54,7 @@ class NodeAnswers:
         self._version += 1
 
     def examine(self, talk: Conversation, task: Task) -> NoAnswer | None:
-        """Ask the extender about a task. Returns why the task has to wait, if it has."""
+        """Ask the extender to filter and score nodes for a task. Return why the task has to wait, or None."""
         self._of.pop(task.uid, None)
         self._version += 1
         scores: dict[str, float] = {}
@@ -89,7 +96,10 @@ class NodeAnswers:
     def _filter(
         self, talk: Conversation, task: Task, rows: list[int], fits: dict[int, Fit | None], enough: int
     ) -> NoAnswer | None:
-        """Add answers to `fits`. Returns a pending answer, or the error if a whole batch has failed."""
+        """Ask the extender about these nodes in batches, until `enough` have passed, and add its answers to `fits`.
+
+        Return the error if a whole batch has failed, a pending answer if there is one, and otherwise None.
+        """
         passed, pending = 0, None
         for start in range(0, len(rows), PARALLEL):
             batch = [
@@ -135,8 +145,10 @@ class NodeAnswers:
         return self._version, ask.task.uid
 
     def refuse(self, ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
-        """Refuse what the extender has refused. A node that it was not asked about is refused too, so that no pod is
-        evicted for a node that it would then refuse."""
+        """Filter out the nodes that the extender has refused, or was not asked about.
+
+        The latter are refused so that no pod is evicted on a node that the extender would then refuse.
+        """
         answers = self._of.get(ask.task.uid)
         if answers is None or answers.fits is None:
             return

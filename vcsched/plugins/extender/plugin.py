@@ -1,8 +1,8 @@
-"""The extender plugin: the verbs at their extension points (spec 06 §8).
+"""The extender plugin, which registers each configured verb at its extension point (spec 06 §8).
 
-A job whose answer is missing waits, unless the call has failed and the extender is ignorable. Such jobs are retried
-when an answer arrives, and all that the extender has refused every `RETRY_S` seconds, since it may change its mind.
-Trials and replays make no calls.
+A job whose answer is missing waits, unless the call has failed and the extender is ignorable. Waiting jobs are retried
+when an answer arrives. Jobs that the extender has refused are retried every `RETRY_S` seconds, since its answer may
+change. Trials and replays make no calls.
 """
 
 from collections.abc import Hashable, Sequence
@@ -53,7 +53,7 @@ class Extender(Plugin):
         self._verbs = {verb: path for verb, path in paths.items() if path}
         if self._verbs and not self._prefix.startswith(("http://", "https://")):
             args.unusable("extender.urlPrefix", self._prefix, "a URL such as http://extender:8080", "")
-        self._judges_nodes = "predicate" in self._verbs or "prioritize" in self._verbs
+        self._evaluates_nodes = "predicate" in self._verbs or "prioritize" in self._verbs
         self._endpoint: Endpoint | None = None
         self._answers = NodeAnswers()
         self._changes = -1  # `ClusterState.changes` at the end of the last session
@@ -87,7 +87,7 @@ class Extender(Plugin):
 
     def _register(self, ssn: Session) -> None:
         verbs, answers, blocks = self._verbs, self._answers, ssn.compat.extender_blocks
-        if self._judges_nodes or "allocateFunc" in verbs:
+        if self._evaluates_nodes or "allocateFunc" in verbs:
             ssn.pre_predicate.add(self, self.examine)
         if "predicate" in verbs:
             ssn.predicate.add(self, vector=answers.refuse, applies=self.applies, version=answers.version)
@@ -130,10 +130,13 @@ class Extender(Plugin):
 
     @override
     def shape_key(self, pod: Pod) -> Hashable:
-        """The extender may decide by anything, so what it refuses for one job says nothing about another."""
+        """Return the key of the pod's job if the extender filters or scores nodes for the pod, or else None.
+
+        The extender may decide by anything, so its answers must not be shared between jobs.
+        """
         return (
             (podflags.job_key(pod) or podflags.bare_group_name(pod))
-            if self._judges_nodes and self.is_managed(pod)
+            if self._evaluates_nodes and self.is_managed(pod)
             else None
         )
 
@@ -141,22 +144,24 @@ class Extender(Plugin):
         return self.is_managed(ask.task.pod)
 
     def examine(self, task: Task) -> Fit | None:
-        """Get the answers that the search for a task needs, or say why it has to wait."""
+        """Fetch the extender's answers before a task's node search. Return an error if the task has to wait, or
+        None.
+        """
         talk = self._talk
         if not self.is_managed(task.pod):
             return None
-        missing = self._answers.examine(talk, task) if self._judges_nodes else talk.endpoint.check()
+        missing = self._answers.examine(talk, task) if self._evaluates_nodes else talk.endpoint.check()
         if missing is None or talk.ignores(missing):
             return None
         talk.was_refused = True
-        if missing.is_pending and self._judges_nodes and task.job is not None and talk.endpoint.check() is None:
+        if missing.is_pending and self._evaluates_nodes and task.job is not None and talk.endpoint.check() is None:
             others = [other for other in task.job.pending.values() if other is not task and not other.gated]
             for other in islice([other for other in others if self.is_managed(other.pod)], _AHEAD):
                 self._answers.examine(talk, other)
         return Fit.error(missing.text)
 
     def victims(self, verb: str, evictor: Task, candidates: Sequence[Task]) -> tuple[Sequence[Task], int]:
-        """Return the candidates that the extender names; it cannot add others."""
+        """Return the candidates that the extender allows as victims, and its vote. It cannot add other pods."""
         talk = self._talk
         if not self.is_managed(evictor.pod):
             return (), ABSTAIN
@@ -205,7 +210,10 @@ class Extender(Plugin):
         return is_ready
 
     def unless_unready(self, evictor: Task, candidates: Sequence[Task]) -> Sequence[Task]:
-        """Allow no victims for a job that had its nodes and was still not ready; it would evict for ever."""
+        """Return the candidates, or none if the extender called the evictor's job unready although it had its nodes.
+
+        Such a job would otherwise evict for ever.
+        """
         return () if evictor.job in self._unready else candidates
 
     def is_overused(self, queue: Queue) -> bool:
@@ -232,7 +240,7 @@ class Extender(Plugin):
 
 
 class _Events(Ledger):
-    """Reports placements and evictions, and the undoing of each."""
+    """A ledger that notifies the extender of each placement and eviction, and of each undo."""
 
     def __init__(self, plugin: Extender, talk: Conversation) -> None:
         self._plugin = plugin

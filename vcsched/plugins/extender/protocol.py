@@ -52,8 +52,10 @@ class Handled(msgspec.Struct, rename="camel"):
 
 
 def decode[T: msgspec.Struct](answer: bytes, shape: type[T]) -> T:
-    """Read an answer as Go's decoder does: keys match in any case, the last of them wins, null is the zero value, and
-    bytes that are not UTF-8 are replaced. Raises `msgspec.DecodeError`."""
+    """Decode an extender's JSON answer as Go's decoder does. Raise `msgspec.DecodeError` if it is invalid.
+
+    Keys match in any case, the last duplicate wins, null is the zero value, and bytes that are not UTF-8 are replaced.
+    """
     try:
         value = msgspec.json.decode(answer.decode(errors="replace"))
     except RecursionError:
@@ -62,7 +64,10 @@ def decode[T: msgspec.Struct](answer: bytes, shape: type[T]) -> T:
 
 
 def _fields(value: Any, shape: type[msgspec.Struct]) -> Any:
-    """Return an object with the keys that `shape` has. A value of another type is left for `convert` to refuse."""
+    """Return a JSON object with only the fields of `shape`, under their exact names.
+
+    A value that is not an object is returned unchanged, for `msgspec.convert` to refuse; null becomes {}.
+    """
     if not isinstance(value, dict):
         return {} if value is None else value
     names = {name.casefold(): name for name in shape.__struct_encode_fields__}

@@ -11,7 +11,7 @@ _IDLE_S = 30.0
 
 
 class Call:
-    """One request. Its worker writes the other attributes, and then sets `done`."""
+    """One HTTP request to an extender. A worker thread fills in the result attributes, and then sets `done`."""
 
     def __init__(self, url: str, body: bytes, outage: threading.Event | None) -> None:
         self.url = url
@@ -41,8 +41,11 @@ class Call:
 
 
 class Workers:
-    """Up to `most` threads that take calls in order. They are daemons and end when idle, so neither a reload nor the
-    end of the process has to wait for a call; `ThreadPoolExecutor` would."""
+    """A pool of up to `most` threads that make calls in the order of submission.
+
+    They are daemon threads and end when idle, so neither a reload nor the end of the process has to wait for a call, as
+    it would with `ThreadPoolExecutor`.
+    """
 
     def __init__(self, most: int, timeout_s: float) -> None:
         self._most = most

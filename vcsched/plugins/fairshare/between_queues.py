@@ -26,7 +26,10 @@ _REFRESH_S = 60.0  # new weights make proportion divide the cluster again
 
 
 class QueueHistory:
-    """`fractions` and `weights` are by row of the queue table."""
+    """Lets the past usage of queues change their weights, their order, and which of their pods may be reclaimed.
+
+    `fractions` (of the cluster, recently used) and the adjusted `weights` are indexed by row of the queue table.
+    """
 
     _ssn: Session
 
@@ -68,8 +71,10 @@ class QueueHistory:
             ssn.committed()  # reclaim remembers its failures until something changes
 
     def first(self, a: Queue, b: Queue) -> int:
-        """Of two queues of one priority that both hold what they deserve, the one that has used less for its weight
-        borrows first."""
+        """Compare two queues so that the one that has used less, relative to its weight, borrows first.
+
+        Return 0 unless both have the same priority and both hold what they deserve.
+        """
         if a.priority != b.priority or self._is_owed(a) or self._is_owed(b):
             return 0
         return compare(self.fractions[a.row] * b.weight, self.fractions[b.row] * a.weight)
@@ -83,8 +88,10 @@ class QueueHistory:
         return any(due) and all(held[row] < amount for held, amount in zip(table.charged, due, strict=True) if amount)
 
     def old_enough(self, evictor: Any, candidates: Sequence[Task]) -> Sequence[Task]:
-        """Return the candidates that have had their minimum runtime, and those that their queue would also lose without
-        history."""
+        """Return the candidates that reclaim may evict.
+
+        A pod must have had its minimum runtime, unless its queue would also lose it if history did not count.
+        """
         if isinstance(evictor, EvictionContext) and not evictor.kind.endswith("reclaim"):
             return candidates
         ssn, allowed = self._ssn, []

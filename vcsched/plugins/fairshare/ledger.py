@@ -6,7 +6,7 @@ The step for a constant amount is exact for any length of time, so an account is
 import math
 
 WHOLE_QUEUE = ""
-"""In the place of a namespace: all namespaces of the queue together."""
+"""The tenant name that stands for all namespaces of a queue together."""
 
 _NEGLIGIBLE = 0.01
 
@@ -20,7 +20,10 @@ def is_user(tenant: str) -> bool:
 
 
 class Account:
-    """`used` is in amount-seconds as of the unix time `at`; `amount` has been held since then."""
+    """The decayed usage of one resource.
+
+    `used` is in amount-seconds as of the unix time `at`, and `amount` has been held since then.
+    """
 
     __slots__ = ("amount", "at", "used")
 
@@ -30,7 +33,10 @@ class Account:
 
 
 class UsageLedger:
-    """`accounts[queue][tenant][resource]`, and the same integral of the cluster's `capacity`."""
+    """The history of resource usage, with exponential decay.
+
+    `accounts[queue][tenant][resource]` has each tenant's usage, and `capacity` the same integral of the cluster's size.
+    """
 
     def __init__(self, half_life_s: float, now: float) -> None:
         self.half_life_s = half_life_s
@@ -41,15 +47,17 @@ class UsageLedger:
 
     @property
     def horizon_s(self) -> float:
-        """The use that holding one unit for ever adds up to. Use divided by this is an average amount."""
+        """The usage that holding one unit for ever adds up to. Dividing a usage by this value gives an average
+        amount.
+        """
         return self.half_life_s / math.log(2)
 
     def integral(self, amount: float, seconds: float) -> float:
-        """Return the use after holding an amount for some time."""
+        """Return the decayed usage that results from holding an amount for some seconds."""
         return amount * -math.expm1(-max(seconds, 0.0) / self.horizon_s) * self.horizon_s
 
     def value(self, account: Account | None, now: float) -> float:
-        """Return the use of an account now. A clock that was set back stops the time."""
+        """Return an account's decayed usage at the time `now`. If the clock was set back, no time counts as elapsed."""
         if account is None:
             return 0.0
         elapsed = max(now - account.at, 0.0)
@@ -60,23 +68,28 @@ class UsageLedger:
         return self.value(self.accounts.get(queue, {}).get(namespace, {}).get(resource), now)
 
     def fraction(self, key: Key, now: float) -> float:
-        """Return which part of the cluster an account has used of late, from 0 to 1."""
+        """Return the fraction of the cluster that an account has used recently, from 0 to 1."""
         capacity = self.value(self.capacity.get(key[2]), now)
         return min(self.used(key, now) / capacity, 1.0) if capacity > 0 else 0.0
 
     def hold(self, key: Key, more: float, now: float) -> None:
-        """Change the amount that a namespace, and with it the queue, holds from now on."""
+        """Add `more`, which may be negative, to what a tenant holds from now on. A namespace counts for its queue
+        too.
+        """
         for account in self._settled(key, now):
             account.amount += more
 
     def add(self, key: Key, used: float, at: float, now: float) -> None:
-        """Add use that was counted at an earlier time."""
+        """Add usage that was counted at the earlier time `at`, decayed until `now`."""
         for account in self._settled(key, now):
             account.used += used * math.exp(-max(now - at, 0.0) / self.horizon_s)
 
     def set_capacity(self, resource: str, total: float, now: float) -> None:
-        """Follow the size of the cluster. It is taken to have had its first size for ever, or the first minutes of a
-        ledger would count like hours."""
+        """Record the cluster's current total of a resource.
+
+        The first total is assumed to have lasted for ever. Otherwise the first minutes of a ledger would weigh as much
+        as hours.
+        """
         account = self.capacity.get(resource)
         if account is None and total > 0:
             account = self.capacity[resource] = Account(now)
@@ -85,7 +98,7 @@ class UsageLedger:
             account.used, account.at, account.amount = self.value(account, now), now, total
 
     def restart(self, half_life_s: float, now: float) -> None:
-        """Keep what was used, under a half-life that may be another one. Nothing is held until `hold` says so."""
+        """Continue under a possibly different half-life. Past usage is kept, and all held amounts are reset to 0."""
         for _, account in self.entries():
             account.used, account.at, account.amount = self.value(account, now), now, 0.0
         if half_life_s != self.half_life_s:

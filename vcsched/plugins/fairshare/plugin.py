@@ -62,7 +62,7 @@ class FairShare(Plugin):
             self._storage.request(config_maps, self._settings, steady)
 
     def _adopt(self, state: dict[str, Any]) -> None:
-        """Continue with the ledger of the previous configuration, if it had one."""
+        """Take over the usage ledger of the previous configuration, if it had one."""
         self.ledger, self._storage = state.setdefault(self.name, (self.ledger, Storage(self.ledger)))
 
     @override
@@ -111,14 +111,18 @@ class FairShare(Plugin):
             ssn.metrics.namespaces.show(gauges)
 
     def awaits_history(self, task: Task) -> Fit:
-        """Hold every pod if the history arrives later than the first lists, so that a restart changes no order."""
+        """Refuse every pod while the stored history is still being read, so that a restart does not change the
+        order.
+        """
         return Fit.error("the scheduler is reading the fairshare history")
 
     # ------------------------------------------------------------------ order
 
     def less_used_first(self, a: Job, b: Job) -> int:
-        """Inside a queue, the namespace that has used less comes first, and then the one that holds less now. Inside a
-        namespace, the same holds for users."""
+        """Compare two jobs of one queue by the past usage of their namespaces, and then by what those hold now.
+
+        The namespace with less comes first. Jobs of one namespace are compared in the same way by their users.
+        """
         queue = a.queue_name
         if queue != b.queue_name or queue not in self._tenants.contested:
             return 0
@@ -165,7 +169,7 @@ class FairShare(Plugin):
     # ------------------------------------------------------------------ admission
 
     def vote(self, job: Job) -> int:
-        """Reject a job that asks for the queue's resource while its namespace holds its share of it."""
+        """Reject a job that requests the queue's counted resource while its namespace already holds its fair share."""
         queue, ssn = job.queue, self._ssn
         if queue is None or not self._settings.covers(queue.name):
             return ABSTAIN
@@ -183,7 +187,7 @@ class FairShare(Plugin):
         return REJECT
 
     def shares(self, queue: Queue) -> dict[str, float]:
-        """Return the max-min shares of the namespaces in a queue: of its own capability, or else of the cluster."""
+        """Return each namespace's max-min fair share of the queue's capability, or of the cluster if it has none."""
         if queue.name not in self._shares:
             name, ssn = self._settings.key_of(queue.name), self._ssn
             column = ssn.space.index.get(name)

@@ -13,7 +13,7 @@ _UNITS = {MEMORY: 2.0**30, PODS: 1.0}  # what a resource weight is given for; ot
 
 
 class Settings:
-    """`resources` are all that the ledger follows."""
+    """The parsed arguments of the fairshare plugin. `resources` lists all resources whose usage is recorded."""
 
     def __init__(self, args: Arguments) -> None:
         about = "Queues inside which namespaces are ordered; all if empty."
@@ -46,15 +46,15 @@ class Settings:
         self.flush_s = _whole(args, "fairshare.flushIntervalSeconds", 30, "Least time between two writes of it.")
 
     def covers(self, queue: str) -> bool:
-        """Return whether namespaces are ordered, and gated, inside a queue."""
+        """Return whether the plugin applies to the namespaces inside a queue, for both job order and admission."""
         return not self._queues or queue in self._queues
 
     def key_of(self, queue: str) -> str:
-        """Return the resource that counts in a queue."""
+        """Return the name of the resource whose usage counts in a queue."""
         return self._keys.get(queue, self._key)
 
     def weights_of(self, queue: str) -> dict[str, float]:
-        """Return the factors by which amounts are added up for the order inside a queue."""
+        """Return the weight of each resource in the sum that orders the tenants of a queue."""
         return self._weights if self._weights and queue not in self._keys else {self.key_of(queue): 1.0}
 
 

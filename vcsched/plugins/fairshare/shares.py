@@ -13,7 +13,7 @@ _LEAST = 1e-6  # part of its weight that a queue always keeps, so that it gets w
 
 
 def max_min[K](total: float, needs: Mapping[K, float], weights: Mapping[K, float]) -> dict[K, float]:
-    """Divide a total by weight, but give nobody more than they need (spec 11 A5). A need of 0 gets no entry."""
+    """Divide a total by weight, but give no key more than its need (spec 11 A5). A need of 0 gets no entry."""
     weight = {key: max(weights.get(key, 1.0), _LEAST) for key, need in needs.items() if need > 0 and total > 0}
     shares: dict[K, float] = {}
     left = sum(weight.values())
@@ -24,7 +24,7 @@ def max_min[K](total: float, needs: Mapping[K, float], weights: Mapping[K, float
 
 
 def with_history(weights: FloatArray, fractions: FloatArray, history_weight: float) -> FloatArray:
-    """Return the weights of queues that have used these fractions of the cluster of late (spec 11 B3)."""
+    """Return the queues' weights, adjusted for the `fractions` of the cluster that they used recently (spec 11 B3)."""
     if not weights.any():
         return weights
     part = weights / weights.sum()

@@ -40,8 +40,11 @@ class _Versioned(msgspec.Struct):
 
 
 class _OwnState(_Versioned, rename="camel", omit_defaults=True):
-    """`queues[queue][namespace][resource]` is in seconds times millicores, bytes, or thousandths of a device.
-    `users` has the same by `namespace/user`, apart so that releases without users can ignore it."""
+    """The usage history in vcsched's own format, as stored in the ConfigMap.
+
+    `queues[queue][namespace][resource]` is in seconds times millicores, bytes, or thousandths of a device. `users` has
+    the same values by `namespace/user`. It is a separate field so that releases without users can ignore it.
+    """
 
     last_cycle: datetime
     queues: dict[str, dict[str, dict[str, _Used]]]
@@ -62,7 +65,10 @@ class Storage:
         self._name = ""
 
     def is_awaited(self, ssn: Session, settings: Settings) -> bool:
-        """Return whether the first attempt to read is under way, and has not taken half the flush interval yet."""
+        """Return whether pods should wait for the stored history.
+
+        They wait while the first read is under way, for at most half the flush interval.
+        """
         if self._is_loaded or self._is_failing or self._first_read_at is None:
             return False
         left_s = self._first_read_at + settings.flush_s / 2 - ssn.steady
@@ -71,7 +77,7 @@ class Storage:
         return left_s > 0
 
     def load(self, ssn: Session, settings: Settings) -> None:
-        """Take in the ConfigMap if it has arrived, or ask for it again."""
+        """Load the ConfigMap into the ledger if it has arrived, or else request it again."""
         if self._data is not None:
             data, self._data, self._is_loaded, self._next_at = self._data, None, True, -math.inf
             self._take(ssn, settings, data)
@@ -85,7 +91,7 @@ class Storage:
             config_maps.read(settings.namespace, settings.config_map, self._was_read)
 
     def save(self, ssn: Session, settings: Settings) -> None:
-        """Write the ledger if it is time. Decay alone needs no write."""
+        """Write the ledger to the ConfigMap if the flush interval has passed. Decay alone needs no write."""
         ledger = self._ledger
         if not self._is_loaded or not self._begins(ssn.steady, settings):
             return
@@ -109,7 +115,7 @@ class Storage:
         ssn.config_maps.write(settings.namespace, settings.config_map, _LABELS, data, self._was_written)
 
     def _begins(self, steady: float, settings: Settings) -> bool:
-        """Return whether a request is due, and note that it begins."""
+        """Return whether the next read or write of the ConfigMap is due, and if so record that it is under way."""
         if self._is_busy or steady < self._next_at:
             return False
         self._is_busy, self._next_at = True, steady + settings.flush_s
@@ -131,7 +137,7 @@ class Storage:
         self._is_busy, self._is_failing = False, bool(error)
 
     def _take(self, ssn: Session, settings: Settings, data: dict[str, str]) -> None:
-        """Add the stored history to the ledger. Our own form counts, unless Volcano has written its own since."""
+        """Add the stored history to the ledger. vcsched's format is used, unless Volcano has written its own since."""
         own, theirs = self._own(data.get(OWN_KEY, "")), None
         if data.get(VOLCANO_KEY):
             try:
@@ -179,7 +185,10 @@ class Storage:
         log.warning("plugin fairshare: ConfigMap %s, key %s: %s", self._name, key, sentence)
 
     def _charge_gap(self, ssn: Session, settings: Settings, written_at: float) -> None:
-        """Charge running pods for the time between the last write, or their start, and the start of this ledger."""
+        """Add to the ledger the usage of running pods that was not recorded while the scheduler was down.
+
+        That is the time from the last write, or from a pod's start, until this ledger began.
+        """
         ledger = self._ledger
         for job in ssn.jobs.values():
             for task in job.tasks.values():

@@ -20,8 +20,11 @@ def tenants_of(job: Job, settings: Settings) -> tuple[str, ...]:
 
 
 class Tenant:
-    """A namespace or user with jobs in a queue. `held` follows the operations of a session; `need` is what it holds
-    and asks for of the queue's resource when the session opens."""
+    """A namespace or user that has jobs in a queue.
+
+    `held` is updated with each operation of a session. `need` is what the tenant holds and requests of the queue's
+    counted resource when the session opens.
+    """
 
     __slots__ = ("held", "jobs", "need")
 
@@ -39,7 +42,10 @@ class _Counted(NamedTuple):
 
 
 class Tenants(SumLedger):
-    """`of[queue][tenant]`. `contested` are the covered queues with jobs of several namespaces or users."""
+    """What each tenant holds and requests in each queue, as `of[queue][tenant]`.
+
+    `contested` are the queues that the plugin applies to and that have jobs of several namespaces or users.
+    """
 
     def __init__(self, settings: Settings, ledger: UsageLedger) -> None:
         self._settings = settings
@@ -51,7 +57,7 @@ class Tenants(SumLedger):
         self.contested: set[str] = set()
 
     def begin(self, ssn: Session) -> None:
-        """Count the jobs that have changed, and tell the ledger."""
+        """Recount the jobs that have changed, and record the changes in the usage ledger."""
         changed = self._cursor.take(ssn.cluster.job_log)
         columns = [ssn.space.index.get(name) for name in self._settings.resources]
         cells = ssn.job_table.cells

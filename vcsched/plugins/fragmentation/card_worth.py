@@ -1,8 +1,8 @@
-"""What is left of a shared card is worth the use that can be expected of it, and so is a node with such cards.
+"""Values the free part of a shared card, and a node with such cards, by the use that can be expected of it.
 
-Requests come at random, in the sizes of the mix. A card takes one that fits, or waits for a better one at the risk that
-none comes. A rest that no request fits is worth nothing. A node's cards are worth less without the CPUs and memory that
-go with their expected use.
+The model is that requests arrive at random, in the sizes of recent jobs (see `mix`). A card takes one that fits, or
+waits for a better one at the risk that none comes. A remainder that no request fits is worth nothing. A node's cards
+are worth less if it lacks the CPUs and memory for their expected use.
 """
 
 from collections import Counter
@@ -22,21 +22,28 @@ if TYPE_CHECKING:
     from vcsched.model.rules.sharing.cards import Card, Grant, Use
     from vcsched.plugins.fragmentation.mix import Asked
 
-RISK = 0.015  # that no further request comes for a card
+RISK = 0.015  # the probability that no further request comes for a card
 TIGHTNESS = 0.1  # thousandths of a card that the free CPUs which go with one card count for
-SIZES = 32  # the most frequent ones that count
+SIZES = 32  # only this many of the most frequent request sizes count
 MOST_CACHED = 200_000
 
 
 class Table(NamedTuple):
-    """By the rest of a card: the thousandths that will be used of it, and the milli-CPUs that go with them."""
+    """The expected use of a card, indexed by its free thousandths.
+
+    `used` is how many of those thousandths will be used, and `cpu` the milli-CPUs that the pods using them will
+    request.
+    """
 
     used: list[float]
     cpu: list[float]
 
 
 def expected_use(chances: Mapping[int, float], cpus: Mapping[int, float]) -> Table:
-    """Return the table for requests of these sizes, with their probabilities and their mean milli-CPUs."""
+    """Return the expected use of a card for every free amount.
+
+    `chances` has the probability of each request size, and `cpus` its mean milli-CPUs.
+    """
     table = Table([0.0] * (ONE + 1), [0.0] * (ONE + 1))
     for free in range(1, ONE + 1):
         taken = used = cpu = 0.0
@@ -55,13 +62,14 @@ def expected_use(chances: Mapping[int, float], cpus: Mapping[int, float]) -> Tab
 
 
 Sums = tuple[float, float]
-"""Of the cards of a node: their expected use, and the milli-CPUs that go with it."""
+"""The expected use of all cards of a node, and the milli-CPUs that this use needs."""
 
 
 class CardWorth:
-    """The value of what nodes have left of one kind of shared cards, in points.
+    """Scores nodes by the expected use of what is free on their shared cards of one kind.
 
-    Tables are cached by card, and sums by need and state number. A new mix gets a new object.
+    Tables are cached by card, and sums by request and card state. A new instance is made when the mix of requests
+    changes.
     """
 
     def __init__(self, cards: SharedCards, shared: SharedDevices, asked: Asked, points: float) -> None:
@@ -77,13 +85,16 @@ class CardWorth:
         self._cached = 0
 
     def cost(self, card: Card, used: Use, grant: Grant) -> float:
-        """Return by how much a grant lowers the value of a card. Of equal ones the fuller card costs less."""
+        """Return by how much a grant lowers the value of a card. On a tie, the fuller card costs less."""
         table, free = self._table(card).used, rest(card, used)
         return table[free] - table[rest(card, used.plus(grant))] + 1e-6 * free
 
     def score(self, ask: Ask, nodes: Nodes) -> Any:
-        """Return by how much a node's value falls (below 0) when the pod comes to it. Of nodes that lose the same,
-        the one with the fewest free CPUs beside usable cards is better: the largest pods need them together."""
+        """Score each node by the change of its value, 0 or less, if the pod is placed there.
+
+        On a tie, the node with the fewest free CPUs beside usable cards wins, because the largest pods need many CPUs
+        on one node.
+        """
         cpu, memory, request = nodes.future[CPU], nodes.future[MEMORY], ask.request
         before, after = self._of(None, nodes), self._of(self._shared.need(ask.form), nodes)
         left = self._value(nodes, after, cpu - request.get(CPU), memory - request.get(MEMORY))
@@ -97,7 +108,9 @@ class CardWorth:
         return used * root * maths.sqrt(root)
 
     def _of(self, need: Need | None, nodes: Nodes) -> Any:
-        """Return the sums of each node with a pod of this need on it, or as it is."""
+        """Return each node's expected card use and its milli-CPUs, after adding a pod with `need` unless that is
+        None.
+        """
         if self._cached > MOST_CACHED:
             self._sums, self._cached = {}, 0
         cache = self._sums.get(need)

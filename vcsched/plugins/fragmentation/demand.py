@@ -1,8 +1,8 @@
-"""How much a node is asked for: some pods can use few nodes only, and the others should leave them these.
+"""Scores nodes by demand, so that pods leave scarce nodes to the pods that can use no others.
 
-A node is rare because of its labels, its taints or its size: of all nodes with 8 GPUs perhaps a few have the CPUs that
-the largest pods want. What the pods of one form ask for is spread evenly over all devices that they could use if the
-cluster were empty; a device on which more falls than on others costs more.
+A node is scarce because of its labels, its taints or its size: of all nodes with 8 GPUs, perhaps only a few have the
+CPUs that the largest pods need. The requests of each pod form are spread evenly over all devices that those pods could
+use if the cluster were empty. A device that gets more demand than others costs more.
 """
 
 from collections.abc import Hashable, Iterable, Iterator
@@ -26,12 +26,12 @@ if TYPE_CHECKING:
 
 
 def devices_of(form: Form) -> Hashable:
-    """The part of a form that `Demand.score` reads."""
+    """Return the part of a form that `Demand.score` reads: its extended resources and limits."""
     return tuple((name, amount) for name, amount in form.request.by_name.items() if "/" in name), form.limits
 
 
 class Demand:
-    """What falls on a device of each node, 1 on average, in points."""
+    """A score that charges a pod for the demand on the devices that it takes. The average device has a demand of 1."""
 
     def __init__(self, device: Devices, asked: Asked, ssn: Session, points: float) -> None:
         cluster = self._cluster = ssn.cluster
@@ -49,7 +49,7 @@ class Demand:
 
     @shared_by(devices_of)
     def score(self, ask: Ask, nodes: Nodes) -> Any:
-        """The price of the devices that the pod takes, below 0."""
+        """Score each node by the negated price of the devices that the pod would take there."""
         return self._by_row()[nodes.rows] * (self._device.requested(ask.form) / ONE * -self._points)
 
     def applies(self, ask: Ask) -> bool:
@@ -77,7 +77,7 @@ class Demand:
         return total
 
     def _suitable(self, forms: Iterable[Form], nodes: Nodes) -> Iterator[tuple[Form, BoolArray]]:
-        """Yield for each form whether such a pod could run on a node if it were empty."""
+        """Yield each form with a mask of the nodes that could run a pod of that form if they were empty."""
         cpu, memory = nodes.alloc[CPU], nodes.alloc[MEMORY]
         allowed: dict[Hashable, BoolArray] = {}  # most forms differ only in cpu and memory
         for form in forms:
@@ -88,7 +88,7 @@ class Demand:
 
 
 def _allowed(form: Form, nodes: Nodes) -> BoolArray:
-    """Whether the taints and labels of a node allow a pod of the form."""
+    """Return a mask of the nodes whose taints and labels allow a pod of the form."""
 
     def is_open(taints: tuple[Taint, ...] | None) -> bool:
         return untolerated(taints or (), tolerations_of(form)) is None

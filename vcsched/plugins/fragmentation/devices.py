@@ -28,7 +28,7 @@ class Devices:
         return form.request.get(self.name)
 
     def selector(self, form: Form) -> Hashable:
-        """Return what limits a pod to some of the devices, apart from node affinity."""
+        """Return the pod's constraints on which devices it may use, apart from node affinity; None if it has none."""
         return None
 
     def installed(self, nodes: Nodes) -> Any:
@@ -36,7 +36,7 @@ class Devices:
         return nodes.alloc[self.name]
 
     def need(self, form: Form) -> Hashable:
-        """Return all that `suffice` reads of a form."""
+        """Return a key with everything that `suffice` reads of a form."""
         return self.requested(form)
 
     def suffice(self, form: Form, nodes: Nodes) -> Any:
@@ -45,7 +45,7 @@ class Devices:
 
 
 class SharedCards(Devices):
-    """The cards of one kind of `deviceshare`. A request is measured on the most common card that can serve it."""
+    """The shared cards of one `deviceshare` kind. A request is measured on the most common card that can serve it."""
 
     def __init__(self, name: str, shared: SharedDevices) -> None:
         super().__init__(name)
@@ -57,8 +57,10 @@ class SharedCards(Devices):
         self._boards: tuple[Any, list[Board | None], Any] = None, [], None
 
     def survey(self, nodes_version: int) -> bool:
-        """Find the most common cards, unless the nodes are unchanged since some were found. Returns whether there are
-        any."""
+        """Return whether the cluster has any cards of this kind, and list them by frequency.
+
+        The list is made only while it is empty, and only after the nodes have changed.
+        """
         if self._nodes_version != nodes_version and not self._common:
             boards = Counter(pool.board for pools in self._shared.pools.values() for pool in pools)
             cards = [card for board, _ in boards.most_common() if board.kind is self._kind for card in board.cards]
@@ -66,7 +68,7 @@ class SharedCards(Devices):
         return bool(self._common)
 
     def request(self, form: Form) -> Request | None:
-        """Return what a pod requests of this kind."""
+        """Return a pod's request for cards of this kind, or None."""
         need = self._shared.need(form)
         return next((each for each in need.requests if each.kind == self.name), None) if need is not None else None
 
@@ -108,7 +110,10 @@ class SharedCards(Devices):
         return self._kind.choose(request, board.cards, (UNUSED,) * len(board.cards), "", None, frozenset()) is not None
 
     def _boards_of(self, nodes: Nodes) -> tuple[list[Board | None], Any]:
-        """Return the distinct boards of some nodes, and each node's index into them; cached for the last `nodes`."""
+        """Return the distinct card configurations (boards) of some nodes, and each node's index into them.
+
+        The result is cached for the last `nodes`.
+        """
         if self._boards[0] is not nodes:
             index: dict[Board | None, int] = {}
             of_rows = [index.setdefault(self._board(node), len(index)) for node in nodes.objects()]

@@ -1,8 +1,7 @@
-"""The mix: what jobs have asked for lately, as far as it concerns one kind of device.
+"""The mix: a sample of what recent jobs have requested of one kind of device.
 
-Nothing of it is written anywhere. What runs and waits is listed when the daemon starts, and is a sample of what
-was asked for, in which long jobs have the weight of the room that they hold; so a restart needs no memory of its
-own, and no right that the scheduler would not have anyway.
+The mix is not stored anywhere. When the daemon starts, the running and pending jobs serve as the sample, in which long
+jobs weigh as much as the resources that they hold. So a restart needs no stored state, and no further RBAC permission.
 """
 
 from collections import Counter
@@ -19,13 +18,13 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
     from vcsched.model.object_faults import ObjectFaults
 
-JOBS = 300  # the latest ones that count
-PODS = 32  # of a job that count: one large gang is not all that will ever be asked for
+JOBS = 300  # the number of recent jobs in the sample
+PODS = 32  # the most pods of one job that count, so that one large gang does not dominate the sample
 NEWS = 0.2  # part of the jobs that must be new, or of what is asked that must differ, before nodes are valued again
 
 
 class Asked(NamedTuple):
-    """What pods ask that ask for a device."""
+    """A summary of what recent pods have requested, counting only pods that request the device."""
 
     forms: Mapping[Form, float]  # part of all devices asked for that pods of a form ask for
     kinds: Mapping[tuple[int, Hashable], float]  # the same by devices a pod, and by which nodes will do
@@ -34,18 +33,22 @@ class Asked(NamedTuple):
 
     @property
     def tie_cpu(self) -> float:
-        """The unit of free CPUs where they break ties. Below one CPU, as if no job was seen, they would decide all."""
+        """The milli-CPUs in which free CPUs are measured when they break ties.
+
+        It is at least one CPU. A smaller unit, as when no job was seen yet, would let free CPUs outweigh everything
+        else.
+        """
         return max(self.cpu, 1000.0)
 
     def differs(self, other: Asked) -> bool:
-        """Whether it is worth it to value all nodes again."""
+        """Return whether another mix differs enough from this one to be worth valuing all nodes again."""
         moved = sum(abs(self.kinds.get(k, 0.0) - other.kinds.get(k, 0.0)) for k in {*self.kinds, *other.kinds}) / 2
         amounts = (self.cpu, other.cpu), (self.memory, other.memory)
         return moved > NEWS or any(abs(a - b) > NEWS * max(a, b) for a, b in amounts)
 
 
 class Mix:
-    """The latest jobs that asked for a device, and what follows from them."""
+    """The most recent jobs that requested a device, from which `asked` computes the mix of requests."""
 
     def __init__(self, devices: Devices, jobs: int = JOBS) -> None:
         self.devices = devices
@@ -54,7 +57,7 @@ class Mix:
         self._new = 0
 
     def learn(self, jobs: Iterable[Job], faults: ObjectFaults) -> bool:
-        """Take in jobs, the latest ones first. True if many are new since `asked` was called."""
+        """Add jobs to the sample; `jobs` has the latest first. Return whether many are new since `asked` was called."""
         found = []
         for job in islice(jobs, self._most):
             if job.key not in self._jobs:
@@ -73,7 +76,7 @@ class Mix:
         return Counter({form: count for form, count in forms.items() if self.devices.requested(form)})
 
     def asked(self) -> Asked:
-        """What is asked, as a mix; of nothing if no job was seen."""
+        """Return a summary of the sampled requests, which is empty if no job was seen."""
         self._new = 0
         pods: Counter[Form] = Counter()
         for forms in self._jobs.values():

@@ -1,7 +1,7 @@
-"""fragmentation: a pod goes where it spoils least of what later pods could use. Ours; Volcano has none like it.
+"""fragmentation: places a pod where it leaves the most devices usable for later pods. Volcano has no such plugin.
 
-Counts for pods without devices, too: they leave the CPUs of nodes with free devices to those that need them. Where
-no node has a device, it says nothing. With `deviceshare` it also chooses the card.
+Pods without devices are scored too, so that they leave the CPUs of nodes with free devices to the pods that need them.
+If no node has a device, the plugin gives no score. With `deviceshare` it also chooses the card.
 """
 
 from typing import TYPE_CHECKING, NamedTuple, override
@@ -21,22 +21,25 @@ if TYPE_CHECKING:
 
 DEVICES = "nvidia.com/gpu, amd.com/gpu, habana.ai/gaudi, huawei.com/Ascend910, google.com/tpu, aws.amazon.com/neuron"
 POINTS = 100.0
-ENDLESS_FACTOR = 3.0  # more than filling the last free device of another node gains
+PACKING_FACTOR = 3.0  # more than filling the last free device of another node gains
 SHARING_FACTOR = 10.0  # placements of shares differ by hundredths of a card, which other scores would drown
-SHARING_JOBS = 2_000  # the latest ones that count: shares come in more sizes than whole devices
+SHARING_JOBS = 2_000  # a larger sample, because shares come in more sizes than whole devices
 
 
 class Values(NamedTuple):
-    """What nodes are worth under one mix."""
+    """The scores for one kind of device, with the mix of requests (`asked`) from which they were computed."""
 
     asked: Asked
     worth: Worth | CardWorth
     demand: Demand
-    endless: ServicePacking
+    packing: ServicePacking
 
 
 class Fragmentation(Plugin):
-    """Keeps the mix of each kind of device, and the values that follow from it, over sessions."""
+    """Prefers nodes whose remaining devices stay usable for later pods.
+
+    It keeps the mix of requests for each kind of device, and the scores that follow from it, across sessions.
+    """
 
     name = "fragmentation"
 
@@ -74,28 +77,31 @@ class Fragmentation(Plugin):
     def _register(self, ssn: Session, mix: Mix) -> None:
         values = self._learned(ssn, mix)
         ssn.node_order.add(self, vector=values.worth.score, reads="room", applies=is_scored)
-        endless = values.endless
-        ssn.node_order.add(self, vector=endless.score, reads="candidates", applies=endless.applies)
+        packing = values.packing
+        ssn.node_order.add(self, vector=packing.score, reads="candidates", applies=packing.applies)
         if self._orders_scale_down:
-            ssn.binding.add(self, endless.deletion_cost)
+            ssn.binding.add(self, packing.deletion_cost)
         ssn.node_order.add(self, vector=values.demand.score, reads="node", applies=values.demand.applies)
 
     def _learned(self, ssn: Session, mix: Mix) -> Values:
-        """The same objects as before, and with them all scores that are kept, unless the mix has changed."""
+        """Add new jobs to the mix, and return the scores for it.
+
+        Unless the mix has changed much, the same objects are returned as before, so that cached node scores stay valid.
+        """
         values = self._values.get(mix.devices.name)
         jobs = ssn.touched if values is not None or not isinstance(mix.devices, SharedCards) else ssn.jobs
         if mix.learn(reversed(jobs.values()), ssn.cluster.object_faults) or values is None:
             asked = mix.asked()
             if values is None or asked.differs(values.asked):
-                endless = values.endless if values else ServicePacking(mix.devices, ssn, self._points * ENDLESS_FACTOR)
-                values = self._values[mix.devices.name] = self._valued(ssn, mix.devices, asked, endless)
+                packing = values.packing if values else ServicePacking(mix.devices, ssn, self._points * PACKING_FACTOR)
+                values = self._values[mix.devices.name] = self._valued(ssn, mix.devices, asked, packing)
         return values
 
-    def _valued(self, ssn: Session, devices: Devices, asked: Asked, endless: ServicePacking) -> Values:
+    def _valued(self, ssn: Session, devices: Devices, asked: Asked, packing: ServicePacking) -> Values:
         if not isinstance(devices, SharedCards):
             demand = Demand(devices, asked, ssn, self._points)
-            return Values(asked, Worth(devices.name, asked, self._points), demand, endless)
+            return Values(asked, Worth(devices.name, asked, self._points), demand, packing)
         points = self._points * SHARING_FACTOR
         worth = CardWorth(devices, ssn.part(SharedDevices), asked, points)
         devices.chooser.rank_cards(devices.name, worth.cost)
-        return Values(asked, worth, Demand(devices, asked, ssn, points), endless)
+        return Values(asked, worth, Demand(devices, asked, ssn, points), packing)

@@ -1,7 +1,7 @@
-"""Packs the pods that never end, because each node that has one of them is lost to whole-node jobs for good.
+"""Packs the pods that never end, because each node that runs one is permanently lost to whole-node jobs.
 
-Such pods join each other on the oldest node that has room. A ReplicaSet undoes that when it scales down, since it first
-deletes replicas that share a node. A deletion cost makes it empty the newest node instead.
+Such pods are placed together, on the oldest node with free resources. A ReplicaSet undoes that when it scales down,
+since it first deletes replicas that share a node. A deletion cost makes it empty the newest node instead.
 """
 
 from itertools import accumulate
@@ -25,10 +25,11 @@ _COST_EPOCH = 1_600_000_000  # a deletion cost has 32 bits
 
 
 class ServicePacking:
-    """Gives a device pod that never ends `points` on the nodes that have such a pod, and twice that on the oldest.
+    """A score that packs the pods that use devices and never end, such as those of a Deployment.
 
-    The order of the nodes is cached until one comes or goes. Whether a node has such a pod is cached by its row, until
-    its pods change.
+    Such a pod gets `points` on the nodes that already run one, and twice that on the oldest of them. The order of the
+    nodes is cached until a node is added or removed. Whether a node runs such a pod is cached by its row, until its
+    pods change.
     """
 
     def __init__(self, devices: Devices, ssn: Session, points: float) -> None:
@@ -43,13 +44,18 @@ class ServicePacking:
         return ask.shape.never_ends and self._is_packed(ask.form)
 
     def score(self, ask: Ask, nodes: Nodes) -> FloatArray:
-        """Return the scores of the candidates, among which the oldest node is determined."""
+        """Score the candidates: `points` for a node with a never-ending device pod, and twice that for the oldest
+        one.
+        """
         ranks = self._ranks_by_row()[nodes.rows]
         scores: FloatArray = (ranks > 0) * (1.0 + (ranks == ranks.max(initial=0.0))) * self._points
         return scores
 
     def deletion_cost(self, task: Task) -> dict[str, str] | None:
-        """Return the annotation for the bind of a ReplicaSet's pod, unless it has one or says where it belongs."""
+        """Return the deletion cost annotation to add when a ReplicaSet's pod is bound, or None.
+
+        A pod gets none if it has one already, or states its own placement preferences.
+        """
         meta = task.pod.metadata
         is_replica = any(owner.kind == "ReplicaSet" for owner in meta.owner_references)
         is_packed = self._is_packed(task.form) and not task.form.spec.topology_spread_constraints
@@ -60,7 +66,7 @@ class ServicePacking:
         return {DELETION_COST: str(self._costs[task.node])}
 
     def _rank_nodes(self) -> None:
-        """Order the nodes by age, and drop what follows from the order, if a node has come or gone."""
+        """Sort the nodes by age again if one was added or removed, and drop the values derived from that order."""
         if self._ranked_at != (now := (self._cluster.epoch, self._cluster.node_log.position)):
             self._ranked_at = now
             if self._ranks.keys() != set(self._nodes.values()):
@@ -90,12 +96,18 @@ class ServicePacking:
 
 
 def is_scored(ask: Ask) -> bool:
-    """Return False for a pod that never ends and asks to be spread. The plugin's scores would outweigh that wish."""
+    """Return whether the plugin scores nodes for a pod.
+
+    It does not for a pod that never ends and prefers to be spread, because the scores would outweigh that preference.
+    """
     return not (ask.shape.never_ends and _asks_to_spread(ask.form))
 
 
 def _asks_to_spread(form: Form) -> bool:
-    """Return whether a pod states a soft spread. A hard one is a filter, which no score outweighs."""
+    """Return whether a pod has a soft spread constraint or preferred anti-affinity.
+
+    A hard constraint is a filter, which no score outweighs.
+    """
     apart = None if form.spec.affinity is None else form.spec.affinity.pod_anti_affinity
     is_soft = any(each.when_unsatisfiable == "ScheduleAnyway" for each in form.spec.topology_spread_constraints)
     return is_soft or (apart is not None and bool(apart.preferred))
@@ -104,13 +116,16 @@ def _asks_to_spread(form: Form) -> bool:
 def _has_preference(form: Form) -> bool:
     """Return whether a pod says which nodes or neighbours it prefers."""
     affinity = form.spec.affinity
-    wishes = () if affinity is None else (affinity.node_affinity, affinity.pod_affinity)
-    return any(each is not None and each.preferred for each in wishes)
+    affinities = () if affinity is None else (affinity.node_affinity, affinity.pod_affinity)
+    return any(each is not None and each.preferred for each in affinities)
 
 
 def _costs(oldest_first: list[Node]) -> dict[Node, int]:
-    """Return a deletion cost for each node that falls with its creation time, and so stays as other nodes come and go.
-    Nodes of the same second count as a second apart."""
+    """Return a deletion cost for each node that is lower the newer the node is.
+
+    The cost is based on creation time, so it stays the same as other nodes come and go. Nodes created in the same
+    second count as a second apart.
+    """
     seconds = accumulate([int(_age(node)[0]) for node in oldest_first], lambda last, own: max(last + 1, own))
     return {node: _COST_EPOCH - each for node, each in zip(oldest_first, seconds, strict=True)}
 

@@ -1,11 +1,9 @@
-"""What is left of a node is worth the use that can be expected of it, in devices.
+"""Values the free resources of a node by the number of its devices that can be expected to be used.
 
-Free devices count in full where single ones are asked for. Where pods ask for several at once, those that would
-be left over count half. Without CPUs and memory to go with them, devices are of less use. All that was asked for is
-summed up in a table, so that a node is valued by one look at it, however many kinds of pods there are.
-
-Amounts of devices are in thousandths, and `use` asks for no whole ones: it also values the rest of one device
-that several pods share.
+Free devices count in full if pods request single ones. If pods request several at once, the devices that would be left
+over count half. Devices are worth less without the CPUs and memory to go with them. The mix of requests is summed up in
+a table, so that valuing a node takes one lookup, however many kinds of pods there are. Amounts of devices are in
+thousandths, and `use` also accepts fractions of a device that several pods share.
 """
 
 from collections import Counter
@@ -23,19 +21,22 @@ if TYPE_CHECKING:
     from vcsched.framework.plugin import Ask, Nodes
     from vcsched.plugins.fragmentation.mix import Asked
 
-MOST = 128  # devices of a node that are told apart
+MOST = 128  # the most free devices of a node that the table distinguishes
 TIGHTNESS = 0.02  # devices that the free CPUs which go with a device count for among nodes that lose the same
 
 
 def use(free: FloatArray, sizes: Mapping[int, float]) -> FloatArray:
-    """How much of so many free thousandths will be used: the mean of all of it and of what is used where only pods of
-    one size come, over all sizes. `sizes` has the part of all devices asked for that goes to pods of a size."""
+    """Return how many of the `free` thousandths of devices can be expected to be used.
+
+    `sizes` maps each pod size to its fraction of all requested devices. The result is the mean of two values: all of
+    `free`, and the weighted average of what pods of a single size would fill.
+    """
     filled = sum((part * size * np.floor(free / size) for size, part in sizes.items()), np.zeros(len(free)))
     return (free + filled) / 2
 
 
 class Worth:
-    """The value of what nodes have left, in points."""
+    """Scores nodes by the expected use of their free whole devices."""
 
     def __init__(self, device: str, asked: Asked, points: float) -> None:
         self._device = device
@@ -47,8 +48,11 @@ class Worth:
         self._table = use(np.arange(0.0, (MOST + 1) * ONE, ONE), sizes) / ONE * points
 
     def score(self, ask: Ask, nodes: Nodes) -> Any:
-        """By how much a node's value falls (below 0) when the pod comes to it. Of nodes that lose the same, the one
-        with the fewest free CPUs beside free devices is better: others may need them together."""
+        """Score each node by the change of its value, 0 or less, if the pod is placed there.
+
+        On a tie, the node with the fewest free CPUs beside free devices wins, because other pods may need many CPUs on
+        one node.
+        """
         maths, free, request = nodes.maths, nodes.future, ask.request
         devices, cpu, memory = free[self._device], free[CPU], free[MEMORY]
         after = self._value(

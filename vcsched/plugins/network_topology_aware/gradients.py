@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 
 class Gradients:
-    """The gradients of one session."""
+    """Lists the domains to try for a job or sub-job, in groups of one tier (Volcano's gradients), for one session."""
 
     def __init__(self, ssn: Session, most_for_eviction: int) -> None:
         self._ssn, self._most_for_eviction = ssn, most_for_eviction
@@ -31,12 +31,12 @@ class Gradients:
             self._free = [amounts.copy() for amounts in self._free]
 
     def of_job(self, job: Job, start: str, purpose: str) -> list[list[str]]:
-        """Return the domains inside `start` that have the job's `minResources`."""
+        """Return the domains inside `start` that can hold the job's `minResources`, grouped by tier."""
         limit = self._ssn.topology.tier_limit(job, job.topology)
         return self._groups(limit, job.allocated_hypernode, job.min_resources or {}, start, purpose)
 
     def of_sub_job(self, sub: SubJob, start: str, purpose: str) -> list[list[str]]:
-        """Return the domains inside `start` that have what the sub-job's pending pods request together."""
+        """Return the domains inside `start` that can hold all pending pods of the sub-job, grouped by tier."""
         need = total_by_name([task.request.without_types() for task in sub.tasks.values() if task.status == PENDING])
         limit = self._ssn.topology.tier_limit(sub.job, sub.topology)
         return self._groups(limit, sub.allocated_hypernode, need, start, purpose)
@@ -62,7 +62,11 @@ class Gradients:
         return self._widest(groups) if purpose == "evict" else groups
 
     def _search_root(self, start: Domain, held: Domain | None, limit: int) -> Domain | None:
-        """Return where to search: placed pods bind the others to the widest domain around them within the limit."""
+        """Return the domain in which to search, or None if there is none.
+
+        It is `start`, narrowed to the widest domain within the tier `limit` around `held`, the domain of the placed
+        pods.
+        """
         if held is None:
             return start
         bound = None

@@ -1,4 +1,4 @@
-"""The plugin itself: its arguments, and what it registers."""
+"""The network-topology-aware plugin class, which reads the arguments and registers the gradients and scores."""
 
 from typing import TYPE_CHECKING, override
 
@@ -16,7 +16,7 @@ _BINPACK = "hypernode.binpack"
 
 
 class NetworkTopologyAware(Plugin):
-    """Makes the HyperNodes, or the configured levels, the tree to which `networkTopology` refers."""
+    """Enforces `networkTopology`, using the HyperNodes or the configured node labels as the tree of domains."""
 
     name = "network-topology-aware"
     kinds = (HyperNode,)

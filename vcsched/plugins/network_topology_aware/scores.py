@@ -25,9 +25,10 @@ def _request(form: Form) -> Request:
 
 
 class DomainScores:
-    """`weights` are by resource. `fading` is the weight of each next tier; None if plain pods get no score.
+    """Scores topology domains, and their nodes, by how full the domains are.
 
-    It caches the allocatable amounts of the domains until a node or the tree changes.
+    `weights` are by resource. `fading` is the factor by which each higher tier counts, or None if pods without a
+    topology get no score. The allocatable amounts of the domains are cached until a node or the tree changes.
     """
 
     def __init__(self, factor: float, weights: dict[str, int], fading: float | None) -> None:
@@ -56,13 +57,18 @@ class DomainScores:
         return self._packing(tree, ask.request.by_name)[tree.leaf[nodes.rows]] * self._factor
 
     def version(self, ask: Ask) -> object:
-        """Return a value that changes when `of_nodes` is due again. One pod hardly changes how full a large domain is,
-        so that is after a number of changes that grows with the cluster."""
+        """Return a value that changes when the scores of `of_nodes` must be recomputed.
+
+        One pod hardly changes how full a large domain is, so the value changes only after a number of node changes that
+        grows with the cluster.
+        """
         ssn = self._ssn
         return ssn.topology.tree, ssn.cluster.room_log.position // max(1, ssn.node_table.n // _NODES_A_CHANGE)
 
     def as_volcano(self, ask: Ask, nodes: Nodes) -> Any:
-        """Return `of_nodes`, or for a sub-job with a topology a score by how close the nodes are to its pods."""
+        """Score nodes as Volcano does: by closeness to the sub-job's pods if it has a topology, or else as
+        `of_nodes`.
+        """
         tree, sub = self._ssn.topology.tree, ask.task.subjob
         if sub is None or sub.topology is None:
             return self.of_nodes(ask, nodes)
@@ -87,8 +93,10 @@ class DomainScores:
         return np.where(fits, total / weights, 0.0) if weights else np.zeros(len(total))
 
     def _packing(self, tree: DomainTree, asked: Mapping[str, float]) -> FloatArray:
-        """Return, for the nodes directly in each domain, the weighted fill of the domains above them. A tier at which
-        a node is in no domain counts as full."""
+        """Return, for each domain, the score of the nodes directly in it: the weighted fill of it and its ancestors.
+
+        A tier at which a node is in no domain counts as full.
+        """
         if self._fading is None:
             return np.zeros(len(tree.domains))
         low = max(tree.tiers[0], 0 if self._fading else 1)
@@ -107,8 +115,10 @@ class DomainScores:
         return rounded
 
     def _closeness(self, tree: DomainTree, sub: SubJob, held: str, leaves: IntArray) -> FloatArray:
-        """Return, for nodes in these domains, a score that falls with the tier at which they meet the domain `held`.
-        Only domains of the tree's lowest tier score."""
+        """Score nodes by their closeness to the domain `held`: the lower the tier of their common ancestor, the better.
+
+        `leaves` has each node's domain. Only nodes in a domain of the tree's lowest tier get a score.
+        """
         if held not in tree.by_name:
             return np.zeros(len(leaves))
         low, high = tree.tiers[0], tree.tiers[-1]
@@ -119,7 +129,11 @@ class DomainScores:
         return self._with_bonus(np.where(is_lowest, by_domain[leaves], 0.0), sub, np.where(is_lowest, leaves, -1))
 
     def _with_bonus(self, scores: FloatArray, sub: SubJob, domains: IntArray) -> FloatArray:
-        """Break a tie between the best scores by the fraction of the sub-job's pods in each domain; -1 is no domain."""
+        """Return `scores` with a bonus that breaks a tie for the best: the fraction of the sub-job's pods in each
+        domain.
+
+        `domains` has the domain index for each score, or -1 for none.
+        """
         best = scores == scores.max()
         rows = [task.node.row for task in sub.tasks.values() if task.node is not None]
         if self._ssn.compat.volcano_topology:  # Volcano also counts ended pods where they ran

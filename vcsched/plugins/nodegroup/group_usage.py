@@ -19,7 +19,11 @@ Sums = defaultdict[tuple[str, str, str], float]
 
 
 class GroupUsage(SumLedger):
-    """Sums as of the start of the session, recounted for the jobs that changed, plus the session's own operations."""
+    """What the queues with node group limits use in each group.
+
+    The sums are those at the start of the session, recounted for the jobs that changed, plus the session's own
+    operations.
+    """
 
     def __init__(self, queues: Collection[str]) -> None:
         self._queues = queues

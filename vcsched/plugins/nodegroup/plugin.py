@@ -98,7 +98,7 @@ class NodeGroup(Plugin):
         return self._nodes_version, self.full(ask)
 
     def refuse_full(self, ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
-        """Refuse the nodes of those groups."""
+        """Filter out the nodes of the groups in which the pod would take its queue over a limit."""
         rule = self._rule(ask)
         full = [group for group in self.full(ask) if rule.allows(group)]
         refused = nodes.label(NODE_GROUP).where(lambda group: group in full)
@@ -134,7 +134,7 @@ class NodeGroup(Plugin):
     # ------------------------------------------------------------------ queues and nodes
 
     def _read_queues(self, ssn: Session) -> bool:
-        """Read the rules again if a queue may have changed, and return whether it may."""
+        """Read the queues' node group rules again if any queue may have changed, and return whether they were read."""
         if self._queues_version == ssn.cluster.global_version:
             return False
         self._queues_version = ssn.cluster.global_version
@@ -151,7 +151,7 @@ class NodeGroup(Plugin):
         return True
 
     def _limits_of(self, ssn: Session, queue: Queue, last_good: Limits) -> tuple[Limits, bool]:
-        """Return a queue's limits by node group, and whether it gets no node because they cannot be read."""
+        """Return a queue's limits by node group, and whether the queue gets no nodes because its limits are invalid."""
         try:
             return limits_of(queue), False
         except ValueError as error:
@@ -176,7 +176,10 @@ class NodeGroup(Plugin):
         return True
 
     def _warn(self) -> None:
-        """Log each fault once while it lasts. An inherited group is reported for the first queue that has it."""
+        """Log each problem of the queues' node groups once while it lasts.
+
+        A missing group that several queues inherit is reported only for the first of them.
+        """
         missing: dict[str, str] = {}
         for queue, rule in sorted(self._rules.items()):
             for group in rule.groups.union(self._limits.get(queue, ())) - self._groups:

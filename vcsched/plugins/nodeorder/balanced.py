@@ -23,7 +23,7 @@ class Balanced:
         ssn.batch_node_order.add(plugin, vector=self.score, reads="room", applies=asks_something)
 
     def score(self, ask: Ask, nodes: Nodes) -> Any:
-        """0 to 100, times the weight."""
+        """Score each node by how much the pod improves the balance of its resources: 0 to 100, times the weight."""
         maths = nodes.maths
         names = (CPU, MEMORY, NVIDIA_GPU) if ask.request.get(NVIDIA_GPU) else (CPU, MEMORY)
         parts = [_filled(ask, nodes, name) for name in names]
@@ -35,16 +35,16 @@ class Balanced:
 
 
 def asks_something(ask: Ask) -> bool:
-    """Whether the pod asks for any of the balanced resources."""
+    """Return whether the pod requests any of the balanced resources: cpu, memory or GPUs."""
     request = ask.request
     return any(request.get(name) for name in (CPU, MEMORY, NVIDIA_GPU))
 
 
 def balance(maths: Maths, filled: list[Any], has: list[Any]) -> Any:
-    """How evenly a node is filled, 0 to 100: 100 less the standard deviation of the filled parts.
+    """Return how evenly a node is filled, from 0 to 100: 100 less the standard deviation of its used percentages.
 
-    These are of cpu, memory and, where the pod asks for them, GPUs. A resource that the node does not have does
-    not count.
+    `filled` has the used fractions of cpu, memory and, if the pod requests them, GPUs. A resource that the node does
+    not have, according to `has`, does not count.
     """
     cpu, memory = filled[:2]
     has_cpu, has_memory = has[:2]
@@ -65,7 +65,7 @@ def balance(maths: Maths, filled: list[Any], has: list[Any]) -> Any:
 
 
 def _filled(ask: Ask, nodes: Nodes, name: str) -> tuple[Any, Any, Any]:
-    """The filled part of a resource without and with the pod, at most 1, and whether the node has it."""
+    """Return the used fraction of a resource without and with the pod, each at most 1, and whether the node has it."""
     maths, whole, used = nodes.maths, nodes.view_alloc[name], nodes.view_used[name]
     before = maths.minimum(maths.div(used, whole), 1.0)
     after = maths.minimum(maths.div(used + ask.request.get(name), whole), 1.0)

@@ -22,12 +22,15 @@ LIMIT = 1000
 
 
 def images_of(form: Form) -> tuple[str, ...]:
-    """The part of a form that this score reads."""
+    """Return the images of a form, which are all that this score reads of it."""
     return wanted_images(form.spec)
 
 
 class ImageLocality:
-    """`having` holds the size of an image on each node that has it: name -> row -> bytes."""
+    """The score that prefers nodes which already have the pod's images.
+
+    `having` maps each image name to its size in bytes on each node row that has it.
+    """
 
     def __init__(self, weight: int) -> None:
         self.weight = weight
@@ -42,12 +45,12 @@ class ImageLocality:
         ssn.node_order.add(plugin, vector=self.score, reads="node", version=self.version)
 
     def version(self, ask: Ask) -> int:
-        """Changes when the scores of all nodes may have changed."""
+        """Return a number that changes when the scores of all nodes may have changed."""
         return self._version
 
     @shared_by(images_of)
     def score(self, ask: Ask, nodes: Nodes) -> Any:
-        """float64[k]: 0 to 100, times the weight."""
+        """Score each node by the pod's images that it already has: 0 to 100, times the weight."""
         wanted: tuple[str, ...] = ask.form.compiled(images_of)
         sizes: dict[int, list[int]] = {}
         for name in wanted:

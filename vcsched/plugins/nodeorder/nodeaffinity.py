@@ -16,7 +16,7 @@ MAX_SCORE = 100.0
 
 
 class NodeAffinity:
-    """A preferred term that cannot be read is ignored."""
+    """The score for preferred node affinity. An invalid preferred term is ignored."""
 
     def __init__(self, weight: int) -> None:
         self.weight = weight
@@ -28,12 +28,12 @@ class NodeAffinity:
 
     @shared_by(rule_of)
     def preference(self, ask: Ask, nodes: Nodes) -> Any:
-        """float64[k]: the weights of the terms that each node meets."""
+        """Return, for each node, the sum of the weights of the pod's preferred terms that it matches."""
         everything = np.ones(nodes.k, dtype=np.bool_)
         return evaluate_score(rule_of(ask.form), everything, *readers(nodes)).astype(np.float64)
 
     def normalise(self, ask: Ask, raw: FloatArray) -> FloatArray:
-        """100 for the best candidate, and nothing if no candidate meets any."""
+        """Scale the raw sums so that the best candidate gets 100 times the weight; all get 0 if none matches a term."""
         best = raw.max(initial=0.0)
         if best == 0:
             return np.zeros(len(raw))
@@ -42,5 +42,5 @@ class NodeAffinity:
 
 
 def prefers(ask: Ask) -> bool:
-    """Whether the pod has preferred terms that can be read."""
+    """Return whether the pod has any valid preferred node affinity term."""
     return bool(rule_of(ask.form).preferred)

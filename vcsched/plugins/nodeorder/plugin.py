@@ -1,8 +1,8 @@
-"""nodeorder: the scores of the Kubernetes scheduler, each with a weight of its own (spec 06 §3).
+"""nodeorder: the scores of kube-scheduler, each with its own weight (spec 06 §3).
 
-All but image locality are scores of Kubernetes' batch kind: whole numbers from 0 to 100 over the candidates, times
-the weight. They use the Kubernetes view of a node, without oversubscription and promises. A weight of 0 removes a
-score, a negative one reverses it.
+All but image locality are batch scores, as in Kubernetes: whole numbers from 0 to 100 over the candidates, times the
+weight. They use the Kubernetes view of a node, without oversubscription and pipelined pods. A weight of 0 removes a
+score, and a negative one reverses it.
 """
 
 from typing import TYPE_CHECKING, override
@@ -33,7 +33,10 @@ _SCORERS = (
 
 
 class NodeOrder(Plugin):
-    """The scorers last as long as the plugin, so that kept scores stay valid."""
+    """Scores nodes as kube-scheduler does.
+
+    The scorers last as long as the plugin, so that their cached scores stay valid.
+    """
 
     name = "nodeorder"
 

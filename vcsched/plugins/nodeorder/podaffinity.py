@@ -38,7 +38,7 @@ class PodAffinity:
         return max(self._counters.topology.changed, *(tally.changed for tally in relations.scoring))
 
     def raw(self, ask: Ask, nodes: Nodes) -> FloatArray:
-        """float64[k]: the weight of the pods in the domains of each node."""
+        """Return, for each node, the summed weights of the matching pods in its topology domains."""
         relations = self._counters.relations(ask.shape.match)
         asked = [(each.question.tally, each.topology_key, each.weight) for each in relations.needs.preferred]
         owned = [(term.tally, term.topology_key, term.weight) for term in relations.draw]
@@ -53,7 +53,7 @@ class PodAffinity:
         return total
 
     def normalise(self, ask: Ask, raw: FloatArray) -> FloatArray:
-        """Least 0, most 100 times the weight; equal everywhere: 0."""
+        """Scale the raw sums to range from 0 to 100 times the weight. If all are equal, every node gets 0."""
         least = raw.min()
         spread = raw.max() - least
         if not spread:

@@ -1,8 +1,7 @@
-"""Soft topology spread: prefers domains with fewer of the matching pods.
+"""Soft topology spread: prefers domains with fewer of the matching pods (spec 06 §3.7).
 
-How much a domain weighs depends on how many there are among the candidates, so nothing is kept. Pods that
-declare no constraint are spread over hosts and zones against the pods of their Services and their owner.
-Spec 06 §3.7.
+A domain's weight depends on how many domains the candidates have, so nothing is cached. Pods that declare no constraint
+are spread over hosts and zones, away from the pods of their Services and their owner.
 """
 
 from typing import TYPE_CHECKING
@@ -32,7 +31,7 @@ class PodSpread:
         return bool(self._counters.relations(ask.shape.match).needs.soft)
 
     def of_candidates(self, ask: Ask, nodes: Nodes) -> FloatArray:
-        """float64[k]: 0..100 times the weight, the candidates compared among each other."""
+        """Score the candidates relative to each other by their matching pods: 0 to 100, times the weight."""
         topology = self._counters.topology
         needs = self._counters.relations(ask.shape.match).needs
         of = [topology.by_label(each.constraint.topology_key).of[nodes.rows] for each in needs.soft]
@@ -58,5 +57,5 @@ class PodSpread:
 
 
 def distinct(numbers: Numbers) -> int:
-    """How many different numbers there are; -1 is one. (Counting them all is faster than sorting.)"""
+    """Return the number of distinct values, where -1 counts as a value too. Counting is faster than sorting."""
     return int(np.count_nonzero(np.bincount(numbers + 1)))

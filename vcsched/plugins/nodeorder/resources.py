@@ -17,7 +17,7 @@ MAX_SCORE = 100.0
 
 
 class LeastAllocated:
-    """The part that stays free, averaged over cpu and memory."""
+    """The score that prefers emptier nodes: the fraction that stays free, averaged over cpu and memory."""
 
     def __init__(self, weight: int) -> None:
         self.weight = weight
@@ -26,31 +26,33 @@ class LeastAllocated:
         ssn.batch_node_order.add(plugin, vector=self.score, reads="room")
 
     def score(self, ask: Ask, nodes: Nodes) -> Any:
-        """0 to 100, times the weight."""
+        """Score each node by how much stays free after placing the pod: 0 to 100, times the weight."""
         return _average(ask, nodes, _free_part) * self.weight
 
 
 class MostAllocated(LeastAllocated):
-    """The part that is used once the pod is placed, averaged over cpu and memory."""
+    """The score that prefers fuller nodes: the fraction in use with the pod, averaged over cpu and memory."""
 
     @override
     def score(self, ask: Ask, nodes: Nodes) -> Any:
-        """0 to 100, times the weight."""
+        """Score each node by how much is in use after placing the pod: 0 to 100, times the weight."""
         return _average(ask, nodes, _used_part) * self.weight
 
 
 def _free_part(maths: Maths, whole: Any, wanted: Any) -> Any:
-    """What stays free of an amount, 0 to 100; 0 where the node has nothing of it."""
+    """Return the percentage of `whole` that stays free if `wanted` is used; 0 where `whole` is 0 or too small."""
     return maths.where(wanted > whole, 0.0, maths.trunc(maths.div((whole - wanted) * MAX_SCORE, whole)))
 
 
 def _used_part(maths: Maths, whole: Any, wanted: Any) -> Any:
-    """What is then used of an amount, 0 to 100; 0 where the node has nothing of it."""
+    """Return the percentage of `whole` that `wanted` uses, at most 100; 0 where `whole` is 0."""
     return maths.trunc(maths.div(maths.minimum(wanted, whole) * MAX_SCORE, whole))
 
 
 def _average(ask: Ask, nodes: Nodes, part: Any) -> Any:
-    """Over cpu and memory, without what the node has nothing of; 0 if it has neither."""
+    """Return the mean of `part` over cpu and memory, leaving out a resource that the node lacks; 0 if it has
+    neither.
+    """
     maths, request, alloc = nodes.maths, ask.request, nodes.view_alloc
     cpu, memory = alloc[CPU], alloc[MEMORY]
     of_cpu = part(maths, cpu, nodes.view_nonzero_cpu + request.nonzero_cpu)

@@ -25,12 +25,14 @@ class TaintToleration:
 
     @shared_by(tolerations_of)
     def count(self, ask: Ask, nodes: Nodes) -> Any:
-        """float64[k]: the taints against the pod."""
+        """Return, for each node, the number of PreferNoSchedule taints that the pod does not tolerate."""
         tolerations = tolerations_of(ask.form)
         return nodes.attribute(soft_taints).map(lambda taints: count_unpreferred(taints or (), tolerations))
 
     def normalise(self, ask: Ask, raw: FloatArray) -> FloatArray:
-        """100 for the nodes without such taints, 0 for those with most."""
+        """Scale the counts: a node without untolerated taints gets 100 times the weight, and one with the most gets
+        0.
+        """
         most = raw.max(initial=0.0)
         if most == 0:
             return np.full(len(raw), MAX_SCORE * self.weight)
@@ -39,5 +41,5 @@ class TaintToleration:
 
 
 def soft_taints(node: Node) -> tuple[Taint, ...]:
-    """The PreferNoSchedule taints of a node."""
+    """Return the PreferNoSchedule taints of a node."""
     return tuple(taint for taint in node.obj.spec.taints if taint.effect == PREFER_NO_SCHEDULE)

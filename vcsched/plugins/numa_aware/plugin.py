@@ -1,8 +1,8 @@
-"""numa-aware: pods whose CPUs are pinned go where the kubelet will find them side by side (spec 07 §1).
+"""numa-aware: places pods with exclusive CPUs on nodes where the kubelet can align those CPUs (spec 07 §1).
 
-A pod names a policy (`volcano.sh/numa-topology-policy`), and goes to nodes whose kubelet has the same. One that names
-none is held to the policy of its node, since the kubelet holds it to that. Which CPUs it gets is chosen where it is
-placed (`resources.numa.nodes`), and stands on the pod when it is bound.
+A pod that names a policy (`volcano.sh/numa-topology-policy`) goes to nodes whose kubelet has the same policy. A pod
+that names none must satisfy the policy of its node, since the kubelet enforces that. Its CPUs are chosen when it is
+placed (`resources.numa.nodes`), and written to the pod when it is bound.
 """
 
 from typing import TYPE_CHECKING, Any, override
@@ -50,11 +50,11 @@ class NumaAware(Plugin):
     # ------------------------------------------------------------------ which nodes
 
     def matters(self, ask: Ask) -> bool:
-        """Whether some node may refuse such pods."""
+        """Return whether the NUMA filter applies to a pod, because it has pinned CPUs or names a policy."""
         return ask.form.pinned is not None
 
     def refuse(self, ask: Ask, nodes: Nodes, verdict: Any) -> None:
-        """Refuse nodes whose kubelet has another policy, or no CPUs that suit it."""
+        """Filter out the nodes whose kubelet has another topology policy, or no free CPUs that satisfy the policy."""
         asked = ask.form.pinned
         assert asked is not None
         if isinstance(nodes, OneNode):
@@ -68,7 +68,7 @@ class NumaAware(Plugin):
                 verdict.fail(np.array([fits[number] == fit for number in numbers]), fit.reason, fit.code)
 
     def _fit(self, number: float, asked: Wanted) -> Fit | None:
-        """Why nodes with this number do not take a pod."""
+        """Return why nodes in this NUMA state refuse a pod, or None. `number` is the state's id in the node table."""
         if obstacle := _obstacle(self._numa.known(number), asked.policy):
             return Fit(UNSCHEDULABLE if obstacle == _FULL and self._numa.could_give(number, asked) else ERROR, obstacle)
         refused = self._numa.given(number, asked).refused
@@ -80,14 +80,14 @@ class NumaAware(Plugin):
     # ------------------------------------------------------------------ which is best
 
     def differs(self, ask: Ask) -> bool:
-        """Whether nodes can differ for such pods, in how many NUMA nodes their CPUs would be in."""
+        """Return whether the score applies to a pod: its CPUs may span more NUMA nodes on one node than on another."""
         asked = ask.form.pinned
         if asked is None or not asked.policy:
             return False
         return asked.policy != SINGLE or len(asked.containers) + len(asked.inits) != 1
 
     def touched(self, ask: Ask, nodes: Nodes) -> Any:
-        """How many NUMA nodes the CPUs of the pod would be in."""
+        """Return, for each node, how many NUMA nodes the pod's CPUs would span."""
         numbers = nodes.numa
         if isinstance(nodes, OneNode):
             return self._touched(numbers, ask)
@@ -100,15 +100,15 @@ class NumaAware(Plugin):
         return float(cpus.layout.touched(self._numa.given(number, asked).cpus)) if cpus is not None else 0.0
 
     def fewer_are_better(self, ask: Ask, raw: Any) -> Any:
-        """100 down to 0 for the most among the candidates, times the weight."""
+        """Scale the numbers of NUMA nodes to scores from 100 down to 0 for the highest number, times the weight."""
         most = raw.max()
         return self._weight * (100.0 - np.floor(100.0 * raw / most if most else raw))
 
-    # ------------------------------------------------------------------ what people are told
+    # ------------------------------------------------------------------ explanations
 
     @override
     def explain(self, task: Task) -> str:
-        """Of the nodes that have room for the pod, but not CPUs side by side, the one that lacks least."""
+        """Describe the node that comes closest to fitting, of those with enough free resources but no aligned CPUs."""
         asked = task.form.pinned
         if asked is None:
             return ""
@@ -129,7 +129,7 @@ class NumaAware(Plugin):
 
 
 def _obstacle(cpus: Cpus | None, policy: str) -> str:
-    """Why pods that name a policy do not go to a node, whatever is free there; ""."""
+    """Return why a node refuses all pods with this topology policy, however many CPUs they request, or ""."""
     if not policy:
         return ""
     if cpus is None:

@@ -1,4 +1,4 @@
-"""What a node lacks for a pod whose CPUs are to be side by side, in a sentence for people."""
+"""Describes to users what a node lacks for a pod that needs NUMA-aligned CPUs."""
 
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple
@@ -10,7 +10,10 @@ if TYPE_CHECKING:
 
 
 class Shortage(NamedTuple):
-    """`needed` CPUs are wanted in `together` NUMA nodes, and `free` says how many each of them has."""
+    """A node's lack of aligned CPUs: a container needs `needed` CPUs within `together` NUMA nodes.
+
+    `free` has the number of free CPUs in each NUMA node.
+    """
 
     free: Sequence[int]
     needed: int
@@ -18,11 +21,11 @@ class Shortage(NamedTuple):
 
     @property
     def most(self) -> int:
-        """How many CPUs there are in so many NUMA nodes."""
+        """The most free CPUs that any `together` NUMA nodes have."""
         return sum(sorted(self.free, reverse=True)[: self.together])
 
     def told(self, node: str) -> str:
-        """`no NUMA node of n-7 has 8 free CPUs: 6 and 5`."""
+        """Return the shortage as a sentence, such as `no NUMA node of n-7 has 8 free CPUs: 6 and 5`."""
         *first, last = map(str, self.free)
         listed = f"{', '.join(first)} and {last}" if first else last
         if self.together == 1:
@@ -31,7 +34,7 @@ class Shortage(NamedTuple):
 
 
 def shortage(cpus: Cpus, asked: Wanted, refused: str) -> Shortage:
-    """What the node lacks for the container that is refused, when those before it have theirs."""
+    """Return what a node lacks for the `refused` container, after the earlier containers have got their CPUs."""
     containers = (*asked.inits, *asked.containers)
     place = [name for name, _ in containers].index(refused)
     free = (cpus.free or 0) & ~cpus.reserved

@@ -1,6 +1,6 @@
 """predicates: the node filters of kube-scheduler (spec 06 §2).
 
-One module a filter, over columns, put together in `plugin`.
+Each filter has its own module and works on all nodes at once. `plugin` registers them.
 """
 
 from vcsched.plugins.predicates.plugin import Predicates

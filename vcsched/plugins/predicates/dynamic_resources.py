@@ -24,7 +24,10 @@ UNAVAILABLE = "resourceclaim not available on the node"
 
 
 class DynamicResources:
-    """Made once per plugin object, since cached columns last while the same functions are registered."""
+    """The filters and the score for DRA ResourceClaims.
+
+    One instance is kept per plugin, because cached results last only while the same functions are registered.
+    """
 
     def register(self, plugin: Plugin, ssn: Session) -> None:
         self._devices = ssn.part(Devices)
@@ -38,7 +41,7 @@ class DynamicResources:
         ssn.ledgers.add(plugin, DeviceLedger(ssn))
 
     def explain(self, task: Task) -> str:
-        """Return how many devices match each request of a pod, and how many of them are free."""
+        """Return a sentence that says how many devices match each request of a pod, and how many of them are free."""
         return self._devices.availability(task)
 
     def has_devices(self, ask: Ask) -> bool:
@@ -66,7 +69,7 @@ class DynamicResources:
             verdict.fail(~matching(rule, nodes), UNAVAILABLE, UNRESOLVABLE)
 
     def refuse(self, ask: Ask, nodes: Nodes, verdict: Any) -> None:
-        """Refuse the nodes on which the allocator finds no devices for the open claims."""
+        """Filter out the nodes on which the allocator finds no devices for the pod's unallocated claims."""
         need = _need(ask)
         fits = self._devices.fits(need)
         if isinstance(nodes, OneNode):

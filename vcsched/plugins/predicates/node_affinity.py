@@ -31,18 +31,18 @@ def refuse(ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
 
 
 def matching(rule: NodeRule, nodes: Nodes) -> BoolArray:
-    """bool[k]: the nodes that a rule means."""
+    """Return a mask of the nodes that match a node selector and required node affinity."""
     fits: BoolArray = evaluate(rule, np.ones(nodes.k, dtype=np.bool_), *readers(nodes))
     return fits
 
 
 def problem(form: Form) -> str:
-    """Why no node of any cluster could fit; "" if one could."""
+    """Return why the pod's node affinity contradicts itself, so that no node could ever match, or ""."""
     return CONFLICT if rule_of(form).is_contradictory else ""
 
 
 def missing_labels(task: Task, nodes: Iterable[Node]) -> str:
-    """Which labels of the pod's nodeSelector no node has, in a sentence; "" if there are none."""
+    """Return a sentence that names the labels of the pod's nodeSelector that no node has, or ""."""
     wanted = dict(task.pod.spec.node_selector)
     for node in nodes:
         wanted = {key: value for key, value in wanted.items() if node.labels.get(key) != value}

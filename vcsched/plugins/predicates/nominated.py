@@ -1,5 +1,4 @@
-"""Nominated pods of other schedulers: the resources that they wait for are not given to pods that are no more
-important.
+"""Keeps pods of equal or lower priority off the resources that another scheduler has freed for a nominated pod.
 
 kube-scheduler evicts pods, nominates its own pod to the node, and binds it when the victims are gone. Refilling the
 node meanwhile would have the new pods evicted in turn, for ever.
@@ -26,7 +25,10 @@ HELD_S = 600.0
 
 
 class NominatedFilter:
-    """Registered only in sessions in which there is such a nomination."""
+    """The filter that reserves resources for the pods that other schedulers have nominated to a node.
+
+    It is registered only in sessions in which there is such a pod.
+    """
 
     def register(self, plugin: Plugin, ssn: Session) -> None:
         self._cluster = ssn.cluster

@@ -1,4 +1,4 @@
-"""Pods of which a node takes only one, whatever it has free. That rules out a gang without a dry run."""
+"""Recognizes pods of which a node can run only one. That can rule out a gang without a dry run."""
 
 from typing import TYPE_CHECKING
 
@@ -11,7 +11,10 @@ if TYPE_CHECKING:
 
 
 class OnePerNode:
-    """Lasts for one session. The arguments say which filters are enabled."""
+    """Tells whether a node can run only one pod of a kind, for one session.
+
+    `by_ports` and `by_affinity` say whether the host port and pod affinity filters are enabled.
+    """
 
     def __init__(self, ssn: Session, *, by_ports: bool, by_affinity: bool) -> None:
         self._ssn, self._by_ports, self._by_affinity = ssn, by_ports, by_affinity

@@ -1,9 +1,8 @@
-"""Predicates: whether a pod may run on a node, by the rules of Kubernetes (spec 06 §2).
+"""predicates: decides whether a pod may run on a node, by the rules of Kubernetes (spec 06 §2).
 
-Filters are asked in the order in which they are registered here. Reasons for a node are collected until one of them
-is unresolvable by evicting pods. Errors that do not depend on the node are reported once, before any node is checked.
-This includes what is wrong with the claims of a pod, and pods that need a part of a device, which
-is not built yet.
+Filters are asked in the order in which they are registered here. Reasons for a node are collected until one of them is
+unresolvable by evicting pods. Errors that do not depend on the node, such as those of a pod's claims or of its request
+for shared devices, are reported once, before any node is checked.
 """
 
 from typing import TYPE_CHECKING, override
@@ -44,10 +43,10 @@ _DEFERRED = "the claims of its namespace are costly to evaluate, and it has not 
 
 
 class Predicates(Plugin):
-    """`predicate.<Filter>Enable: false` leaves a filter out.
+    """Filters nodes as kube-scheduler does.
 
-    `predicate.CacheEnable` has no effect: answers are always kept by shape, with their reasons (spec 06 §2.4, §11 no.
-    7).
+    `predicate.<Filter>Enable: false` leaves a filter out. `predicate.CacheEnable` has no effect: answers are always
+    cached by shape, with their reasons (spec 06 §2.4, §11 no. 7).
     """
 
     name = "predicates"
@@ -86,7 +85,7 @@ class Predicates(Plugin):
 
     @override
     def open(self, ssn: Session) -> None:
-        self._problems = {}  # found once a session: to look for them in a weak dictionary takes longer than anything
+        self._problems = {}  # rebuilt in each session, which is cheaper than lookups in a weak dictionary
         self._nodes = ssn.nodes
         self._shared, self._claims = ssn.part(SharedDevices), ssn.part(Devices)
         self._ask, self._refusals = ssn.search.ask, ssn.refusals
@@ -137,12 +136,14 @@ class Predicates(Plugin):
 
     @override
     def explain(self, task: Task) -> str:
-        """Name a node selector that was misspelt or is for another cluster, and count the devices of claims."""
+        """Return a sentence that names node selector labels that no node has, and counts the devices for the pod's
+        claims.
+        """
         labels = node_affinity.missing_labels(task, self._nodes.values()) if self._node_affinity else ""
         return "; ".join(filter(None, (labels, self._dynamic_resources.explain(task))))
 
     def problem(self, task: Task) -> Fit | None:
-        """Why the pod fits no node, as far as that follows from its form and its claims alone."""
+        """Return why the pod fits no node, if that follows from its form and its claims alone; otherwise None."""
         if task.volume_claims and self._volume_binding is not None:
             need = self._ask(task).shape.need
             if need is not None and need.problem:
@@ -184,7 +185,7 @@ SILENT = {
     "the feature gate DynamicResourceAllocation decides": ("predicate.DynamicResourceAllocationEnable",),
     "the search for devices is limited by its steps": ("dynamicresources.filterTimeoutSeconds",),
 }
-"""What happens instead -> arguments without an effect."""
+"""The arguments that have no effect, keyed by a sentence that says what happens instead."""
 
 
 def _nothing(*_: object) -> None:

@@ -21,7 +21,10 @@ EXISTING = "node(s) didn't satisfy existing pods anti-affinity rules"
 
 
 class PodAffinityFilter:
-    """Made once per plugin object, since kept columns last while the same functions are registered."""
+    """The filter for required pod affinity and anti-affinity.
+
+    One instance is kept per plugin, because cached results last only while the same functions are registered.
+    """
 
     def register(self, plugin: Plugin, ssn: Session) -> None:
         self._world = ssn.cluster
@@ -62,7 +65,9 @@ class PodAffinityFilter:
                 verdict.fail(taken[domains.of[nodes.rows]], reason, UNSCHEDULABLE)
 
     def simulated(self, ask: Ask, node: Node) -> Fit | None:
-        """This filter alone on one node, as topology-aware preemption asks it (spec 06 §2.6)."""
+        """Run only this filter on one node, for topology-aware preemption (spec 06 §2.6). Return the refusal, or
+        None.
+        """
         if not self.applies(ask):
             return None
         verdict = Verdict(1, [])
@@ -71,7 +76,7 @@ class PodAffinityFilter:
         return Fit(code, verdict.texts[verdict.reasons[0] - 1]) if code else None
 
     def problem(self, form: Form) -> str:
-        """Why the terms of the pod cannot be read, or ""."""
+        """Return why the pod's affinity terms are invalid, or ""."""
         affinity = form.spec.affinity
         if affinity is None or not (affinity.pod_affinity or affinity.pod_anti_affinity):
             return ""

@@ -24,7 +24,7 @@ def refuse(ask: Ask, nodes: Nodes, verdict: Any) -> None:
 
 
 def wanted(form: Form) -> tuple[Port, ...]:
-    """The host ports that pods of a form want."""
+    """Return the host ports that pods of a form request."""
     ports: tuple[Port, ...] = form.compiled(_wanted)
     return ports
 

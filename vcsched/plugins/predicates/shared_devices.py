@@ -1,5 +1,4 @@
-"""Shared NPUs: a node that gives them out in shares takes no pod for which deviceshare chooses no card (spec 07
-§10)."""
+"""Keeps pods off nodes that share their NPUs, unless `deviceshare` chooses a card for the pod (spec 07 §10)."""
 
 from typing import TYPE_CHECKING
 
@@ -18,7 +17,10 @@ REASON = f"node(s) share their NPUs, which needs the plugin deviceshare with dev
 
 
 class SharedNpus:
-    """Made once per plugin object, since cached columns last while the same functions are registered."""
+    """The filter that keeps pods without a card assignment off nodes with shared NPUs.
+
+    One instance is kept per plugin, because cached results last only while the same functions are registered.
+    """
 
     def register(self, plugin: Plugin, ssn: Session) -> None:
         self._shared = ssn.part(SharedDevices)

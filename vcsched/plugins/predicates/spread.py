@@ -18,7 +18,10 @@ MISSING = f"{REASON} (missing required label)"
 
 
 class SpreadFilter:
-    """Made once per plugin object, since kept columns last while the same functions are registered."""
+    """The filter for hard topology spread constraints.
+
+    One instance is kept per plugin, because cached results last only while the same functions are registered.
+    """
 
     def register(self, plugin: Plugin, ssn: Session) -> None:
         self._counters = ssn.cluster.counters
@@ -46,7 +49,7 @@ class SpreadFilter:
 
 
 def problem(form: Form) -> str:
-    """Why the constraints of a pod cannot be read, or ""."""
+    """Return why the pod's topology spread constraints are invalid, or ""."""
     if not form.spec.topology_spread_constraints:
         return ""
     error: str = form.compiled(_error)

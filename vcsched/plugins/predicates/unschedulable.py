@@ -1,4 +1,4 @@
-"""Unschedulable nodes (`kubectl cordon`): only pods that tolerate the taint it stands for. Spec 06 §2.8."""
+"""Cordoned nodes: an unschedulable node takes only pods that tolerate the unschedulable taint (spec 06 §2.8)."""
 
 from vcsched.framework.plugin import Ask, Form, Nodes, Verdict, shared_by
 from vcsched.model.node import Node

@@ -1,7 +1,7 @@
-"""Volume binding: a pod runs where the volumes of its claims can be reached, and where those that it lacks are free or
-can be made. Spec 06 §2.15.
+"""Volume binding: a pod runs where its bound volumes are reachable, and its other claims can get one (spec 06 §2.15).
 
-Which volume a pod gets is decided with its node, and is undone with it (`VolumeLedger`).
+An unbound claim needs a free volume, or a new one that can be provisioned for the node. The volume is chosen together
+with the node, and released if that choice is undone (`VolumeLedger`).
 """
 
 from typing import TYPE_CHECKING, Any, override
@@ -25,7 +25,10 @@ STORAGE = "node(s) did not have enough free storage"
 
 
 class VolumeBindingFilter:
-    """Made once per plugin object, since kept columns last while the same functions are registered."""
+    """The filters that check whether a pod's volumes can be reached, matched or provisioned on a node.
+
+    One instance is kept per plugin, because cached results last only while the same functions are registered.
+    """
 
     def __init__(self, patience_s: float) -> None:
         self._patience_s = patience_s
@@ -61,7 +64,7 @@ class VolumeBindingFilter:
         return _need(ask).changed, self._topology.changed
 
     def refuse_far(self, ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
-        """Nodes that do not reach the volumes that there are, or are being made."""
+        """Filter out the nodes that cannot reach the pod's volumes that exist or are being provisioned."""
         need = _need(ask)
         for reach in need.reaches:
             if reach.rule is not None:
@@ -72,24 +75,29 @@ class VolumeBindingFilter:
             verdict.fail(rows != (node.row if node is not None else -1), UNMATCHED, UNRESOLVABLE)
 
     def refuse_making(self, ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
-        """Nodes where no volume can be made that a pod needs in any case."""
+        """Filter out the nodes for which a volume cannot be provisioned, for the claims that certainly need a new
+        one.
+        """
         need = _need(ask)
-        for wish in need.wishes[len(need.wishes) - need.made :] if need.may_match else need.wishes:
-            _refuse_making(wish, nodes, verdict)
+        for requirement in need.wishes[len(need.wishes) - need.made :] if need.may_match else need.wishes:
+            _refuse_making(requirement, nodes, verdict)
 
     def refuse_unmatched(self, ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
-        """What follows from which volumes are free: a wish that none suits needs a new one."""
+        """Filter out the nodes on which a claim matches no free volume, and no new one can be provisioned either."""
         need = _need(ask)
-        wishes = need.wishes[: len(need.wishes) - need.made]
-        for wish, matched in zip(wishes, self._storage.matches(wishes), strict=True):
+        requirements = need.wishes[: len(need.wishes) - need.made]
+        for requirement, matched in zip(requirements, self._storage.matches(requirements), strict=True):
             made = Verdict(nodes.k, verdict.texts)
-            _refuse_making(wish, nodes, made)
+            _refuse_making(requirement, nodes, made)
             fails = (made.codes != 0) & ~matched[nodes.rows] & (verdict.codes == 0)
             verdict.codes[fails], verdict.reasons[fails] = made.codes[fails], made.reasons[fails]
 
 
 class VolumeLedger(Ledger):
-    """Volumes are chosen with the node, and free again when it is taken back. What is bound keeps them."""
+    """Chooses the volumes of a pod together with its node.
+
+    They are released if the placement is undone. A pod that is bound keeps them.
+    """
 
     lasting = True
 
@@ -113,9 +121,9 @@ def _need(ask: Ask) -> Need:
     return need
 
 
-def _refuse_making(wish: VolumeRequirement, nodes: Nodes, verdict: Verdict) -> None:
-    """Where no new volume can be made for a wish."""
-    offer = wish.offer
+def _refuse_making(requirement: VolumeRequirement, nodes: Nodes, verdict: Verdict) -> None:
+    """Filter out the nodes for which no new volume can be provisioned that meets a claim's requirement."""
+    offer = requirement.offer
     if not offer.is_made:
         verdict.fail(np.ones(nodes.k, dtype=np.bool_), UNMATCHED, UNRESOLVABLE)
         return

@@ -19,7 +19,10 @@ REASON = "node(s) exceed max volume count"
 
 
 class VolumeLimitsFilter:
-    """Made once per plugin object, since kept columns last while the same functions are registered."""
+    """The filters for a node's limit of attached volumes, and for missing CSI drivers.
+
+    One instance is kept per plugin, because cached results last only while the same functions are registered.
+    """
 
     def register(self, plugin: Plugin, ssn: Session) -> None:
         self._attachments = ssn.part(Storage).attachments
@@ -54,7 +57,10 @@ class VolumeLimitsFilter:
         return need is not None and bool(need.shared)
 
     def refuse(self, ask: Ask, nodes: Nodes, verdict: Any) -> None:
-        """Volumes that no other pod has: two cells decide. The limit is shown as one more than it is, 0 for none."""
+        """Filter out the nodes whose attachment limit a pod would exceed, for a pod that shares no volume with others.
+
+        The node table stores each limit plus one, so that 0 can mean no limit.
+        """
         need = ask.shape.need
         assert need is not None
         for resource, count in need.volumes:
@@ -63,7 +69,10 @@ class VolumeLimitsFilter:
             verdict.fail(nodes.maths.both(limit > 0, is_full), REASON, UNSCHEDULABLE)
 
     def refuse_shared(self, ask: Ask, nodes: Nodes, verdict: Any) -> None:
-        """Some may be on the node already, which only the node itself can tell."""
+        """Filter out the nodes whose attachment limit a pod would exceed, for a pod that shares volumes with others.
+
+        A shared volume may be attached already, so each node's attachments are read.
+        """
         full = [node is not None and self._is_full(ask, node) for node in nodes.objects()]
         verdict.fail(full[0] if isinstance(nodes, OneNode) else np.array(full, dtype=np.bool_), REASON, UNSCHEDULABLE)
 

@@ -1,7 +1,7 @@
-"""Volume restrictions: what only one pod may use at a time.
+"""Volume restrictions: enforces the volumes that only one pod may use at a time.
 
-A claim with the access mode ReadWriteOncePod serves one pod, on whatever node; a pod of higher priority may take it by
-preemption. Some disks serve one pod a node. Volcano lacks this filter (spec 06 §11 no. 28).
+A claim with the access mode ReadWriteOncePod serves one pod in the whole cluster; a pod of higher priority may take it
+by preemption. Some disks serve only one pod per node. Volcano lacks this filter (spec 06 §11 no. 28).
 """
 
 from collections.abc import Hashable
@@ -26,7 +26,7 @@ def has_exclusive(ask: Ask) -> bool:
 
 
 def users(ask: Ask) -> Hashable:
-    """How many pods have the claims now."""
+    """Return how many placed pods use each of the pod's ReadWriteOncePod claims. This is the filter's version."""
     need = ask.shape.need
     return tuple([claim.placed for claim in need.exclusive]) if need is not None else ()
 

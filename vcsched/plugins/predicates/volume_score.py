@@ -1,6 +1,6 @@
-"""Volume score: with the feature gate StorageCapacityScoring, nodes whose storage is used least come first.
+"""Volume score: with the feature gate StorageCapacityScoring, prefers nodes whose storage is used least.
 
-`volumebinding.shape` says otherwise if wanted; `volumebinding.weight` multiplies the score. Spec 06 §2.15.
+`volumebinding.shape` sets another preference, and `volumebinding.weight` multiplies the score. Spec 06 §2.15.
 """
 
 from collections.abc import Sequence
@@ -22,7 +22,7 @@ _FULL = 100
 
 
 class Point(msgspec.Struct, frozen=True):
-    """A point of the function: a score from 0 to 10 for a utilisation in percent."""
+    """One point of `volumebinding.shape`: the score, from 0 to 10, at a storage utilisation in percent."""
 
     utilization: int = 0
     score: int = 0
@@ -32,7 +32,7 @@ DEFAULT = (Point(0, 10), Point(_FULL, 0))
 
 
 class VolumeScore:
-    """The scorer; made once per plugin object."""
+    """The score that ranks nodes by the utilisation of their storage. One instance is kept per plugin."""
 
     def __init__(self, args: Arguments) -> None:
         self._weight = args.typed(
@@ -54,9 +54,11 @@ class VolumeScore:
             ssn.batch_node_order.add(plugin, vector=self.score, applies=self.applies)
 
     def applies(self, ask: Ask) -> bool:
-        """Return whether nodes can differ: a class of the pod's new volumes has free ones, or counts its storage."""
+        """Return whether the score applies: a class of the pod's unbound claims has free volumes or reports
+        capacity.
+        """
         need, storage = ask.shape.need, self._storage
-        names = [] if need is None else [wish.class_name for wish in need.wishes]
+        names = [] if need is None else [requirement.class_name for requirement in need.wishes]
         return any(name in storage.pools or storage.offers.counts(name) for name in names)
 
     def score(self, ask: Ask, nodes: Nodes) -> FloatArray:
@@ -65,7 +67,9 @@ class VolumeScore:
         )
 
     def _of(self, usage: Sequence[tuple[int, int]]) -> float:
-        """The mean over classes, each with the storage that is asked for and that there is."""
+        """Return a node's weighted score: the mean over storage classes, each given as (requested, available)
+        storage.
+        """
         if not usage:
             return 0.0
         scores = [score_of(self._shape, asked, there) for asked, there in usage]
@@ -73,7 +77,7 @@ class VolumeScore:
 
 
 def score_of(shape: Sequence[Point], asked: int, there: int) -> int:
-    """From 0 to 100, along straight lines between the points."""
+    """Return the score, 0 to 100, for using `asked` of the storage that is `there`, interpolating `shape` linearly."""
     used = _FULL if there == 0 or asked > there else asked * _FULL // there
     if used <= shape[0].utilization:
         return 10 * shape[0].score

@@ -1,4 +1,4 @@
-"""Volume zone: a pod runs where the volumes of its claims are, as their labels say. Spec 06 §2.14."""
+"""Volume zone: a pod runs only in the zones that the labels of its bound volumes name (spec 06 §2.14)."""
 
 import numpy as np
 

@@ -16,11 +16,11 @@ from vcsched.columns.space import MEMORY, PODS
 from vcsched.columns.table import BoolArray, FloatArray
 
 _ROUNDS = 10_000
-"""An upper limit that is not reached in practice: 1,000 queues with random requests need 20 to 120 rounds."""
+"""The most rounds of the division. It is not reached in practice: 1,000 queues with random requests need 20 to 120."""
 
 
 class Vessels(NamedTuple):
-    """The queues that take part, one per column; amounts are float64[C, Q]."""
+    """The inputs of `water_fill`: each queue's weight, request, limit and guarantee. Amounts are float64[C, Q]."""
 
     weight: FloatArray  # float64[Q]; below 0 counts as 0
     request: FloatArray
@@ -31,11 +31,11 @@ class Vessels(NamedTuple):
 def limits(
     total: FloatArray, guaranteed: FloatArray, guarantee: FloatArray, capability: FloatArray
 ) -> tuple[FloatArray, FloatArray]:
-    """Return what queues may hold at most, float64[C, Q] each: for admission, and for dividing the cluster.
+    """Return two limits for each queue, both float64[C, Q]: one for admission, and one for dividing the cluster.
 
     `total` and `guaranteed` (the sum of all guarantees) are float64[C]. A capability of cpu or memory that is 0 or less
-    is no limit. The two results differ for another resource of which the guarantees leave nothing, if the queue has no
-    guarantee of it: admission then has the limit 0, and the division has no limit (spec 05 §1.1, POS drops the entry).
+    is no limit. The two results differ only for a resource other than cpu and memory that is entirely guaranteed to
+    other queues: admission then has the limit 0, and the division has no limit (spec 05 §1.1, POS drops the entry).
     """
     capability = capability.copy()
     always = capability[: MEMORY + 1]
@@ -82,7 +82,10 @@ def water_fill(total: FloatArray, queues: Vessels, tolerance: FloatArray) -> Flo
 
 
 def _fill_beside_guarantees(total: FloatArray, queues: Vessels, tolerance: FloatArray) -> FloatArray:
-    """Divide like `water_fill`, but set aside each guarantee above its queue's part; the others divide the rest."""
+    """Divide like `water_fill`, but give a queue its guarantee first wherever that exceeds its part by weight.
+
+    The other queues divide the rest.
+    """
     aside = nothing = np.zeros_like(queues.guarantee)
     while True:
         others = queues._replace(request=np.where(aside > 0, 0.0, queues.request), guarantee=nothing)
@@ -93,7 +96,7 @@ def _fill_beside_guarantees(total: FloatArray, queues: Vessels, tolerance: Float
 
 
 def _parts(weight: FloatArray) -> FloatArray | None:
-    """Return each queue's part of a round, float64[Q, 1]; None if no queue has a weight."""
+    """Return each queue's fraction of the total weight, as float64[Q, 1], or None if no queue has a weight."""
     weights = weight.sum()
     return (weight / weights)[:, None] if weights else None
 
@@ -121,8 +124,9 @@ def divide(
 ) -> tuple[FloatArray, FloatArray]:
     """Return what queues deserve and the most they may use, by queue row; 0 for the queues that take no part.
 
-    Queues that are confined to the same node groups (see `shared_groups`) first divide those, and request no more.
-    `kept_free` has the guarantees with those of GPU types summed up. No other queue gets a share of them.
+    Queues that are confined to the same node groups (see `shared_groups`) first divide those groups, and their requests
+    are cut to the result. `kept_free` has the guarantees, with those of GPU types summed up. No other queue gets a
+    share of a guarantee.
     """
     rows = np.flatnonzero(takes_part)
     guaranteed = guarantee[:, alive].sum(axis=1)

@@ -21,8 +21,11 @@ def numbers_of(
     overused: Mapping[str, bool] | None,
     allowance: FloatArray | None = None,
 ) -> Callable[[], QueueNumbers]:
-    """Copy what sessions change, and return a function that computes the numbers. If `overused` is None, a queue is
-    overused when it holds something, and all of its `allowance`."""
+    """Copy the sums that sessions change, and return a function that computes the queue gauges from the copies.
+
+    If `overused` is None, a queue is overused when it holds something and has reached its `allowance` in every
+    resource.
+    """
     table, n = ssn.queue_table, ssn.queue_table.n
     held, requested, inqueue = (own[:, :n].copy() for own in (table.charged, table.requested, table.inqueue))
     weight, known = table.weight[:n].copy(), dict(overused or {})

@@ -50,11 +50,13 @@ _TEXT = "queue resource quota insufficient"
 
 
 class Proportion(Plugin):
-    """`deserved`, `allowance` and `limit` are float64[C, rows], by row of the queue table; 0 for queues without jobs.
+    """Divides the cluster among queues by weight.
 
-    A queue deserves its share of what pods of other schedulers leave of the cluster: it may reclaim and keep that
-    amount. Its allowance is its share of all usable nodes. Beyond that it borrows, up to its limit. The allowance is a
-    limit too under `sharesAreLimits`.
+    A queue *deserves* its share of what pods of other schedulers leave of the cluster: it may reclaim and keep that
+    amount. Its *allowance* is its share of all usable nodes. Beyond that it borrows, up to its *limit*. The allowance
+    is a limit too under `sharesAreLimits`.
+
+    `deserved`, `allowance` and `limit` are float64[C, rows], by row of the queue table; 0 for queues without jobs.
     """
 
     name = "proportion"
@@ -156,7 +158,10 @@ class Proportion(Plugin):
             ssn.before_preemption.add(self, partial(self._allow_borrowed, bound))
 
     def _allow_borrowed(self, bound: FloatArray | None) -> None:
-        """Record what queues hold, and raise the bound in place: a borrower need not shrink to its share to preempt."""
+        """Record what queues hold, and raise `bound` in place to include what they have borrowed without harm.
+
+        Otherwise a borrowing queue would have to shrink to its share before it could preempt.
+        """
         shared, _, alive, _, _, requested, *_ = self._inputs
         held = self._ssn.queue_table.charged[:, : len(alive)].copy()
         most_held = self._charges.highest(self._ssn.steady, held)
@@ -214,7 +219,9 @@ class Proportion(Plugin):
             self._reported = np.where((most.sum(axis=1) <= shared)[:, None], most, self._due)
 
     def _look_ahead(self, ssn: Session) -> FloatArray:
-        """Compute what queues may hold once their restarting pods are back, and return what they then deserve."""
+        """Compute what queues may hold once other queues' restarting pods are back, and return what they then
+        deserve.
+        """
         shared, total, *others = self._inputs
         self._requests.forget(ssn.cluster.lengths.finished)
         ssn.demand_dropped.add(self, lambda job: self._requests.forget([job], PENDING))
@@ -230,7 +237,7 @@ class Proportion(Plugin):
         return deserved
 
     def current(self) -> FloatArray:
-        """Return what queues would deserve if the jobs that get their pods only after admission had them."""
+        """Return what queues deserve, counting the future pods of jobs that get their pods only after admission."""
         if self._with_all_pods is None:
             shared, _, alive, active, weights, requested, *limits = self._inputs
             self._with_all_pods = self._due
@@ -240,14 +247,17 @@ class Proportion(Plugin):
         return self._with_all_pods
 
     def own(self) -> FloatArray:
-        """Return what queues would deserve if each that is in use requested everything, also on idle tainted nodes."""
+        """Return each queue's own share: what it would deserve if every queue in use requested everything.
+
+        Idle resources of tainted nodes are included.
+        """
         if self._own is None or self._own_version != self._ssn.cluster.global_version:
             self._own_version = self._ssn.cluster.global_version
             self._own = self._if_all_busy(self._usable.unusable - self._usable.out_of_service)
         return self._own
 
     def given(self) -> FloatArray:
-        """Return `own` with the idle resources of the nodes that are out of service."""
+        """Return each queue's own share (see `own`) as if the nodes that are out of service were available."""
         return self._if_all_busy(self._usable.unusable) if self._usable.out_of_service.any() else self.own()
 
     def _if_all_busy(self, further: FloatArray) -> FloatArray:
@@ -259,8 +269,11 @@ class Proportion(Plugin):
         return divide(self._tolerance, shared, alive, in_use, weights, everything, *limits)[0]
 
     def _with_full_demand(self, queue: Queue) -> tuple[FloatArray, list[bool]]:
-        """Divide the cluster as if a queue requested everything, because its share is cut to its requests. Returns what
-        queues would deserve, and for each resource whether a reclaimable queue holds more than that."""
+        """Divide the cluster as if a queue requested everything, since a share never exceeds the queue's requests.
+
+        Return what queues would then deserve, and for each resource whether another reclaimable queue holds more than
+        that.
+        """
         table, row = self._ssn.queue_table, queue.row
         if row not in self._with_demand:
             shared, _, alive, active, weights, requested, *limits = self._inputs
@@ -313,8 +326,11 @@ class Proportion(Plugin):
         return overused
 
     def exceeds(self, queue: Queue, wanted: dict[int, float]) -> bool:
-        """Return whether the queue would hold more than its allowance of one of the main resources. The allowance is
-        capped by pod requests, but a job may get its pods after admission, so the part by weight counts too."""
+        """Return whether adding `wanted` would take the queue beyond its share of one of the main resources.
+
+        The allowance is capped by the requests of existing pods, but a job may get its pods only after admission. So
+        the queue must exceed both its allowance and its part by weight alone.
+        """
         row = queue.row
         for column, amount in self._types.main(wanted).items():
             charged, allowance, least = self._terms[column]
@@ -324,9 +340,11 @@ class Proportion(Plugin):
         return False
 
     def is_reached(self, queue: Queue) -> bool:
-        """Return whether the queue would exceed its share with the average of its pending pods. This spares a look at
-        each job of a long backlog. The share must be exceeded for every GPU type, because a job without pods may want
-        any."""
+        """Return whether the queue would exceed its share with one more pod of the average size of its pending pods.
+
+        This avoids checking each job of a long backlog. The share must be exceeded for every GPU type, because a job
+        without pods may need any.
+        """
         row, requested = queue.row, self._ssn.queue_table.cells.requested
         pods = max(1.0, requested[PODS][row] - self._charged[PODS][row])
         average = {c: (requested[c][row] - held[row]) / pods for c, held in enumerate(self._charged) if c != PODS}
@@ -335,7 +353,7 @@ class Proportion(Plugin):
         return not self._usable.has_unmet(queue) and all(self.exceeds(queue, each) for each in (average, *by_type))
 
     def wants(self, queue: Queue) -> bool:
-        """Return False if the queue may reclaim for no pod at all."""
+        """Return whether the queue might reclaim for some pod: it is open, and has not reached its allowance."""
         return self._is_open(queue) and (self._ssn.compat.shares_are_limits or not self.is_overused(queue))
 
     def overuse_hint(self, queue: Queue) -> RetryHint:
@@ -346,9 +364,10 @@ class Proportion(Plugin):
     def is_allocatable(self, queue: Queue, task: Task) -> bool:
         """Return whether the queue is open and may hold the task. Partially bound gangs may exceed the allowance.
 
-        A task that cannot start has no part in the allowance. It is let through, so that its reason comes from the
-        nodes and autoscalers see it. So is a task for which pods were evicted: shares follow requests, so the evictions
-        themselves can shrink its queue's allowance.
+        Two other kinds of task only have to fit the queue's limit. One is a task that no node could take, which the
+        allowance does not include; it passes so that its reason comes from the nodes and autoscalers see it. The other
+        is a task for which pods were evicted: shares follow requests, so the evictions themselves can shrink its
+        queue's allowance.
         """
         if not self._is_open(queue) or (self._guarantees.columns and self._guarantees.short(queue, task)):
             return False
@@ -472,7 +491,9 @@ class Proportion(Plugin):
         return REJECT
 
     def _why_not_admitted(self, queue: Queue, found: list[Excess], needs: Needs) -> Why:
-        """Explain a refused admission. Without a capability or others' guarantees, the limit is the whole cluster."""
+        """Explain why a job is not admitted: by its queue's capability, others' guarantees, or the size of the
+        cluster.
+        """
         return self._why_at_limit(queue, found, needs) or held_for_admitted()
 
     def admitted(self, job: Job) -> None:
@@ -511,7 +532,7 @@ def _weights(ssn: Session) -> FloatArray:
 
 
 def _is_in_use(queue: Queue) -> bool:
-    """Return whether a queue without jobs owns a share: it has had some, or a protection limit marks it as a team's."""
+    """Return whether a queue without jobs still owns a share: it has had jobs, or it has a protection limit."""
     return queue.departures > 0 or (queue.name != ROOT and PROTECTION_LIMIT in queue.obj.metadata.annotations)
 
 

@@ -26,7 +26,9 @@ def without_gaps(
     requested: FloatArray,
     *limits: np.ndarray,
 ) -> FloatArray:
-    """Return what queues deserve of the total if their requests may return to the recent peaks in `most`."""
+    """Return what queues deserve of `total`, lowered to what they would if requests returned to their peaks in
+    `most`.
+    """
     gaps = (most - requested >= tolerance[:, None]) & alive
     if not (gaps & (requested - deserved < tolerance[:, None])).any():
         return deserved  # the queues with gaps would not deserve more with their peak requests

@@ -11,19 +11,22 @@ ABOUT = (
 )
 
 Warn = Callable[[str, Any, str, Any], Any]
-"""(key, value, what it should be, what is used instead)"""
+"""A function that reports an unusable argument. It takes the key, the value, what is expected, and the fallback."""
 
 
 class Percent(NamedTuple):
-    """Of a node, in use."""
+    """A pair of cpu and memory values, usually the percentages of a node that are in use."""
 
     cpu: float
     memory: float
 
 
 class Params(NamedTuple):
-    """Nodes below `thresholds` take pods from nodes above `targets`; pods with at least the priority of
-    `threshold_class` are not evicted."""
+    """The parameters of `lowNodeUtilization`.
+
+    Nodes below `thresholds` take pods from nodes above `targets`. Pods with at least the priority of `threshold_class`
+    are not evicted.
+    """
 
     thresholds: Percent = Percent(100, 100)
     targets: Percent = Percent(100, 100)
@@ -33,7 +36,7 @@ class Params(NamedTuple):
 
 
 def read(given: Any, warn: Warn) -> Params | None:
-    """The parameters out of the argument `strategies`; None if it names only strategies that do not exist."""
+    """Return the parameters that the argument `strategies` gives, or None if it names only unknown strategies."""
     if given and not isinstance(given, list):
         warn("strategies", given, "a list of {name, params}", LOW_NODE_UTILIZATION)
     if not given or not isinstance(given, list):
@@ -67,6 +70,9 @@ def _of_type[T](given: Mapping[str, Any], key: str, kind: type[T], default: T, w
 
 
 def _percent(params: Mapping[str, Any], key: str, warn: Warn) -> Percent:
-    """Both default to 100, which no node exceeds. The percentage of pods is ignored, since pods are not measured."""
+    """Read a pair of cpu and memory percentages from the parameter `key`.
+
+    Both default to 100, which no node exceeds. A percentage of pods is ignored, since pods are not measured.
+    """
     given = _of_type(params, key, dict, {}, warn)
     return Percent(_of_type(given, "cpu", int, 100, warn), _of_type(given, "memory", int, 100, warn))

@@ -48,7 +48,7 @@ class Rescheduling(Plugin):
             ssn.victim_tasks.add(self, self.victims)
 
     def victims(self, tasks: Sequence[Task]) -> list[Task]:
-        """The running tasks that are to leave busy nodes."""
+        """Return the running tasks to evict from busy nodes, or [] until the interval has passed."""
         assert self._last is not None
         assert self._params is not None
         if self._ssn.steady - self._last < self._interval:

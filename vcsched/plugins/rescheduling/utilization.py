@@ -23,7 +23,7 @@ _SYSTEM = {"system-cluster-critical": 2_000_000_000, "system-node-critical": 2_0
 
 
 class _Use:
-    """A node and its measured use; `percent` falls as pods leave."""
+    """A node and its measured utilisation. `percent` is lowered as pods are chosen for eviction."""
 
     def __init__(self, node: Node, percent: Percent) -> None:
         capacity = resources.amounts(node.obj.status.capacity)
@@ -34,15 +34,15 @@ class _Use:
         self.offered = Percent(allocatable.get(CPU, 0.0), allocatable.get(MEMORY, 0.0))
 
     def is_below(self, thresholds: Percent) -> bool:
-        """Whether the use is below all of these thresholds."""
+        """Return whether the node's utilisation is below the thresholds for both cpu and memory."""
         return all(use < limit for use, limit in zip(self.percent, thresholds, strict=True))
 
     def is_above(self, targets: Percent) -> bool:
-        """Whether the use is above one of these thresholds."""
+        """Return whether the node's utilisation is above the target for cpu or for memory."""
         return any(use > limit for use, limit in zip(self.percent, targets, strict=True))
 
     def room(self, targets: Percent) -> Percent:
-        """The difference to the targets, in milli-cpu and bytes."""
+        """Return how much more the node can take before it reaches the targets, in milli-cpu and bytes."""
         return Percent(
             *(
                 int(whole * target / 100 - whole * use / 100)
@@ -51,7 +51,7 @@ class _Use:
         )
 
     def lose(self, request: Percent) -> None:
-        """Subtract a pod with these requests."""
+        """Lower the node's utilisation by the requests of a pod that is evicted."""
         left = (
             use - asked * 100 / whole if whole else use
             for use, asked, whole in zip(self.percent, request, self.machine, strict=True)
@@ -60,7 +60,7 @@ class _Use:
 
 
 class Utilization:
-    """One round."""
+    """One round of the `lowNodeUtilization` strategy, which chooses pods to evict from busy nodes."""
 
     def __init__(self, ssn: Session, params: Params) -> None:
         self._ssn = ssn
@@ -69,7 +69,7 @@ class Utilization:
         self._important = named.value if named is not None else _SYSTEM.get(params.threshold_class, 1 << 31)
 
     def victims(self, tasks: Sequence[Task]) -> list[Task]:
-        """The tasks to be evicted."""
+        """Return the tasks among `tasks` to evict, so that they move from busy nodes to idle ones."""
         params = self._params
         uses = list(self._measured())
         low = [u for u in uses if not u.node.obj.spec.unschedulable and u.is_below(params.thresholds)]
@@ -95,7 +95,7 @@ class Utilization:
         return victims
 
     def _measured(self) -> Iterable[_Use]:
-        """Nodes whose load is known."""
+        """Yield the utilisation of each node that has a fresh measurement."""
         for node in self._ssn.nodes.values():
             load = load_of(self._ssn.cluster.loads, node.obj)
             if load is None or not load.is_fresh(self._ssn.now):
@@ -110,14 +110,16 @@ class Utilization:
         return priority is None or priority < self._important
 
     def _fits_one(self, task: Task, low: list[_Use]) -> bool:
-        """Whether an idle node would take the pod."""
+        """Return whether any of the underused nodes in `low` would take the pod."""
         search = self._ssn.search
         ask = search.ask(task)
         return any(not search.reasons_at(ask, use.node.row, room=True) for use in low)
 
 
 def _rank(task: Task) -> tuple[bool, int, int, float, str]:
-    """Pods without a priority are evicted first, then those with the lowest, then those with the lowest QoS class."""
+    """Return a pod's eviction sort key: no priority comes first, then the lowest priority, then the lowest QoS
+    class.
+    """
     priority = task.pod.spec.priority
     try:
         promised = int(qos(task.pod))

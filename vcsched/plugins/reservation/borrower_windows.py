@@ -1,8 +1,9 @@
 """Gives a starving borrower a time window, its *turn*, in which it can start although other queues reclaim.
 
-Busy owners would take its nodes as they are drained, and evict it as soon as it started. During a turn, its reservation
-holds against them too, and its pods are bound with a minimum run time. A turn grows with the job's wait, so one will
-outlast any drain. The pause after it bounds what a queue can cost the others, whatever it submits.
+Otherwise busy queues within their own shares would take its nodes as they are drained, and evict it as soon as it
+started. During a turn, its reservation holds against those queues too, and its pods are bound with a minimum run time.
+A turn grows with the job's wait, so eventually one outlasts any drain. The pause after a turn bounds what a queue can
+cost the others, whatever it submits.
 """
 
 from typing import TYPE_CHECKING, Final
@@ -20,14 +21,17 @@ if TYPE_CHECKING:
     from vcsched.plugins.reservation.kept import ActiveReservation
 
 FRACTION: Final = 1 / 6
-"""The length of a turn as a fraction of the job's wait, and also of the time until its queue's next turn."""
+"""The length of a turn as a fraction of the job's wait. It is the same fraction of the time between two turns."""
 SHORTEST_S: Final = 7200.0
 RUNTIME: Final = "1h"
-"""The minimum run time of a job that starts in its turn and has none."""
+"""The minimum run time that a job gets if it starts in its turn and states none itself."""
 
 
 class BorrowerWindows:
-    """The turns of all queues. They outlast a reload. After a restart, each queue can have a new turn at once."""
+    """The time windows (turns) in which starving jobs that borrow are protected from other queues.
+
+    They survive a configuration reload. After a restart, each queue can have a new turn at once.
+    """
 
     _ssn: Session
 
@@ -51,12 +55,15 @@ class BorrowerWindows:
         return len(self._until) < count
 
     def is_of(self, job: Job) -> bool:
-        """Return whether a job has its turn now."""
+        """Return whether a job is in its turn now, the window in which its reservation holds against other queues."""
         return job.uid in self._until
 
     def offer(self, active: ActiveReservation) -> None:
-        """Begin the turn of a starving borrower if its queue may have one, and all known ends of the awaited pods lie
-        within it. The job's pods must have waited too, so that no turn follows right after an eviction."""
+        """Begin the turn of a starving borrower, if it qualifies.
+
+        Its queue must not be pausing after an earlier turn, and all known ends of the awaited pods must lie within the
+        turn. The job's pods must have waited too, so that no turn follows right after an eviction.
+        """
         ssn, key = self._ssn, (active.rank.queue, active.rank.is_gang)
         if key in self._next_at or not protection_limit_s(active.queue, ssn.queues):
             return
@@ -68,8 +75,11 @@ class BorrowerWindows:
             self._until[active.uid], self._next_at[key] = ssn.now + length_s, ssn.now + length_s / FRACTION
 
     def _shields(self, active: ActiveReservation) -> bool:
-        """Return whether the job's queue runs more than its own share on the reserved nodes. A turn would keep other
-        queues from reclaiming those pods, and the reservation drains them without one."""
+        """Return whether the job's queue runs more than its own share on the reserved nodes.
+
+        A turn would then keep other queues from reclaiming those pods, and the reservation drains them even without a
+        turn.
+        """
         ssn, queue = self._ssn, active.queue
         if queue is None or not ssn.queue_shares.exist:
             return False
@@ -84,7 +94,10 @@ class BorrowerWindows:
         self._until.pop(active.uid, None)
 
     def annotations(self, task: Task) -> dict[str, str] | None:
-        """Return the annotation that protects a pod which is bound in its job's turn, up to the job's minimum."""
+        """Return the minimum run time annotation for a pod that is bound in its job's turn, or None.
+
+        Only the pods up to the job's minimum get it.
+        """
         if (job := task.job) is None or not self.is_of(job) or min_runtime_s(task, self._ssn.queues):
             return None
         bound = readiness.holding(job.counts) - job.counts[ALLOCATED]

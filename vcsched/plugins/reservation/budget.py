@@ -1,8 +1,9 @@
-"""The budget of reservations: which jobs may reserve beside the others, and which nodes are open to them.
+"""Limits reservations: which jobs may reserve in addition to the others, and which nodes are open to them.
 
-A queue's own share is the budget of the jobs within it. Of the other jobs, the first gang and the first single pod may
-reserve any number of nodes, and further ones a fraction. A reservation counts against a job only if it is on nodes that
-the job can use, and the job does not outrank it. The reservation of a single pod never counts against a gang.
+Jobs within their queue's own share are limited by that share. Of the other jobs, the first gang and the first single
+pod may reserve any number of nodes, and further ones only a fraction of the cluster. A reservation counts against a job
+only if it is on nodes that the job can use, and the job does not outrank it. The reservation of a single pod never
+counts against a gang.
 """
 
 from math import inf
@@ -26,17 +27,20 @@ if TYPE_CHECKING:
     from vcsched.plugins.reservation.table import ReservationTable
 
 FURTHER_FRACTION: Final = 0.02
-"""The fraction of all nodes that may be reserved after adding a further reservation."""
+"""The fraction of all nodes that may be reserved once there is more than one reservation of a kind."""
 FIRST_FRACTION: Final = 0.5
-"""Replaces `FURTHER_FRACTION` for a queue's first reservation, where no plugin says which queues borrow."""
+"""The fraction of all nodes that may be reserved after a queue's first reservation, if no plugin computes shares."""
 LARGE_PLAN_FRACTION: Final = 0.25
 """A plan is large if it has this fraction of the nodes that its job can use."""
 MAX_OWNER_RESERVATIONS: Final = 8
-"""How many reservations within its own share a queue may have, unless `FURTHER_FRACTION` of the nodes are more."""
+"""The most reservations that a queue may have within its own share.
+
+In a large cluster the limit is `FURTHER_FRACTION` of the number of nodes, if that is more.
+"""
 
 
 def most_nodes(ssn: Session, table: ReservationTable, job: Job, rank: Rank) -> float:
-    """Return how many nodes a job may reserve, in place of any that it has."""
+    """Return the most nodes that a job may reserve. A reservation that the job already has is not counted."""
     if not table.all:
         return inf
     if not _fit_capabilities(ssn, table, job, rank):
@@ -62,13 +66,17 @@ def _is_rival(other: ActiveReservation, job: Job, usable: BoolArray) -> bool:
 
 
 def is_too_distant(ssn: Session, job: Job, plan: Plan, horizon_s: float) -> bool:
-    """Return whether a plan starts beyond a horizon, which grows in proportion for plans that are not large."""
+    """Return whether a plan starts too far ahead to be worth reserving.
+
+    For a large plan the limit is `horizon_s`. For a smaller one it is longer, in inverse proportion to the plan's
+    nodes.
+    """
     wait_s = plan.at - ssn.now
     return wait_s > horizon_s and wait_s * len(plan.parts) > horizon_s * many_nodes(ssn, job)
 
 
 def many_nodes(ssn: Session, job: Job) -> float:
-    """Return the number of nodes from which a job's plan is large."""
+    """Return the least number of nodes at which a job's plan counts as large."""
     return LARGE_PLAN_FRACTION * int(_usable_nodes(ssn, job).sum())
 
 
@@ -78,8 +86,11 @@ def _ahead_of(job: Job, rank: Rank, among: Iterable[ActiveReservation]) -> list[
 
 
 def closed_to(ssn: Session, table: ReservationTable, job: Job, rank: Rank) -> set[str]:
-    """Return the names of the nodes that a job's plan must leave out: those that are reserved, and those on which its
-    pods would exclude a reserved gang."""
+    """Return the names of the nodes that a job's plan must leave out.
+
+    These are the nodes of reservations that the job does not outrank, and the nodes on which its pods would block such
+    a reserved gang through anti-affinity.
+    """
     ahead = _ahead_of(job, rank, table.all.values())
     closed = {name for other in ahead for name in other.plan.parts}
     domains: set[Domain] = set()
@@ -102,7 +113,9 @@ def _fit_capabilities(ssn: Session, table: ReservationTable, job: Job, rank: Ran
 
 
 def _usable_nodes(ssn: Session, job: Job) -> BoolArray:
-    """Return by row whether a node could ever take one of a job's pods. All could, for a job that has none yet."""
+    """Return a mask of the nodes that could ever take one of a job's pods. For a job without pods, that is all
+    nodes.
+    """
     table, pools, groups = ssn.node_table, ssn.usable.pools(), ssn.usable.groups_of(job)
     usable = np.full(table.n, not job.pending)
     for form in {task.form for task in job.pending.values()}:

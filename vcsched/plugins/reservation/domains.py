@@ -26,10 +26,10 @@ def plan_in_domains(
     among: list[int] | None,
     not_before: float,
 ) -> Plan | None:
-    """Return the earliest plan for those of the tasks that belong to a part, as `make_plan` does.
+    """Return the earliest plan for the tasks that belong to a part of a gang, within its topology constraint.
 
-    The `DOMAINS` domains with the most free slots now are compared by amounts, and trials only confirm the earliest.
-    If all of them fail, the next ones follow.
+    The arguments are those of `make_plan`. The `DOMAINS` domains with the most free slots now are compared by amounts,
+    and trials only confirm the earliest. If all of them fail, the next `DOMAINS` follow.
     """
     constraint = part.constraint
     if constraint is None or not constraint.is_hard:

@@ -1,7 +1,8 @@
-"""Pods that would keep a reserved gang from starting although they run on other nodes.
+"""Keeps out the pods that would block a reserved gang although they run on other nodes.
 
-Required anti-affinity, the pod's or the gang's, can cover a rack or a zone, and the pod is then kept out of it.
-A rival, such as another user of a ReadWriteOncePod claim, is kept off all nodes. `plan` awaits those that run already.
+Required anti-affinity, the pod's or the gang's, can cover a rack or a zone, and the pod is then kept out of that
+domain. A rival, such as another user of a ReadWriteOncePod claim, is kept off all nodes. Pods of either kind that
+already run are awaited by the `plan`.
 """
 
 from typing import TYPE_CHECKING, Any, Final
@@ -30,7 +31,7 @@ EVERYWHERE: Final[Domain] = "", ""
 
 
 class Exclusions:
-    """The domains in which other pods would exclude the pods of one plan."""
+    """The topology domains that other pods must stay out of, so that they do not block the pods of one plan."""
 
     def __init__(self, ssn: Session, plan: Plan) -> None:
         self._planned = [(task, ssn.nodes[name].labels) for name, part in plan.parts.items() for task in part.tasks]
@@ -42,7 +43,7 @@ class Exclusions:
                     self._domains.setdefault(term, set()).add((key, labels[key]))
 
     def closed_to(self, task: Task, terms: list[PodTerm], rivals: list[Task]) -> Iterator[Domain]:
-        """Yield the domains that a pod with these `wide_terms` and rivals must stay out of."""
+        """Yield the domains that a pod must stay out of. `terms` are its `wide_terms`, and `rivals` its `rivals_of`."""
         if not self._tasks.isdisjoint(rivals):
             yield EVERYWHERE
         for term, domains in self._domains.items():

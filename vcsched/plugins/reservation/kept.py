@@ -35,19 +35,23 @@ PURPOSE = "which has a reservation"
 IN_TURN = "which has a reservation (a turn beyond its share, after a long wait)"
 
 KnownEnds = Callable[["list[Task]", float], "dict[Task, float]"]
-"""Returns the known ends of pods that run, or start at the given time."""
+"""A function that returns the known end of each pod, assuming that a pending pod starts at the given time."""
 
 
 class ActiveReservation:
-    """The reservation of one gang. `tasks` are those that it needs to start. Older reservations have a lower `number`.
+    """The reservation of one gang: its nodes, and the part of its queue's limits that it needs.
+
+    `tasks` are the pods that the gang needs to start, and `conflict_kinds` the union of theirs. Older reservations have
+    a lower `number`. `wanted` is what the gang needs of its queue's limits. `lends` says whether its nodes take guests.
 
     `spare` has, for each node and resource column, what other pods may use in addition to the idle amount; it is
-    negative where idle resources are reserved. `wanted` is what the gang needs of its queue's limits, and `leaving`
-    has the pods that are expected to end in time. `checked_at` is the monotonic time of the last trial, and
-    `is_suspect` says that a node has changed since in a way that may rule the gang out. `lends` says whether its nodes
-    take guests. `conflict_kinds` are those of its pods together. `earliest` is the time by which a borrower must
-    end: for an owner it leaves out guessed ends, which may come much sooner. `passed` has the keys of the jobs that
-    lost the nodes to their own queue on the way here. Taking them back from another queue would close a circle.
+    negative where idle resources are reserved. `leaving` has the pods that are expected to end in time. `earliest` is
+    the time by which a borrowing pod must end. For a gang within its queue's own share it ignores guessed ends, because
+    those may come much sooner.
+
+    `checked_at` is the monotonic time of the last trial, and `is_suspect` says that a node has changed since then in a
+    way that may rule the gang out. `passed` has the keys of the jobs that lost these nodes to a job of their own queue.
+    They may not take the nodes back from another queue, because that would form a cycle.
     """
 
     def __init__(
@@ -110,14 +114,18 @@ class ActiveReservation:
         return max(self._known_ends(self.plan.awaited(), now).values(), default=0.0)
 
     def passers_in(self, plan: Plan) -> list[Job]:
-        """Return the jobs of the same queue that have taken a reserved node by priority, and delay a new plan."""
+        """Return the jobs of the same queue that took a reserved node by their higher priority, and delay the new
+        `plan`.
+        """
         parts, in_time = self.plan.parts, set(self.leaving)
         late = [task for task in plan.awaited() if task.node_name in parts and task not in in_time]
         jobs = [task.job for task in late if task.uid not in parts[task.node_name].leaving]
         return [job for job in jobs if job is not None and job.queue is self.queue and job.priority > self.priority]
 
     def hold(self) -> Hold:
-        """Return the reservation as an entry of the list of holds."""
+        """Return the reservation as a `Hold`, the record of withheld idle resources that explains why other jobs
+        wait.
+        """
         amounts = np.maximum(-np.array(self.spare), 0.0)
         purpose = IN_TURN if self.rank.has_turn else PURPOSE
         at, rows = self.plan.at, tuple(self.rows)
@@ -143,7 +151,7 @@ class ActiveReservation:
 
 
 def precedence(kept: ActiveReservation) -> tuple[int, int]:
-    """Return the sort key of the reservations of one queue."""
+    """Return the sort key of a reservation within its queue: the highest priority first, then the oldest."""
     return -kept.job.priority, kept.number
 
 
@@ -165,6 +173,8 @@ def missing_in(ssn: Session, queues: Container[str], reservations: Sequence[Acti
 
 
 def increased(request: Request, missing: dict[int, float]) -> Request:
-    """Return a request increased in the resources that it asks for, so a pod without GPUs never waits for a gang that
-    lacks only GPUs."""
+    """Return a request plus the `missing` amounts, but only in the resources that it requests.
+
+    A pod without GPUs thus never waits for a gang that lacks only GPUs.
+    """
     return request_of({c: amount + missing.get(c, 0.0) if amount > 0 else amount for c, amount in request.items})

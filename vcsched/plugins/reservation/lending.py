@@ -1,4 +1,4 @@
-"""Lending: single pods that fit nowhere else run on reserved nodes as guests, until the gang could start but for them.
+"""Lending: single pods that fit nowhere else run on reserved nodes as guests, until only they block the gang.
 
 A guest is bound with the annotation `volcano.sh/guest-of`, whose value is the uid of the gang, so it is still known
 after a restart. A guest becomes an ordinary pod when the gang starts without evicting it, or when it turns out to be
@@ -27,7 +27,10 @@ PROTECTING: Final = ("pdb", "cdp", "conformance")
 
 
 class Guests:
-    """The guests of all reservations. `are_allowed` says whether nodes are lent in this session."""
+    """The evictable pods (guests) that run on reserved nodes until the reserving gang can start.
+
+    `are_allowed` says whether nodes are lent in this session.
+    """
 
     _ssn: Session
 
@@ -38,7 +41,7 @@ class Guests:
         self._evicted: set[str] = set()  # keys of jobs
 
     def begin(self, ssn: Session) -> None:
-        """Start a session. The first one finds the guests by their annotation."""
+        """Start a session. In the first session, find the existing guests by their annotation."""
         self._ssn = ssn
         if not self._is_wanted:
             return
@@ -50,7 +53,10 @@ class Guests:
         self._evicted.difference_update(ssn.cluster.departed)
 
     def may_be_guest(self, task: Task) -> bool:
-        """Return whether a pod is the only one of its job, may be evicted, and has a controller that replaces it."""
+        """Return whether a pod may run on a reserved node as a guest.
+
+        It must be the only pod of its job, be evictable, and have a controller that replaces it.
+        """
         job = task.job
         return (
             self.are_allowed
@@ -77,7 +83,7 @@ class Guests:
         return self._hosts.get(task.uid) == job.uid and task.status != RELEASING
 
     def has_any(self, job: Job) -> bool:
-        """Return whether a gang may have guests."""
+        """Return whether any pod is recorded as a guest of this gang."""
         return job.uid in self._hosts.values()
 
     def keep_for_good(self, uid: str) -> None:
@@ -85,8 +91,11 @@ class Guests:
         self._hosts = {pod: host for pod, host in self._hosts.items() if host != uid}
 
     def end_of(self, guest: Task) -> float:
-        """Return a guest's end for a plan: a moment from now, so that empty nodes are preferred, and the later the
-        longer the guest has run, so that the least work is lost."""
+        """Return the end time that a plan assumes for a guest, which is a moment from now.
+
+        It is after now, so that empty nodes are preferred. It is later the longer the guest has run, so that the least
+        work is lost.
+        """
         now, started = self._ssn.now, guest.pod.status.start_time
         ran_s = 0.0 if started is None else max(0.0, now - started.timestamp())
         return now + 1e-6 * (1 + ran_s)
@@ -125,6 +134,6 @@ class Guests:
 
 
 def _host(task: Task) -> str:
-    """Return the uid of the gang whose guest a pod says it is, or "" if it cannot be a guest."""
+    """Return the uid of the gang named by a pod's `guest-of` annotation, or "" if it has none or cannot be a guest."""
     is_single = task.job is not None and len(task.job.tasks) == 1
     return task.pod.metadata.annotations.get(GUEST_OF, "") if is_single else ""

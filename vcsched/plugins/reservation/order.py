@@ -1,8 +1,8 @@
 """The job order of the reservation plugin: small jobs first, with ageing.
 
-A job queues as if it had been created later, by a handicap that grows with its size. A job that needs a whole node or
-more has the full handicap, so gangs queue by age among themselves. No job is overtaken by one that was created more
-than the full handicap later. The key does not depend on the clock, so the order of blocked jobs stays cached.
+A job is ordered as if it had been created later, by a handicap that grows with its size. A job that needs a whole node
+or more has the full handicap, so gangs are ordered by age among themselves. No job is overtaken by one that was created
+more than the full handicap later. The key does not depend on the clock, so the order of blocked jobs stays cached.
 """
 
 from itertools import islice
@@ -18,7 +18,10 @@ if TYPE_CHECKING:
 
 
 class SizeOrder:
-    """Orders the jobs among which no other plugin has a preference. `handicap_s` is the full handicap."""
+    """Orders small jobs before large ones where no other plugin has a preference.
+
+    A job of a whole node or more is ordered as if it had been created `handicap_s` seconds later.
+    """
 
     def __init__(self, handicap_s: float) -> None:
         self._handicap_s = handicap_s

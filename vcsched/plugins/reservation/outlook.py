@@ -1,4 +1,4 @@
-"""When the pods of each node are expected to end, and what those hold that never do."""
+"""When the pods of each node are expected to end, and what the pods that never end hold."""
 
 from collections.abc import Callable
 from math import inf
@@ -15,40 +15,46 @@ if TYPE_CHECKING:
     from vcsched.model.node import Node
 
 PODS_IN_A_STEP = 16
-"""The ends of so many pods cost one step of the search budget."""
+"""Reading the expected ends of this many pods costs one step of the search budget."""
 
 EndsOf = Callable[[list[Task]], list[float]]
-"""Returns the expected end of each pod of one node as a unix time; infinity for a pod that never ends."""
+"""A function that returns the expected end of each pod of one node as a unix time; infinity if it never ends."""
 
 
 class Ends(NamedTuple):
-    """A node's pods that will end, with their times, earliest first. A trial may move shared charges between pods, so
-    `requests` has theirs from before."""
+    """The expected ends of a node's pods.
+
+    `in_order` has the pods that will end, with their times, earliest first. `requests` has each pod's request from
+    before any trial, because a trial may move shared charges between pods.
+    """
 
     in_order: list[tuple[float, Task]]
     requests: dict[Task, Request]
 
 
 class Outlook:
-    """Cache for the plans of one session, which ask about the same nodes. Key: a node's row. Value: its `Ends`, and
-    the requests of its pods that never end. An entry in `room_log` invalidates a row, and a change of credit all."""
+    """Cache of when the pods of each node will end, shared by the plans of one session.
+
+    Key: a node's row. Value: its `Ends`, and the requests of its pods that never end. An entry in `room_log`
+    invalidates a row. All rows are invalidated when a namespace's run-time estimates gain or lose trust.
+    """
 
     def __init__(self, ssn: Session, ends_of: EndsOf) -> None:
         self._ssn, self._ends_of = ssn, ends_of
         self._position, self._credit_changes = ssn.cluster.room_log.position, ssn.cluster.lengths.credit_changes
         self._ends: dict[int, Ends] = {}
-        self._endless: dict[int, dict[int, float]] = {}
+        self._never_ending: dict[int, dict[int, float]] = {}
 
     def refresh(self) -> None:
-        """Invalidate what has changed. Call it before asking."""
+        """Drop the entries of the nodes that have changed. Call it before reading the cache."""
         log, credit_changes = self._ssn.cluster.room_log, self._ssn.cluster.lengths.credit_changes
         changed = log.since(self._position, self._ssn.node_table.n) if credit_changes == self._credit_changes else None
         self._position, self._credit_changes = log.position, credit_changes
         if changed is None:
-            self._ends, self._endless = {}, {}
+            self._ends, self._never_ending = {}, {}
         for row in changed or ():
             self._ends.pop(row, None)
-            self._endless.pop(row, None)
+            self._never_ending.pop(row, None)
 
     def ends_on(self, node: Node) -> Ends:
         """Return when the pods of a node end."""
@@ -64,7 +70,7 @@ class Outlook:
     def could_hold(self, node: Node, request: Request) -> bool:
         """Return whether a request fits on a node beside the pods that never end."""
         row, alloc = node.row, self._ssn.node_table.cells.alloc
-        held = self._endless.get(row)
+        held = self._never_ending.get(row)
         if held is None:
-            held = self._endless[row] = total_with_pods([task for task in node.tasks.values() if never_ends(task)])
+            held = self._never_ending[row] = total_with_pods([task for task in node.tasks.values() if never_ends(task)])
         return all(alloc[column][row] - held.get(column, 0.0) > amount - EPSILON for column, amount in request.items)

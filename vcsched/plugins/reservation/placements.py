@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from vcsched.plugins.reservation.kept import ActiveReservation
 
 ANY_POD: Final = "any pod"
-"""Stands among the kinds of a pod that can conflict with every other, through anti-affinity or spread constraints."""
+"""The conflict kind of a pod that can conflict with any other pod, through anti-affinity or spread constraints."""
 
 
 def conflict_kinds(task: Task) -> frozenset[str]:
@@ -43,10 +43,11 @@ def may_conflict(one: frozenset[str], other: frozenset[str]) -> bool:
 
 
 class PlacementChecks:
-    """The results of the dry runs of one session.
+    """Dry runs that check whether a pod on a reserved node would keep the gang from fitting, cached for one session.
 
     Key: a pod's shape and a node's row. Value: the reservation and the uids of the node's pods at that time, and
-    whether the gang still fits. An entry is invalid once the reservation or the pods differ. `version` counts entries.
+    whether the gang still fits. An entry is invalid once the reservation or the pods differ. `version` grows with each
+    entry.
     """
 
     def __init__(self, ssn: Session) -> None:
@@ -55,13 +56,17 @@ class PlacementChecks:
         self.version = 0
 
     def is_cleared(self, shape: Shape, kept: ActiveReservation, node: Node) -> bool | None:
-        """Return whether a pod of this shape leaves the gang its place on a node; None if that is not known."""
+        """Return whether the gang still fits a reserved node beside a pod of this shape, or None if that is not
+        known.
+        """
         known = self._results.get((shape, node.row))
         return known[2] if known is not None and known[0] is kept and known[1] == node.tasks.keys() else None
 
     def examine(self, task: Task, reserved: Iterable[tuple[ActiveReservation, Node]]) -> None:
-        """Make the dry runs for a pending task on those of the nodes that have the resources for it. Reservations must
-        not apply meanwhile."""
+        """Make the dry runs for a pending task on each reserved node that has the resources for it.
+
+        Call it inside `Planner.planning`, so that reservations do not apply.
+        """
         ssn = self._ssn
         for kept, node in reserved:
             shape = ssn.search.shapes.of(task)
@@ -74,7 +79,7 @@ class PlacementChecks:
                 self.version += 1
 
     def _gang_fits(self, kept: ActiveReservation, node: Node, newcomer: Task | None) -> bool | None:
-        """Return whether the gang's pods fit a node beside a newcomer; None if that does not fit itself."""
+        """Return whether the gang's pods fit a node beside `newcomer`, or None if the newcomer itself does not fit."""
         leaving = kept.leaving_from(node, self._ssn.now)
         with closing(Trial(self._ssn)) as trial:
             if newcomer is not None and not trial.start(newcomer, node):

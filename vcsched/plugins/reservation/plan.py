@@ -37,16 +37,16 @@ LOOKED_AT = 200
 """The number of candidate nodes for tasks of one form, or twice the number of tasks if that is more."""
 
 ENOUGH_PODS = 1_000
-"""Once the candidates have so many pods that will end, further nodes are read only if the task fits none of them."""
+"""Once the candidate nodes have this many pods that will end, more nodes are read only if the task fits none."""
 
 SLOTS_IN_A_STEP = 8
-"""So many candidate nodes cost one step of the search budget."""
+"""Reading this many candidate nodes costs one step of the search budget."""
 
 DOMAINS = 8
 """The most topology domains, such as zones, in which a gang with required pod affinity is tried."""
 
 SOONEST_S = 60.0
-"""The least time for which a plan holds, even if its nodes are free already."""
+"""The earliest start of any plan, in seconds from now, even if its nodes are free already."""
 
 
 Slot = tuple[float, float, int]
@@ -54,8 +54,12 @@ Slot = tuple[float, float, int]
 
 
 class NodePlan(NamedTuple):
-    """A plan's part of one node: the gang's tasks there and their amounts by resource column, the uids of the pods that
-    are expected to have ended when the gang starts, and the pods that must have ended, also on other nodes."""
+    """The part of a reservation plan that concerns one node.
+
+    `tasks` are the gang's tasks there, and `amounts` their requests by resource column. `leaving` has the uids of the
+    pods that are expected to have ended when the gang starts. `awaited` has the pods that must have ended, including
+    those on other nodes.
+    """
 
     tasks: tuple[Task, ...]
     amounts: dict[int, float]
@@ -86,7 +90,7 @@ class Plan(NamedTuple):
         return total
 
     def is_free(self) -> bool:
-        """Return whether the gang waits for terminating pods at most."""
+        """Return whether all pods that the gang still waits for, if any, are already terminating."""
         return all(task.status == RELEASING for task in self.awaited())
 
 
@@ -137,10 +141,12 @@ class _Timeline:
         return math.inf
 
     def keep(self, task: Task, when: float) -> None:
-        """Add a task that the trial has placed here, and that fits at this time, to what the plan takes."""
+        """Reserve the node's resources for a task that the trial has placed on it, and that fits from the time
+        `when`.
+        """
         self.until = max(self.until, when)
         self._tasks.append(task)
-        self.kept = total_with_pods(self._tasks)  # pods that share a claim divide its charge anew
+        self.kept = total_with_pods(self._tasks)  # pods that share a claim divide its charge again
 
     def part(self, at: float) -> NodePlan:
         """Return this node's part of a plan whose gang starts at this time."""
@@ -159,8 +165,8 @@ def make_plan(
 ) -> Plan | None:
     """Return the earliest plan for these tasks, or None if they would not start even on drained nodes.
 
-    Nodes whose names are in `taken` are left out. If `among` is given, only the nodes with these rows are used. Of
-    the nodes that are free by `not_before`, the last ones are taken, because they idle least.
+    Nodes whose names are in `taken` are left out. If `among` is given, only the nodes with these rows are used. Among
+    the nodes that are free by `not_before`, those that become free last are chosen, because they idle least.
     """
     by_form: dict[Form, list[Task]] = {}
     for task in tasks:
@@ -200,7 +206,7 @@ def earliest_start(ssn: Session, tasks: list[Task], rows: list[int], outlook: Ou
 
 
 class _Planner:
-    """Builds one plan inside a trial.
+    """Builds one reservation plan inside a trial.
 
     `domain` has the topology labels of the first node that got a task with required pod affinity.
     """
@@ -260,7 +266,9 @@ class _Planner:
         return False
 
     def place_together(self, tasks: list[Task]) -> bool:
-        """Have the gang placer find nodes for all tasks among the drained candidates, and then take those slots."""
+        """Place all tasks at once with the gang placer, on the drained candidate nodes. Return whether all found a
+        slot.
+        """
         ssn, trial, job = self._ssn, self._trial, tasks[0].job
         assert job is not None
         for ask in {ask.shape: ask for ask in map(ssn.search.ask, tasks)}.values():
@@ -280,9 +288,11 @@ class _Planner:
         )
 
     def _slots(self, rows: IntArray, request: Request, tasks: int, pods: float = math.inf) -> list[Slot]:
-        """Return a heap of the first slots of the candidates among these nodes, for so many tasks. Nodes that never
-        have a slot are left out, and so are the last candidates once the others have `pods` pods that will end, or
-        enough of them are free."""
+        """Return a heap with the first slot of each candidate node among `rows`, to place a number of `tasks`.
+
+        Nodes that never have a slot are left out. The list also ends early once enough nodes are free, or once its
+        nodes have more than `pods` pods that will end.
+        """
         ssn, count = self._ssn, max(LOOKED_AT, 2 * tasks)
         if self._among is not None:
             rows = rows[np.isin(rows, self._among)]
@@ -321,13 +331,16 @@ class _Planner:
         return self._timelines[node.row]
 
     def _end_of(self, task: Task) -> float:
-        """Return the expected end of a pod on any node; infinity also for one that the trial has placed."""
+        """Return the expected end of a pod on any node, or infinity if it never ends or the trial has placed it."""
         assert task.node is not None
         return next((end for end, other in self._timeline_of(task.node).ends() if other is task), math.inf)
 
     def _place(self, task: Task, slots: list[Slot], refused: list[Slot], *, skips_refusing: bool) -> bool:
-        """Place a task in the earliest slot of the heap that the filters accept, and move the slots that they refuse to
-        `refused`. With `skips_refusing`, a node that a filter refuses because of other pods is not drained first."""
+        """Place a task in the earliest slot of the heap that the filters accept, and return whether there was one.
+
+        Slots that the filters refuse are moved to `refused`. With `skips_refusing`, a node that a filter refuses
+        because of other pods is not drained first.
+        """
         ssn, trial, request = self._ssn, self._trial, task.request
         while slots and slots[0][0] < math.inf:
             when, _, row = slot = heapq.heappop(slots)
@@ -354,8 +367,11 @@ class _Planner:
         return False
 
     def _drain(self, timeline: _Timeline, task: Task, when: float, blockers: list[Task]) -> float:
-        """Remove the blockers, the node's pods that end by `when`, and then further ones until the task fits.
-        Returns the time at which it fits, or infinity if it never does."""
+        """Remove pods in the trial until the task fits the node, and return the time at which it does, or infinity.
+
+        The `blockers` and the pods that end by `when` are removed first, and then further pods in the order of their
+        ends.
+        """
         trial, ends = self._trial, timeline.ends()
         for other in blockers:
             trial.remove(other)

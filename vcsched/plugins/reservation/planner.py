@@ -1,4 +1,4 @@
-"""Finds the plan of a job: on which nodes that are open to it, and when, its nodes and its queue let it start."""
+"""Plans a job's reservation: on which nodes it can start, and when those nodes and its queue's limits allow that."""
 
 from collections import Counter
 from contextlib import contextmanager
@@ -35,7 +35,10 @@ if TYPE_CHECKING:
 
 
 class Planner:
-    """`is_planning` is True during a trial, in which reservations do not apply."""
+    """Finds the nodes to reserve for a job, and the time at which the job can start on them.
+
+    `is_planning` is True during a trial, in which reservations do not apply.
+    """
 
     _ssn: Session
     _shared_outlook: Outlook
@@ -58,7 +61,7 @@ class Planner:
         self._no_nodes.clear()
 
     def after_actions(self) -> None:
-        """Read the nominations again, because the actions may have made some."""
+        """Drop the cached nominations, because the actions may have made new ones."""
         self._nominated = None
 
     @contextmanager
@@ -71,7 +74,7 @@ class Planner:
             self.is_planning = before
 
     def rank_of(self, job: Job) -> Rank:
-        """Return the rank that a job has now."""
+        """Return a job's current `Rank`, which decides whether it may take the nodes of other reservations."""
         return self._ranking.rank(job, amounts_to_start(self._ssn.space, job), self._table.in_queue(job.queue))
 
     def has_known_end(self, plan: Plan) -> bool:
@@ -83,9 +86,12 @@ class Planner:
         )
 
     def plan(self, job: Job, among: list[int] | None = None, *, is_timed: bool = True) -> Plan | None:
-        """Return a job's plan on the nodes with these rows, or else on those that are open to it. Returns None if the
-        job may not be placed or its queue's limits rule it out. Unless the plan `is_timed`, only its nodes set its
-        time. A plugin's error counts as a failed plan of this job only."""
+        """Return a job's reservation plan, or None if the job may not be placed or its queue's limits rule it out.
+
+        The plan uses the node rows in `among` or, if that is None, all nodes that are open to the job. Unless
+        `is_timed` is set, the plan's time ignores the queue's limits. A plugin's error counts as a failed plan of this
+        job only.
+        """
         ssn, queue, tasks = self._ssn, job.queue, tasks_to_start(job)
         if not tasks or queue is None or readiness.counted(job.counts) + len(tasks) < job.min_available:
             return None
@@ -110,8 +116,10 @@ class Planner:
         return None
 
     def _will_buy_nodes(self, job: Job) -> bool:
-        """Return whether a job reserves only its queue's capability. Its nodes may not exist yet, and an autoscaler
-        would count reserved ones as room for other jobs."""
+        """Return whether a job expects nodes from an autoscaler, and so reserves only its queue's capability.
+
+        Its nodes may not exist yet, and an autoscaler would count reserved nodes as free for other jobs.
+        """
         ssn, own = self._ssn, self._table.all.get(job.key)
         if job.partially_bound or not ssn.scale_ups.could_grow_for(job):
             return False
@@ -121,8 +129,11 @@ class Planner:
         return bool(ssn.diagnoser.over_capabilities(job))
 
     def _without_nodes(self, job: Job, tasks: list[Task]) -> Plan | None:
-        """Return a plan that waits for the capabilities. A job that no present node suits may never get one, so it
-        drains its queue for `HORIZON_S` at most, unless it is starving."""
+        """Return a plan that reserves no nodes, and only waits until the capabilities over the job allow it; or None.
+
+        A job that no present node suits may never get one, so it drains its queue for `HORIZON_S` at most, unless it is
+        starving.
+        """
         ssn = self._ssn
         ends = capability_ends(ssn, job, self._with_those_ahead(job, total_with_pods(tasks)), self._outlook(job))
         if ends is None or not (ends or job.key in self._table.all):
@@ -137,8 +148,12 @@ class Planner:
         return Plan(at, {}, tuple(awaited), tuple(ends), waits_for_queue=True)
 
     def _ends_in_pools(self, job: Job) -> dict[Task, float] | None:
-        """Return the pods that must end for the NodePools' limits to allow a job, or None if they never do. A starving
-        job asks unless that is certain, and one that may reclaim need not wait for them."""
+        """Return the pods, with their ends, that must end before the NodePools' limits allow a job; None if they never
+        do.
+
+        A starving job gets None only if the obstacle is certain. Neither a starving job nor one that may reclaim waits
+        for any pod.
+        """
         ssn = self._ssn
         ceilings = session_ceilings(ssn, job)
         if (obstacle := obstacle_of(ceilings)) is not None:
@@ -148,7 +163,9 @@ class Planner:
         return ceiling_ends(ssn, ceilings, self._outlook(job))
 
     def _timed(self, job: Job, tasks: list[Task], plan: Plan, taken: set[str], among: list[int] | None) -> Plan | None:
-        """Return a plan that also waits for the queue's limits, or an earlier one on other GPU types."""
+        """Return `plan` delayed until the queue's limits allow it too, or an earlier plan on other GPU types, or
+        None.
+        """
         ssn, wanted = self._ssn, self._with_those_ahead(job, plan.total())
         assert job.queue is not None
         timed = with_queue_time(ssn, job.queue, tasks[0], wanted, plan, self._outlook(job))
@@ -166,8 +183,11 @@ class Planner:
         return min(found, key=attrgetter("at")) if found else None
 
     def _with_joint_guess(self, job: Job, plan: Plan) -> Plan:
-        """Return a large borrower's plan with the time at which all its nodes will probably be free, which is later
-        than the guess for any one of them. A smaller gang can replace its slowest nodes."""
+        """Return `plan`, delayed to when all its nodes will probably be free if it is a large plan of a borrowing gang.
+
+        That time is later than the guess for any single node. A smaller gang needs no such delay, because it can
+        replace its slowest nodes.
+        """
         is_borrowing_gang = len(plan.parts) > 1 and self._ranking.borrows(job, self.rank_of(job))
         if not (is_borrowing_gang and len(plan.parts) >= budget.many_nodes(self._ssn, job)):
             return plan
@@ -176,7 +196,7 @@ class Planner:
         return plan._replace(at=max(plan.at, at))
 
     def _freed_for_others(self, job: Job) -> set[str]:
-        """Return the names of the nodes to which other jobs are nominated, except those that a job has reserved."""
+        """Return the names of the nodes to which other jobs are nominated, except those that this job has reserved."""
         if self._nominated is None:
             self._nominated = {
                 node.name: other
@@ -188,7 +208,9 @@ class Planner:
         return {name for name, other in self._nominated.items() if other is not job and name not in own}
 
     def _with_those_ahead(self, job: Job, total: dict[int, float]) -> dict[int, float]:
-        """Return a gang's amounts, increased by the reservations that go first under its capability."""
+        """Return a gang's amounts in `total`, plus those of its queue's earlier reservations if a capability
+        applies.
+        """
         if not self._ssn.limits.over(job.queue_name):
             return total
         own, rank = self._table.all.get(job.key), self.rank_of(job)
@@ -233,13 +255,17 @@ class Planner:
         return plan
 
     def _outlook(self, job: Job) -> Outlook:
-        """Return the ends of pods as a job sees them. Only its own pods, its guests and a stall make a difference."""
+        """Return the expected ends of pods for planning this job.
+
+        Most jobs share one `Outlook`. A job gets its own if it has placed pods or guests, or during the pause after a
+        stall.
+        """
         if job.is_all_pending() and not self._guests.has_any(job) and not self._stalls.is_paused(self._ssn.steady):
             return self._shared_outlook
         return Outlook(self._ssn, partial(self._expected_ends, job))
 
     def known_ends(self, job: Job, tasks: list[Task], now: float) -> dict[Task, float]:
-        """Return the ends of those pods that have a known one. A job's guests end whenever it wants."""
+        """Return the end of each of these pods that has a known one. The job's guests count as ending now."""
         ends = self._ssn.cluster.lengths.known_ends(tasks, now, learned=self._learns)
         if self._guests.has_any(job):
             ends.update({task: now for task in tasks if self._guests.is_guest_of(job, task)})
@@ -271,7 +297,10 @@ def _nodes_with(ssn: Session, columns: set[int]) -> set[str]:
 
 
 def _too_late(ssn: Session, plan: Plan) -> list[str]:
-    """If a plan's pods would run into a maintenance, return all nodes that go down before they would end."""
+    """Return the nodes to avoid if a plan's pods would run into a node maintenance, or else [].
+
+    Those are all nodes that go down before the pods would end.
+    """
     health = ssn.cluster.health
     for name, part in plan.parts.items() if health.starts else ():
         end = plan.at + max([health.needed_s(task) for task in part.tasks])

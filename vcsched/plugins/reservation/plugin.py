@@ -46,7 +46,7 @@ _CENTURY_S = 100 * 365 * 86400.0  # bounds that default, since no duration excee
 
 
 class Reservation(Plugin):
-    """The reservation plugin.
+    """Reserves nodes for gangs that have waited too long.
 
     `after` is how long a gang of several nodes waits for a reservation, and `starving-after` how long any job does.
     With `learn`, the run times of similar pods count as known. With `lend`, reserved nodes take evictable guests.
@@ -124,13 +124,15 @@ class Reservation(Plugin):
             ssn.wake_at(regained)
 
     def _annotations(self, task: Task) -> dict[str, str] | None:
-        """Return what the bind of a guest, or of a job in its turn, adds to the pod."""
+        """Return the annotations for the bind of a guest pod, or of a pod whose job is in its borrower's turn."""
         as_guest = self._rules.mark_guest(task) if self._guests.are_allowed else None
         return as_guest or self._ranking.turns.annotations(task)
 
     def prepare(self) -> None:
-        """Before the first action, bring the reservations up to date, and make those that a restart, a reload or the
-        loss of a node has ended."""
+        """Bring the reservations up to date before the first action.
+
+        Reservations that were lost to a restart, a reload or the loss of a node are made again.
+        """
         self._upkeep.review()
         if self._unplanned:
             self._selection.restore(self._unplanned)

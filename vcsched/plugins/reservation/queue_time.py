@@ -53,8 +53,10 @@ def queue_would_allow(ssn: Session, queue: Queue, tasks: Sequence[Task]) -> bool
 def with_queue_time(
     ssn: Session, queue: Queue, probe: Task, wanted: dict[int, float], plan: Plan, outlook: Outlook
 ) -> Plan | None:
-    """Return a plan of nodes with the time at which the queue's limits allow `wanted` too, and with the pods that end
-    under those limits by then. Returns None if they never do. `probe` is one of the gang's pending tasks."""
+    """Return `plan`, delayed until the queue's limits allow `wanted` too, or None if they never do.
+
+    The result also lists the pods under those limits that end by then. `probe` is one of the gang's pending tasks.
+    """
     request = request_of(wanted)
     # Once as much again is left for other jobs, the reservation hardly limits them, and no further pod is read.
     is_capped = bool(ssn.limits.over(probe.job or queue.name))
@@ -105,7 +107,10 @@ def capability_ends(ssn: Session, job: Job, wanted: dict[int, float], outlook: O
 
 
 def ceiling_ends(ssn: Session, ceilings: list[Ceiling], outlook: Outlook) -> dict[Task, float] | None:
-    """Return the same for the limits of node pools, counted in each pod's main resource."""
+    """Return the pods that must end for the limits of node pools to allow a job, with their times.
+
+    Return None if the limits never allow it. Pods are counted by their main resource.
+    """
     awaited: dict[Task, float] = {}
     outlook.refresh()
     for ceiling in ceilings:

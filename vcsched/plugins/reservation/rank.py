@@ -1,8 +1,9 @@
-"""Which of two jobs goes first where reservations are concerned.
+"""Decides which of two jobs has precedence for a reservation.
 
-Between queues, the job that is further within its queue's share does. Otherwise the job order decides, except that no
-team's priorities take what another has reserved of its own share. Pods, plans and the budget all follow this order. It
-agrees with reclaim: no nodes are drained for a gang that a waiting job would evict as soon as it started.
+Between queues, the job that is further within its queue's share comes first. Otherwise the job order decides, except
+that a queue's priorities cannot take what another queue has reserved within its own share. Pods, plans and the budget
+all follow this order. It agrees with reclaim: no nodes are drained for a gang that a waiting job would evict as soon as
+it started.
 """
 
 from math import inf, pow
@@ -28,21 +29,24 @@ if TYPE_CHECKING:
 BORROWED: Final = 0
 """The entitlement of a job that takes its queue beyond its share."""
 DESERVED: Final = 1
-"""That of a job which is within the share only because other queues leave a part of theirs."""
+"""The entitlement of a job that is within its queue's share only because other queues leave part of theirs unused."""
 OWNED: Final = 2
-"""That of a job within its queue's own share, and of every job where nothing is shared."""
+"""The entitlement of a job within its queue's own share, and of every job if queues do not borrow."""
 FIRM: Final = 3
-"""That of a firm reservation against pods, and of the pods that complete a partially bound gang."""
+"""The entitlement of a firm reservation against other pods, and of the pods that complete a partially bound gang."""
 
 HORIZON_S: Final = 7200.0
-"""How soon a new borrower must be expected to start. It doubles with each `starving-after` that the job has waited."""
+"""The seconds within which a borrowing job must be expected to start to get a reservation.
+
+The time doubles with each `starving-after` that the job has waited.
+"""
 _DOUBLINGS: Final = 4  # after so many, any start is soon enough
 _BY_PRIORITY: Final = frozenset({"priority", "gang", "drf", "reservation"})
-"""The plugins whose job orders need not be asked about waiting jobs of one priority."""
+"""The plugins whose job orders are ignored when waiting jobs of equal priority are compared for reservations."""
 
 
 class Rank(NamedTuple):
-    """The place of a job that has a reservation, or is due for one."""
+    """The properties of a job that decide its precedence over other jobs for reservations."""
 
     queue: str
     entitlement: int
@@ -65,12 +69,14 @@ def against_pods(rank: Rank) -> int:
 
 
 def weighs_entitlements(rank: Rank) -> bool:
-    """Return whether a reservation may hold against a pod that borrows, and not against one that is an owner."""
+    """Return whether a pod's entitlement to its queue's share decides if it must respect this reservation."""
     return not rank.is_firm and (rank.entitlement > BORROWED or rank.is_reclaimable)
 
 
 def must_be_displaced(rank: Rank) -> bool:
-    """Return whether a reservation is a borrower's, whose nodes an owner gets only by reserving them."""
+    """Return whether a reservation borrows but cannot be reclaimed, so that an owner must reserve its nodes to get
+    them.
+    """
     return rank.entitlement < OWNED and not rank.is_reclaimable
 
 
@@ -93,12 +99,15 @@ def outranks(one: Rank, kept: ActiveReservation) -> bool:
 
 
 def is_gang(job: Job) -> bool:
-    """Return whether a job uses the budget of gangs: it is partially bound, or lacks more than one pod."""
+    """Return whether a job counts as a gang for reservations: it is partially bound, or lacks more than one pod."""
     return job.partially_bound or job.min_available - readiness.counted(job.counts) > 1
 
 
 class Ranking:
-    """Ranks jobs by the shares of the current session. `passed` has the times of `note_passed` by job key."""
+    """Computes each job's `Rank` for reservations from the shares of the current session.
+
+    `passed` has, by job key, the later creation time that `note_passed` has given a job.
+    """
 
     _ssn: Session
 
@@ -120,11 +129,11 @@ class Ranking:
         return self._has_several_queues and ssn.queue_shares.allow_borrowing
 
     def borrows(self, job: Job, rank: Rank) -> bool:
-        """Return whether what idles for a job is the share of others, and the job has not run before."""
+        """Return whether a job's reservation would idle other queues' shares. A job that has run before is exempt."""
         return not (rank.is_owed or _has_run(job)) and self.is_shared() and self._has_owners()
 
     def horizon_s(self, job: Job, rank: Rank) -> float:
-        """Return how far ahead a job may reserve many of the nodes that it can use."""
+        """Return how many seconds ahead a large reservation of this job may start; infinity if there is no limit."""
         waited_s = self._ssn.now - job.created
         if not self.borrows(job, rank) or rank.has_turn or waited_s >= _DOUBLINGS * self._starving_s:
             return inf
@@ -142,30 +151,39 @@ class Ranking:
         return job.created <= self._ssn.now - self._starving_s
 
     def note_passed(self, job: Job, by: Job) -> None:
-        """Let a job count as no older than the job of its own queue that has taken its nodes. It would otherwise hold
-        nodes against other queues for ever, and its queue would use them."""
+        """Record that a job lost its reserved nodes to `by`, a job of its own queue, and treat it as no older than
+        `by`.
+
+        It would otherwise hold nodes against other queues for ever, and its own queue would keep using them.
+        """
         self.passed[job.key] = max(by.created, self.passed.get(job.key, -inf))
 
     def note_served(self, job: Job) -> None:
-        """Let passed jobs give way only to jobs older than this one, and so not to a whole backlog."""
+        """Record that a reserved job has started, and treat the jobs in `passed` as no younger than it.
+
+        They then give way only to older jobs, and not to a whole backlog.
+        """
         self.passed = {key: min(since, job.created) for key, since in self.passed.items()}
 
     def entitlement(self, queue: Queue, wanted: dict[int, float]) -> int:
-        """Return the entitlement of a queue to these amounts, beside what it holds."""
+        """Return OWNED, DESERVED or BORROWED: how far a queue is entitled to these amounts on top of what it holds."""
         ssn = self._ssn
         if not ssn.queue_shares.allow_borrowing or not wanted or is_own(ssn, queue, wanted):
             return OWNED
         return BORROWED if ssn.queue_shares.exceeds(queue, wanted) else DESERVED
 
     def is_ordered(self) -> bool:
-        """Return whether a plugin may order the waiting jobs of one priority."""
+        """Return whether a plugin such as `fairshare` orders waiting jobs of equal priority."""
         if self._orders is None:
             self._orders = [entry for entry in self._ssn.job_order.registered if entry.plugin not in _BY_PRIORITY]
         return bool(self._orders)
 
     def order(self, job: Job, in_queue: Sequence[ActiveReservation]) -> dict[Job, int]:
-        """Compare a job with the reserved ones of its queue and priority that a plugin such as `fairshare` puts before
-        or behind it. The result is negative where the job goes first. Gangs that have lost pods are left out."""
+        """Return how plugins such as `fairshare` order a job against the reserved jobs of its queue and priority.
+
+        The value for another job is negative if this job comes first. Ties, and gangs that have lost pods, are left
+        out.
+        """
         if not self.is_ordered() or _has_run(job):
             return {}
         order = self._ssn.job_order
@@ -175,8 +193,8 @@ class Ranking:
     def rank(self, job: Job, wanted: dict[int, float], in_queue: Sequence[ActiveReservation]) -> Rank:
         """Return the rank of a job that needs these amounts, given the reservations of its queue.
 
-        A starving job ranks like an owner, or one that can only ever borrow would never start. If owners could evict
-        it, it does so only in its turn.
+        A starving job ranks as if it were within its queue's own share, or a job that can only ever borrow would never
+        start. If other queues could reclaim it, it ranks that high only during its turn.
         """
         entitlement, is_owed, is_reclaimable = OWNED, False, False
         if self.is_shared() and job.queue is not None:
@@ -202,7 +220,7 @@ class Ranking:
         )
 
     def _yields_to_owners(self, job: Job, queue: Queue) -> bool:
-        """Return whether owners could evict a borrower, and it is not its turn."""
+        """Return whether queues within their own share could evict a borrowing job, which is not in its turn."""
         is_exposed = self._ssn.configuration.reclaims and self._ssn.queue_shares.exist and queue.reclaimable
         return is_exposed and not self.turns.is_of(job) and all(task.preemptable for task in tasks_to_start(job))
 
@@ -212,7 +230,7 @@ def _has_run(job: Job) -> bool:
 
 
 def _with_earlier(job: Job, wanted: dict[int, float], in_queue: Sequence[ActiveReservation]) -> dict[int, float]:
-    """Return a job's amounts, increased by those of the owed reservations that go before it."""
+    """Return a job's amounts, plus those of its queue's earlier reservations that are within the queue's own share."""
     number = next((kept.number for kept in in_queue if kept.job is job), inf)
     total = dict(wanted)
     for kept in in_queue:

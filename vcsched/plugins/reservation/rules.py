@@ -59,9 +59,12 @@ class Demand(NamedTuple):
 
 
 class Standing(NamedTuple):
-    """What decides how reservations treat a pod, apart from its form: the lowest priority of reservations that it must
-    respect, its declared run time, the key of its job if that has a reservation, whether it may be a guest, what it
-    needs of its queue's share, the row of its nominated node, and whether it has ordered new nodes."""
+    """The properties of a pod, apart from its form, that decide how reservations treat it.
+
+    `priority` is the lowest priority of reservations that it must respect, and `length_s` its declared run time. `key`
+    is its job's key if that job has a reservation. `demand` is what it needs of its queue's share, `nominated` the row
+    of its nominated node, and `has_order` whether new nodes are ordered for it.
+    """
 
     priority: float
     length_s: float | None
@@ -73,7 +76,7 @@ class Standing(NamedTuple):
 
 
 class Rules:
-    """The functions that the plugin registers while there are reservations."""
+    """The filter, queue limit and score through which reservations constrain other pods."""
 
     _ssn: Session
     _checks: PlacementChecks
@@ -97,8 +100,11 @@ class Rules:
         self._entitlements.clear()
 
     def standing(self, task: Task) -> Standing:
-        """Return a pod's `Standing`. A partially bound gang ignores reservations of its own priority. A pod that
-        takes nothing and can repel no reserved gang ignores all."""
+        """Return the properties of a pod that decide which reservations it must respect.
+
+        A partially bound gang ignores reservations of its own priority. A pod that requests nothing and cannot conflict
+        with a reserved gang ignores all reservations.
+        """
         job, length_s = task.job, self._ssn.cluster.lengths.said_s(task)
         if job is None:
             return Standing(-inf, length_s, "", False)
@@ -152,8 +158,10 @@ class Rules:
                 self._checks.examine(task, contested)
 
     def _contested(self, task: Task, only: int | None = None) -> list[tuple[ActiveReservation, Node]]:
-        """Return the reserved nodes whose amounts allow a pod, and on which it may yet take the place of the gang.
-        `only` confines the answer to one row."""
+        """Return the reserved nodes on which a pod fits by amounts, but might conflict with the gang, as over a port.
+
+        Each node comes with its reservation. `only` confines the answer to one row.
+        """
         ssn, table = self._ssn, self._table
         kinds = conflict_kinds(task)
         if not (kinds or table.has_sensitive()):
@@ -169,8 +177,10 @@ class Rules:
         return [(kept, node) for kept, node in found if respects(asker, kept)]
 
     def _closed_domains(self, task: Task) -> frozenset[Domain]:
-        """Return the domains in which a pod would exclude a reserved gang. It does not count as a guest, because
-        guests are recalled only from reserved nodes."""
+        """Return the domains in which a pod would keep a reserved gang from starting.
+
+        Being a guest does not exempt the pod, because guests are evicted only from reserved nodes.
+        """
         terms, rivals = wide_terms(self._ssn, task), rivals_of(task)
         if not (terms or rivals or self._table.has_sensitive()):
             return frozenset()
@@ -180,8 +190,11 @@ class Rules:
         return frozenset([domain for kept in respected for domain in kept.exclusions.closed_to(task, terms, rivals)])
 
     def filter(self, ask: Ask, nodes: Nodes, verdict: Any) -> None:
-        """Refuse the nodes on which the pod would take resources that are reserved for another gang. A pod that needs
-        reserved queue share may only be a guest, because no other pod gives the share back in time."""
+        """Filter out the nodes on which the pod would take resources that are reserved for another gang.
+
+        A pod that needs reserved queue share may run only as a guest, because no other pod gives the share back in
+        time.
+        """
         if self._planner.is_planning:
             return
         only = nodes.row if isinstance(nodes, OneNode) else None
@@ -202,7 +215,7 @@ class Rules:
         return [node.row for kept, node in contested if not self._checks.is_cleared(ask.shape, kept, node)]
 
     def reserved_against(self, ask: Ask, rows: IntArray) -> BoolArray:
-        """Return for each row whether the filter refuses the pod whatever is evicted, which spares the dry run."""
+        """Return a mask of the rows that reservations deny the pod whatever is evicted, so they need no dry run."""
         if self._planner.is_planning or not any(entry.plugin == NAME for entry in self._ssn.predicate.filters):
             return np.zeros(len(rows), dtype=np.bool_)
         asker = self.asker(self.standing(ask.task), ask.form)
@@ -212,7 +225,7 @@ class Rules:
         return refused
 
     def version(self, ask: Ask) -> Hashable:
-        """Return the version of the filter's answer for a pod."""
+        """Return a value that changes whenever the reservation filter's answer for a pod may change."""
         if self._planner.is_planning:
             return None
         self._upkeep.end_started()
@@ -243,14 +256,14 @@ class Rules:
     # ------------------------------------------------------------------ guests
 
     def score(self, ask: Ask, nodes: Nodes) -> Any:
-        """Score the nodes on which a pod would be a guest, so that it takes them only if no other node fits."""
+        """Give reserved nodes a very low score for a guest pod, so that it takes one only if no other node fits."""
         if isinstance(nodes, OneNode) and self._table.at(nodes.row) is None:
             return 0.0
         asker = self.asker(self.standing(ask.task), ask.form)
         return nodes.maths.where(self._table.lent_to(asker, nodes), LAST_RESORT, 0.0)
 
     def score_version(self, ask: Ask) -> Hashable:
-        """Return the version of `score` for a pod."""
+        """Return a value that changes whenever the result of `score` for a pod may change."""
         return self.asker(self.standing(ask.task), ask.form), self._table.changes
 
     def mark_guest(self, task: Task) -> dict[str, str] | None:
@@ -272,8 +285,10 @@ class Rules:
         return standing.has_order or self._share_covers(queue, task, self.asker(standing, task.form))
 
     def reserved_in(self, queues: Container[str], task: Task) -> tuple[dict[int, float], str]:
-        """Return by column what a task must leave of these queues' limit to reserved jobs that ask for no nodes, and
-        the key of the first such job."""
+        """Return how much of these queues' limit a task must leave for reserved jobs that request no new nodes.
+
+        The result is the amounts by resource column, and the key of the first such job.
+        """
         if task.job is not None and task.job.scale_up is not None and task.job.scale_up.has_turn:
             return {}, ""  # it was allowed to ask beside the reservations of the time
         before = self._table.before_in(self.asker(self.standing(task), task.form)._replace(is_guest=False), queues)
@@ -306,8 +321,10 @@ class Rules:
             return ask_with(beside.request, self._ssn.allocatable, queue, task)
 
     def _displaced_under(self, limit: Capability, task: Task, asker: ReservationQuery) -> Job | None:
-        """Return a reserved gang that a task would take beyond a narrow limit. That would end the gang's reservation,
-        so the task may not do it for a short time either."""
+        """Return a reserved gang that would no longer fit a limit such as a user's cap if the task started, or None.
+
+        That would end the gang's reservation, so even a task that ends soon must wait.
+        """
         before = self._table.before_in(asker._replace(end=inf, is_guest=False), limit)
         if not before or task.job is None:
             return None
@@ -332,7 +349,7 @@ class Rules:
         standing, gang = self.standing(task), self._share_for[task.job_key].key
 
         def room() -> float:
-            """Return infinity if such a task may start, otherwise 0."""
+            """Return infinity if the queue's share now covers the task and the reservations, otherwise 0."""
             if gang not in self._table.all:
                 return inf
             return inf if self._share_covers(queue, task, self.asker(standing, task.form)) else 0.0
@@ -341,8 +358,10 @@ class Rules:
         return RetryHint(room, inf, (NAME, gang, queue.row, narrow, standing, size))
 
     def why_not(self, queue: Queue, task: Task) -> Why:
-        """Return the reason for a refusal by `leaves_share`. It names the gang of that time, whose reservation may
-        have ended since."""
+        """Return the reason for a refusal by `leaves_share`.
+
+        It names the gang that had the reservation at the time of the refusal, even if that has ended since.
+        """
         gang = as_holder(self._share_for[task.job_key], task.namespace)
         why = messages.QUEUE_HELD(queue=queue.name, holder=gang, purpose=PURPOSE, until="", size="")
         why.holder = self._share_for[task.job_key].key

@@ -1,9 +1,9 @@
-"""Which jobs get a reservation, and when.
+"""Decides which jobs get a reservation, and when.
 
 Reserved nodes idle, so a reservation has to be worth it. A job that has waited for `after` gets one if it is within its
 queue's own share, spans several nodes, waits only for pods with known ends, or goes before a job that has one. Any job
-gets one after `starving-after`. A borrower's start must also be near. A partially bound gang does not wait at all,
-because what it holds is wasted.
+gets one after `starving-after`. A borrowing job must also be expected to start soon. A partially bound gang does not
+wait at all, because what it holds is wasted.
 """
 
 from bisect import bisect_right
@@ -37,27 +37,32 @@ AGAIN_S: Final = 600.0
 BACK_OFF: Final = BackOff(30.0, AGAIN_S)
 """The pauses between a job's failed plans."""
 SIZE_S: Final = 300.0
-"""How long the size of a plan that exceeded the budget stands in for a new plan."""
+"""The seconds for which a job is not planned again after its plan had more nodes than the budget allows."""
 TRIES: Final = 8
-"""The number of jobs of one queue that a search tries while their plans fail."""
+"""The most jobs of one queue that a search for reservations tries while their plans fail."""
 
 
 class TooLarge(NamedTuple):
-    """The nodes of a plan that the budget of reservations refused, and the monotonic time until which they count."""
+    """The size of a plan that had more nodes than the budget allows, and the monotonic time until which it is
+    remembered.
+    """
 
     nodes: int
     until: float
 
 
 class Prospect(NamedTuple):
-    """The rank of jobs of one kind, apart from their age, and the most nodes that the budget allows each."""
+    """The rank that a group of similar jobs would have, and the most nodes that each of them may reserve."""
 
     rank: Rank
     nodes: float
 
 
 class Selection:
-    """Finds the jobs that are due for a reservation. `admits` has the keys of those that must be admitted first."""
+    """Finds the jobs that are due for a reservation, and reserves for them.
+
+    `admits` has the keys of the jobs that must be admitted first.
+    """
 
     _ssn: Session
 
@@ -90,7 +95,7 @@ class Selection:
         return PERMIT if job.key in self.admits else ABSTAIN
 
     def suspend(self, jobs: list[Job]) -> None:
-        """Make no plan for these jobs for `AGAIN_S`."""
+        """Suspend planning for these jobs for `AGAIN_S` seconds."""
         for job in jobs:
             self._back_offs[job.uid] = Pause("its plan has failed", self._ssn.steady + AGAIN_S)
 
@@ -110,8 +115,11 @@ class Selection:
         self._look_among(gangs=False)
 
     def _look_among(self, *, gangs: bool) -> None:
-        """Reserve for the next overdue job of this kind in each queue, or have it admitted first. Where its plan fails,
-        try the job after it."""
+        """Reserve for the next overdue gang, or else single pod, of each queue.
+
+        A job that is not admitted yet is marked for admission first. If a job's plan fails, the queue's next job is
+        tried.
+        """
         ssn = self._ssn
         distant = Counter(self._distant.values())
         admits_any = gangs or self._ranking.is_shared() or self._ranking.is_ordered()
@@ -162,7 +170,7 @@ class Selection:
         self._restore([job for job in jobs if not is_gang(job)])
 
     def _restore(self, jobs: list[Job]) -> None:
-        """Reserve for jobs of one kind, taking one from each queue in every round."""
+        """Reserve for these jobs, which are all gangs or all single pods, taking one from each queue in every round."""
         _, by_name = by_queue(self._ssn, jobs)
         failures = dict.fromkeys(by_name, 0)
         while failures:
@@ -182,7 +190,9 @@ class Selection:
             failures = going_on
 
     def _admit(self, job: Job) -> bool:
-        """Put a job that is not admitted to the vote before the first action, and return whether it is admitted."""
+        """Hold the admission vote for a job before the first action if it needs one, and return whether it is
+        admitted.
+        """
         if job.pending_phase:
             self.admits.add(job.key)
             if self._ssn.job_enqueueable(job):
@@ -190,8 +200,10 @@ class Selection:
         return not job.pending_phase
 
     def _fails(self, job: Job) -> bool:
-        """Reserve for a job if the budget allows it. Returns True, and backs off, if the job has no plan that is worth
-        a reservation."""
+        """Try to reserve for a job, and return True if it has no plan that is worth a reservation.
+
+        The job then backs off. Return False if it got a reservation, or if only the budget prevents one.
+        """
         ssn, last, most = self._ssn, self._too_large.get(job.uid), self._prospect(job).nodes
         if most < (1 if last is None else last.nodes):
             return False
@@ -235,7 +247,7 @@ class Selection:
         return self._ranking.horizon_s(job, self._prospect(job).rank)
 
     def _prospect(self, job: Job) -> Prospect:
-        """Return a job's `Prospect`. A backlog has many equal jobs, so those share one."""
+        """Return a job's rank and the most nodes it may reserve. Equal jobs share one cached result."""
         table = self._table
         if self._prospects_at != table.changes:
             self._prospects_at, self._prospects = table.changes, {}
@@ -253,7 +265,7 @@ class Selection:
         return self._prospects[kind]
 
     def _precedence(self, job: Job) -> tuple[int, int, float, str]:
-        """Return the sort key by which jobs of different queues get the budget."""
+        """Return the sort key that decides which of the jobs of different queues may reserve first."""
         return -self._prospect(job).rank.entitlement, -job.priority, job.created, job.key
 
     def _is_overdue(self, job: Job) -> bool:
@@ -270,7 +282,9 @@ class Selection:
         return is_next and not ssn.is_capped(job)
 
     def _is_due(self, job: Job) -> bool:
-        """Return whether an overdue job is worth a plan now, and the budget leaves it any node."""
+        """Return whether to plan a reservation for an overdue job now: it is worth one, and may reserve at least one
+        node.
+        """
         ssn = self._ssn
         is_deferred = job.pending_phase or self._pauses.get(job.queue_name, NO_PAUSE).lasts(ssn.steady)
         if is_deferred and not (is_gang(job) or self._at_any_cost(job)):
@@ -279,7 +293,10 @@ class Selection:
 
 
 def _may_enter(ssn: Session, job: Job, queue: Queue) -> bool:
-    """Return whether the queue is open, its limits could hold the job's `minResources`, and quotas admit it now."""
+    """Return whether a job could be admitted apart from free resources.
+
+    Its queue must be open, the queue's limits able to hold its `minResources`, and quotas must allow it now.
+    """
     minimum = minimum_of(job)
     if not queue.is_open(ssn.compat.stateless_queue_closed) or any(name not in ssn.space.index for name in minimum):
         return False

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 
 class SessionReservations(Reservations):
-    """The reservations of a session that has any."""
+    """The `Reservations` interface for a session in which at least one job has a reservation."""
 
     exist: ClassVar[bool] = True
 

@@ -1,9 +1,9 @@
-"""The time limit of reservations that make no progress.
+"""Ends reservations that make no progress.
 
 A pod of unknown run time may run for ever, and the nodes that were drained beside it would idle as long. So a
-reservation is given up when the number of pods that it waits for has not fallen for `stalled-after`. For as long again,
-no new reservation waits for any pod that has outlasted it, or gangs would take turns at waiting for such pods. The
-job's next reservation gets twice the time, so that it outlasts pods that do end.
+reservation is given up when the number of pods that it waits for has not fallen for `stalled-after`. During a pause of
+the same length, no new reservation waits for a pod that ran throughout that stall, or gangs would take turns at waiting
+for such pods. The job's next reservation gets twice the time, so that it outlasts pods that do end.
 """
 
 from dataclasses import dataclass
@@ -20,8 +20,11 @@ if TYPE_CHECKING:
 
 @dataclass(slots=True)
 class _Progress:
-    """The time limit of a job's reservation, the fewest pods that it has waited for, and the steady time at which that
-    number was reached."""
+    """The progress of a job's reservation.
+
+    `fewest` is the fewest pods that it has waited for, and `since` the monotonic time at which that number was reached.
+    It is given up after `limit_s` seconds without progress.
+    """
 
     limit_s: float
     fewest: float = inf
@@ -29,7 +32,7 @@ class _Progress:
 
 
 class Stalls:
-    """The progress of the waiting jobs that have or had a reservation, and the pause after the last stall."""
+    """Detects reservations that make no progress, and tracks the pause that follows the last such stall."""
 
     def __init__(self, limit_s: float) -> None:
         self._limit_s = limit_s
@@ -38,7 +41,10 @@ class Stalls:
         self._pause = NO_PAUSE
 
     def gives_up(self, job: Job, awaited: int, now: float, steady: float) -> bool:
-        """Record how many pods a job's new plan waits for. Returns True, and starts the pause, if its time is up."""
+        """Record how many pods a job's new plan waits for, and return whether its reservation has stalled.
+
+        A stall starts a pause, during which no new reservation waits for the pods that outlasted it.
+        """
         progress = self._jobs.setdefault(job.key, _Progress(self._limit_s))
         if awaited < progress.fewest:
             progress.fewest, progress.since = float(awaited), steady
@@ -50,11 +56,11 @@ class Stalls:
         return True
 
     def is_paused(self, steady: float) -> bool:
-        """Return whether the pause after a stall lasts."""
+        """Return whether the pause that follows a stalled reservation is still in effect."""
         return self._pause.lasts(steady)
 
     def has_outlasted(self, task: Task, steady: float) -> bool:
-        """Return whether a pod ran throughout the last stall, while the pause after that lasts."""
+        """Return whether a pod ran throughout the last stalled reservation. This is False once the pause has ended."""
         if not self.is_paused(steady) or task.status == RELEASING:
             return False
         started = task.pod.status.start_time

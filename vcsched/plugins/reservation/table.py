@@ -36,7 +36,7 @@ PRIORITY, AT, NUMBER, LENDS, QUEUE, ENTITLEMENT, RECLAIMABLE, EARLIEST, SPARE = 
 infinity for a node that is not reserved."""
 
 ANY_OTHER = 1 << 30
-"""Stands for the row of a queue without reservations, so that the pods of all such queues share answers."""
+"""A queue row that stands for every queue without reservations, so that the pods of those queues share answers."""
 
 
 class ReservationQuery(NamedTuple):
@@ -53,16 +53,18 @@ class ReservationQuery(NamedTuple):
 
 
 class Beside(NamedTuple):
-    """The job of the oldest reservation that a task must respect, and the request of the task plus all of them."""
+    """A task's request plus the amounts of all reservations that it must respect, and the job of the oldest of
+    those.
+    """
 
     gang: Job
     request: Request
 
 
 class ReservationTable:
-    """The table of reservations. `all` has them by job key.
+    """All reservations, by job key in `all`, and indexed by node and by queue.
 
-    `changes` grows whenever they may refuse something else for a reason other than the free resources of nodes.
+    `changes` grows whenever the reservations' answers may change for a reason other than the free resources of nodes.
     `outdated` grows when a reservation ends that the reason of a pending pod may name.
     """
 
@@ -89,8 +91,10 @@ class ReservationTable:
     # ------------------------------------------------------------------ upkeep
 
     def begin(self, ssn: Session) -> list[str]:
-        """Refresh the reservations that may be stale when a session opens. Returns the keys of jobs that lost a
-        node. No log announces a new run time, but a reservation's periodic trial counts as a change of its nodes."""
+        """Recompute the reservations that may be stale when a session opens. Return the keys of jobs that lost a node.
+
+        No log records a changed run time, but a reservation's periodic trial counts as a change of its nodes.
+        """
         log = ssn.cluster.room_log
         rows, self._seen = log.all_since(self._seen) if self.all else None, log.position
         log = ssn.cluster.node_log
@@ -130,8 +134,11 @@ class ReservationTable:
         self._changed()
 
     def remove(self, key: str, *, is_renewed: bool = False) -> ActiveReservation:
-        """Remove and return the reservation of the job with this key. One that `is_renewed` comes back at once under
-        its number, so the reasons that name it stay true."""
+        """Remove and return the reservation of the job with this key.
+
+        Set `is_renewed` if it is added again at once under the same number, so that the reasons that name it stay
+        valid.
+        """
         kept = self.all.pop(key)
         self._sensitive.pop(kept, None)
         self._in_queue[kept.queue].remove(kept)
@@ -177,32 +184,40 @@ class ReservationTable:
         return self._in_queue.get(queue, ())
 
     def weighs_entitlements(self) -> bool:
-        """Return whether it matters to any reservation how far a pod is within its queue's share."""
+        """Return whether any reservation treats pods differently by how far they are within their queue's share."""
         if self._weighs_entitlements is None:
             self._weighs_entitlements = any(weighs_entitlements(kept.rank) for kept in self.all.values())
         return self._weighs_entitlements
 
     def is_indifferent_to(self, queue: Queue | None) -> bool:
-        """Return whether a queue has no reservation, and its share matters to none."""
+        """Return whether a queue has no reservation, and no other reservation depends on a pod's entitlement."""
         return queue not in self._in_queue and not self.weighs_entitlements()
 
     def before(self, asker: ReservationQuery, queue: Queue) -> list[ActiveReservation]:
-        """Return the reservations in a queue that a task must respect. A gang that is placed is charged already."""
+        """Return the reservations in a queue that a task must respect.
+
+        Gangs that are already pipelined are left out, because their queue is charged for them.
+        """
         in_queue = self.in_queue(queue) if asker.nominated < 0 else ()
         return [kept for kept in in_queue if respects(asker, kept) and not kept.job.is_pipelined()]
 
     def before_in(self, asker: ReservationQuery, names: Container[str]) -> list[ActiveReservation]:
-        """Return the reservations under a capability, or in some queues, that a task must respect."""
+        """Return the reservations that a task must respect in `names`, which is a capability or a set of queue
+        names.
+        """
         queues = [queue for queue in self._in_queue if queue is not None and queue.name in names]
         return [kept for queue in queues for kept in self.before(asker, queue) if counts_against(names, kept.job)]
 
     def beside(self, ssn: Session, asker: ReservationQuery, queue: Queue, request: Request) -> Beside | None:
-        """Return what the queue's share must cover for such a task to start; None if it respects no reservation."""
+        """Return a task's request plus the reservations of nodes in its queue that it must respect, or None if none."""
         before = tuple([kept for kept in self.before(asker, queue) if kept.rows])
         return self._with(ssn, (queue.name,), before, request) if before else None
 
     def beside_under(self, ssn: Session, asker: ReservationQuery, cap: Capability, request: Request) -> Beside | None:
-        """Return the same for a capability, against which reservations without nodes count too."""
+        """Return a task's request plus the reservations under a capability that it must respect, or None if none.
+
+        Reservations without nodes count too.
+        """
         before = tuple(self.before_in(asker, cap))
         return self._with(ssn, cap, before, request) if before else None
 
@@ -214,7 +229,7 @@ class ReservationTable:
     # ------------------------------------------------------------------ nodes
 
     def holds(self) -> list[Hold]:
-        """Return the reservations, for the list of holds."""
+        """Return each reservation as a `Hold`, to explain why other jobs wait."""
         return [kept.hold() for kept in self.all.values()]
 
     def has_sensitive(self) -> bool:
@@ -222,12 +237,14 @@ class ReservationTable:
         return bool(self._sensitive)
 
     def conflicting(self, kinds: frozenset[str]) -> list[ActiveReservation]:
-        """Return the reservations with whose pods a task may conflict beyond amounts."""
+        """Return the reservations whose pods may conflict with a task of these `conflict_kinds`, even if amounts
+        fit.
+        """
         candidates = self.all.values() if kinds else self._sensitive
         return [kept for kept in candidates if may_conflict(kinds, kept.conflict_kinds)]
 
     def leaves(self, idle: Cells, request: Request, row: int) -> bool:
-        """Return whether a reserved node has the amounts of a request beside those that are reserved."""
+        """Return whether a request fits a reserved node without using the reserved amounts."""
         return _fit(idle, row, request, self._at_row[row][1]) > 0
 
     def refuse(
@@ -256,14 +273,14 @@ class ReservationTable:
             verdict.fail(refused, self._reason(kept, namespace), UNSCHEDULABLE)
 
     def _reason(self, only: ActiveReservation | None, namespace: str) -> str:
-        """Return the reason of refused nodes. It names the gang if they have only one."""
+        """Return the reason for nodes that are reserved. It names the gang if `only` one reservation refuses them."""
         if only is None:
             return "node(s) kept for gangs that have waited longer"
         self._named.add(only.number)
         return f"node(s) kept for {as_holder(only.job, namespace)}"
 
     def withholds(self, asker: ReservationQuery, request: Request, idle: Any, rows: Any) -> Any:
-        """Return for these rows whether the request would take reserved amounts."""
+        """Return a mask of the rows on which the request would take amounts that are reserved against the task."""
         terms = self._terms
         refused: Any = False
         for column, amount in request.items:
@@ -275,7 +292,9 @@ class ReservationTable:
         return refused
 
     def _go_first(self, asker: ReservationQuery, rows: Any) -> Any:
-        """Return for these rows what `respects` says of their reservations to a task that is no guest."""
+        """Return a mask of the rows whose reservations the task must respect, as `respects` does but ignoring
+        lending.
+        """
         terms = self._terms
         priority, due = terms[PRIORITY, rows], terms[AT, rows]
         is_ahead = (priority > asker.priority) | ((priority == asker.priority) & (terms[NUMBER, rows] < asker.made))
@@ -296,25 +315,24 @@ class ReservationTable:
         return None if there is None else there[0]
 
     def host_of(self, asker: ReservationQuery, row: int) -> ActiveReservation | None:
-        """Return the reservation whose guest such a task would be on this node, if any."""
+        """Return the reservation whose guest the task would be on this node, or None."""
         kept = self.at(row)
         if kept is None or not (asker.is_guest and kept.lends):
             return None
         return kept if respects(asker._replace(is_guest=False), kept) else None
 
     def lent_to(self, asker: ReservationQuery, nodes: Nodes) -> Any:
-        """Return for each node whether such a task would be a guest there."""
+        """Return a mask of the nodes on which the task would be a guest."""
         return self._go_first(asker, nodes.rows) & (self._terms[LENDS, nodes.rows] == 1) & asker.is_guest
 
     def refuse_unlent(self, asker: ReservationQuery, queue: Queue, nodes: Nodes, verdict: Any) -> None:
-        """Fail all nodes but those on which such a task would be the guest of a gang of this queue."""
+        """Filter out all nodes except those on which the task would be the guest of a gang of this queue."""
         is_own = np.isin(self._terms[NUMBER, nodes.rows], [kept.number for kept in self.in_queue(queue)])
         refused = np.logical_not(is_own & self.lent_to(asker, nodes))
         verdict.fail(refused, "node(s) not lent by the gang for which the queue's share is kept", UNSCHEDULABLE)
 
     def withheld(self, ssn: Session, asker: ReservationQuery, openings: Openings, request: Request) -> int:
-        """Return how many of the free slots in `openings`, which must be up to date, are reserved against such a
-        task."""
+        """Return how many of the free slots in `openings`, which must be up to date, are reserved against the task."""
         log = ssn.cluster.room_log
         if self._withheld_at != log.position:
             changed, self._withheld_at = log.since(self._withheld_at, ssn.node_table.n), log.position
@@ -331,7 +349,7 @@ class ReservationTable:
         return pods
 
     def _by_gang(self, idle: Cells, takes: Mapping[int, int], request: Request) -> dict[ActiveReservation, int]:
-        """Return for each reservation how many of the free slots in `takes` it needs.
+        """Return, for each reservation, how many of the free slots in `takes` (pods by node row) it withholds.
 
         Resources of pipelined pods still count as idle, so nothing is withheld where all idle resources may be used.
         """

@@ -30,18 +30,21 @@ if TYPE_CHECKING:
     from vcsched.plugins.reservation.table import ReservationTable
 
 CHECK_S: Final = 60.0
-"""The age at which a reservation's trial is repeated without a known cause."""
+"""The seconds after which a reservation's trial is repeated even if nothing is known to have changed."""
 CHECKS: Final = 8
-"""The most such trials in a session. The first, and those with a known start, also look for better nodes."""
+"""The most periodic trials of reservations in one session.
+
+The first of them, and those of reservations with a known start, also look for better nodes.
+"""
 MOVES: Final = 4
 """The most reservations in a session that are planned again because resources were freed."""
 SLIP: Final = 2.0
-"""The factor by which a borrower's wait may come to exceed its horizon before the reservation ends."""
+"""The factor by which a borrowing job's expected wait may grow beyond its horizon before its reservation ends."""
 _SAME: Final = 1e-9
 
 
 class Upkeep:
-    """The owner of the table of reservations.
+    """Makes, checks, moves and ends the reservations in the table.
 
     `restored` has the reservations that were made before the first action of this session.
     """
@@ -59,7 +62,7 @@ class Upkeep:
         self._numbers = count()
         self.restored: list[ActiveReservation] = []
         self._changes_seen = -1
-        self._judged_at = -1  # `ClusterView.changes` when the reservations were last ranked
+        self._ranked_at = -1  # `ClusterView.changes` when the reservations were last ranked
         self._freed: list[int] = []  # rows in which resources were freed since the last session
         self._freed_at = -1  # the position in `freed_log` at that time
         self._queue_versions: dict[Queue, object] = {}  # as of the last trials
@@ -70,7 +73,7 @@ class Upkeep:
         """End the reservations that are no longer needed or have lost a node, and return the jobs of the latter."""
         self._ssn, self.restored = ssn, []
         if self._ranking.turns.begin(ssn):
-            self._judged_at = -1
+            self._ranked_at = -1
         self._end_needless(self._table.all.values())
         for key in ssn.cluster.departed:
             self._stalls.forget(key)
@@ -85,8 +88,8 @@ class Upkeep:
 
     def review(self) -> None:
         """Move reservations to better nodes, and replace those on whose nodes the gang would no longer start."""
-        if self._judged_at != self._ssn.cluster.changes:
-            self._judged_at = self._ssn.cluster.changes
+        if self._ranked_at != self._ssn.cluster.changes:
+            self._ranked_at = self._ssn.cluster.changes
             owed = [kept for kept in self._table.all.values() if kept.rank.is_owed]
             for kept in sorted(self._table.all.values(), key=precedence):
                 with self._ssn.isolate(kept.job):
@@ -115,20 +118,23 @@ class Upkeep:
             self._table.set_rank(self._ssn, kept, rank)
 
     def end_started(self) -> None:
-        """End the restored reservations whose gangs have started in this session. Such a gang may have fitted all
-        along, and must then not delay other jobs until the next session."""
+        """End the restored reservations whose gangs have started in this session.
+
+        Such a gang may have fitted all along, and its reservation must not delay other jobs until the next session.
+        """
         if self.restored and self._changes_seen != self._ssn.cluster.changes:
             self._end_needless(filter(self._stands, self.restored))
             self._changes_seen = self._ssn.cluster.changes
 
     def end_used(self) -> None:
-        """End the reservations whose gangs have started in this session. Until then they withhold their amounts a
-        second time."""
+        """End the reservations whose gangs have started in this session, so that their amounts do not count twice."""
         self._end_needless(self._table.all.values())
 
     def finish(self) -> list[Job]:
-        """After the last action, renew the reservations whose expected time has passed. Returns the jobs that have lost
-        theirs because they did not start although nothing was awaited."""
+        """Renew the reservations whose expected time has passed. Call it after the last action.
+
+        Return the jobs that lost their reservations because they did not start although their nodes were free.
+        """
         ssn, failed = self._ssn, []
         self.restored = []
         self._planner.after_actions()
@@ -180,10 +186,10 @@ class Upkeep:
     def _note_passed(self, kept: ActiveReservation, by: Job) -> None:
         self._ranking.note_passed(kept.job, by)
         kept.passed.clear()
-        self._judged_at = -1
+        self._ranked_at = -1
 
     def _move_aside(self, kept: ActiveReservation) -> None:
-        """Give a displaced reservation unreserved nodes at once, so that it keeps the others that it has drained."""
+        """Move a displaced reservation to unreserved nodes at once, so that it keeps the other nodes it has drained."""
         if (most := budget.most_nodes(self._ssn, self._table, kept.job, kept.rank)) < 1:
             return
         unreserved = [node.row for node in self._ssn.nodes.values() if self._table.at(node.row) is None]
@@ -243,8 +249,11 @@ class Upkeep:
         return suspect, sorted(old, key=lambda kept: kept.checked_at)[:CHECKS]
 
     def _due_for_move(self) -> list[ActiveReservation]:
-        """Return the first `MOVES` reservations for which freed resources matter: a node that is open to it now
-        has enough for one of the gang's pods, or a pod has left a node that the gang lends."""
+        """Return up to `MOVES` reservations that should be planned again because resources were freed.
+
+        For each, either a node that is open to it now fits one of the gang's pods, or a pod has left a node that the
+        gang lends.
+        """
         ssn, table = self._ssn, self._table
         if not self._freed:
             return []
@@ -257,7 +266,9 @@ class Upkeep:
         return sorted(due, key=precedence)[:MOVES]
 
     def _try_to_move(self, kept: ActiveReservation) -> bool:
-        """Look for better nodes if the session's search budget allows it, and return whether it does."""
+        """Look for better nodes for a reservation. Return False if the session's search budget does not allow the
+        search.
+        """
         ssn, search = self._ssn, ("reservation", kept.uid)
         if not ssn.search_budget.allows(search):
             return False
@@ -298,7 +309,7 @@ class Upkeep:
             self.reserve(job, plan, kept.number).passed |= kept.passed
 
     def _is_unchanged(self, kept: ActiveReservation, new: Plan) -> bool:
-        """Return whether a plan differs from a reservation's only by a new guess of the same ends."""
+        """Return whether a new plan equals the reservation's plan, apart from a new guess of when the same pods end."""
         old = kept.plan
         if new.parts.keys() != old.parts.keys() or set(new.ending_in_queue) != set(old.ending_in_queue):
             return False
@@ -306,10 +317,11 @@ class Upkeep:
         return not new.is_free() and is_guess == kept.job.reserved_by_guess and (is_guess or new.at == old.at)
 
     def _better_of(self, kept: ActiveReservation, moved: Plan) -> Plan:
-        """Return a plan on other nodes, or a new one on the reserved nodes if the move gives up more than it gains.
+        """Return `moved`, a plan on other nodes, or a new plan on the reserved nodes if the move would lose more.
 
-        What has been drained is certain, and a guessed end is not. So a move that rests on guesses must find more free,
-        unless recorded run times say that it is no worse, or that it halves the wait.
+        What has been drained is certain, and a guessed end is not. So a move that rests on guesses must find more
+        resources free already. With recorded run times, it is enough that it finds as much free, or that it halves the
+        wait.
         """
         ssn = self._ssn
         if moved.waits_for_queue or self._planner.has_known_end(moved):
@@ -321,7 +333,9 @@ class Upkeep:
         return moved if same is None or (has_records and 2 * (moved.at - ssn.now) < same.at - ssn.now) else same
 
     def _has_slipped(self, kept: ActiveReservation, plan: Plan) -> bool:
-        """Return whether a borrower's new plan starts far beyond its horizon."""
+        """Return whether a borrowing job's new plan starts so far beyond its horizon that the reservation should
+        end.
+        """
         return budget.is_too_distant(self._ssn, kept.job, plan, SLIP * self._ranking.horizon_s(kept.job, kept.rank))
 
     def _is_stalled(self, job: Job, plan: Plan) -> bool:
@@ -331,8 +345,10 @@ class Upkeep:
         return self._stalls.gives_up(job, len(plan.awaited()), self._ssn.now, self._ssn.steady)
 
     def _note_overruns(self, kept: ActiveReservation, *, strict: bool) -> None:
-        """Withdraw the credit of namespaces whose pods on the reserved nodes have outrun their estimates. With
-        `strict`, for a gang that should have started by now, there is no tolerance."""
+        """Stop trusting the run-time estimates of namespaces whose pods on the reserved nodes have exceeded theirs.
+
+        With `strict`, for a gang that should have started by now, there is no tolerance.
+        """
         ssn = self._ssn
         for name in kept.plan.parts:
             for task in ssn.cluster.lengths.declaring(ssn.nodes[name].tasks.values()):
@@ -353,8 +369,11 @@ def _version_of(ssn: Session, queue: Queue) -> object:
 
 
 def _still_waits(ssn: Session, kept: ActiveReservation) -> bool:
-    """Return whether the gang of a reservation still has pods in the same queue, is admitted, is within its narrow
-    limits, has no fault, and has not started."""
+    """Return whether the gang of a reservation still needs it.
+
+    The gang must still have pods in the same queue, be admitted, be within limits such as its user's cap, have no
+    fault, and not have started.
+    """
     job = kept.job
     if job.fault:
         return False

@@ -69,7 +69,10 @@ class ResourceStrategyFit(Plugin):
         return PodStrategy(kind, annotations.get(SCORING_WEIGHTS, "")) if kind else None
 
     def score(self, ask: Ask, nodes: Nodes) -> Any:
-        """Return the weighted mean of how full, or how empty, each requested resource would be; 0 if one overflows."""
+        """Score each node by the weighted mean of how full, or how empty, each requested resource would be.
+
+        A node on which one of those resources would be exceeded gets 0.
+        """
         own = next((part for part in ask.form.extra if isinstance(part, PodStrategy)), None)
         strategies = self._strategies if own is None else of_pod(own)
         maths, used, alloc = nodes.maths, nodes.used, nodes.alloc

@@ -17,7 +17,7 @@ LEAST, MOST = "LeastAllocated", "MostAllocated"
 
 
 class Strategy(msgspec.Struct, frozen=True):
-    """How one resource is scored."""
+    """How one resource is scored: whether it is packed or spread, and with which weight."""
 
     type: str = LEAST
     weight: int = 1
@@ -31,7 +31,7 @@ class PodStrategy(NamedTuple):
 
 
 class Strategies:
-    """The argument `resources`: strategies by the name of a resource, or by a prefix with a trailing `*`."""
+    """The parsed argument `resources`: a strategy for each resource name, or for a prefix with a trailing `*`."""
 
     def __init__(self, args: Arguments) -> None:
         default = {CPU: Strategy(), MEMORY: Strategy()}

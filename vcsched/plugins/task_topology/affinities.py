@@ -11,7 +11,10 @@ _APART, _ALONE_TOGETHER, _TOGETHER, _ALONE_APART = 1, 2, 3, 4  # strengths: a ro
 
 
 class Affinities:
-    """Pairs of roles that attract or repel each other. Raises ValueError for a role that is unknown or named twice."""
+    """The pairs of a job's roles that attract or repel each other, parsed from its annotations.
+
+    The constructor raises ValueError for a role that is unknown or named twice.
+    """
 
     def __init__(self, annotations: Mapping[str, str], roles: Collection[str]) -> None:
         self.strength: dict[str, int] = {}

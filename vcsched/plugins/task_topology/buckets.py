@@ -24,7 +24,10 @@ class Bucket:
 
 
 class Buckets:
-    """The buckets of one job in one session. `roles_on` counts its pods by node row and role."""
+    """A job's pods, divided into groups (buckets) that should each share a node, for one session.
+
+    `roles_on` counts the job's pods by node row and role.
+    """
 
     def __init__(self, job: Job, affinities: Affinities, *, counts_running: bool) -> None:
         self.affinities = affinities

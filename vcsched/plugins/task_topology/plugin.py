@@ -1,4 +1,4 @@
-"""The plugin itself: the order of pods and the score of nodes, by bucket (spec 07 §2.4-2.6)."""
+"""The task-topology plugin class, which orders pods and scores nodes by bucket (spec 07 §2.4-2.6)."""
 
 from typing import TYPE_CHECKING, Any, override
 
@@ -21,7 +21,7 @@ _BESIDE_FRAGMENTATION = 100_000  # points for each pod; that plugin gives 1,000 
 
 
 class JobBuckets(Ledger):
-    """The buckets of the jobs that have been asked about in this session, in step with its statements."""
+    """The buckets of each job that this session has used. As a ledger, it updates them with each placement."""
 
     def __init__(self, ssn: Session, jobs: dict[Job, Affinities]) -> None:
         self._jobs, self._is_exact = jobs, not ssn.compat.volcano_topology
@@ -50,7 +50,10 @@ class JobBuckets(Ledger):
 
 
 class TaskTopology(Plugin):
-    """Keeps the affinities of the jobs that have pending pods. Without such a job it registers nothing."""
+    """Places the roles of a job on the same nodes, or on different ones.
+
+    It tracks the affinities of the jobs that have pending pods. Without such a job it registers nothing.
+    """
 
     name = "task-topology"
 
@@ -58,7 +61,7 @@ class TaskTopology(Plugin):
         super().__init__(args)
         self.weight = args.int("task-topology.weight", 1, about="Factor of the score.")
         self._jobs: dict[Job, Affinities] = {}
-        self._flaws: dict[Job, str] = {}  # that were reported
+        self._flaws: dict[Job, str] = {}  # the invalid annotations that were already reported
 
     @override
     def open(self, ssn: Session) -> None:

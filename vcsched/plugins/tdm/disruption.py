@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 
 def most_evictions(job: Job) -> int:
-    """How many pods of the job may be evicted now."""
+    """Return how many pods of the job its disruption budget annotations allow to be evicted now."""
     said = job.obj.metadata.annotations if job.obj is not None else {}
     pods, running = len(job.tasks), job.counts[RUNNING]
     if JDB_MIN_AVAILABLE in said:
@@ -31,7 +31,7 @@ def most_evictions(job: Job) -> int:
 
 
 def count_of(text: str, whole: int) -> int:
-    """`3`, or `30%` of `whole` rounded up; 0 for what cannot be read."""
+    """Parse a count such as `3`, or a percentage of `whole` such as `30%`, rounded up. Return 0 for invalid text."""
     share = text.endswith("%")
     number = parse_int(text.removesuffix("%"))
     if number is None:
@@ -40,7 +40,7 @@ def count_of(text: str, whole: int) -> int:
 
 
 def within_budgets(tasks: Iterable[Task]) -> list[Task]:
-    """The first tasks of each job, as many as may be evicted."""
+    """Return the tasks in their order, but of each job only as many as its disruption budget allows to be evicted."""
     left: dict[str, int] = {}
     chosen = []
     for task in tasks:

@@ -89,20 +89,24 @@ class Tdm(Plugin):
     # ------------------------------------------------------------------ nodes
 
     def obstacle(self, zone: str) -> str:
-        """Why a zone accepts no pods now, or ""."""
+        """Return why a revocable zone accepts no pods now, or ""."""
         if zone in self._raw:
             return self._closed.get(zone, "")
         return f"revocable zone {zone} not support"
 
     def hours(self, ask: Ask) -> Hashable:
-        """The open zones, on which the answers of filter and score depend besides the nodes."""
+        """Return the zones that are closed now. Cached results of the filter and score are valid while these stay
+        equal.
+        """
         return frozenset(self._closed)
 
     def hours_and_nodes(self, ask: Ask) -> Hashable:
         return self.hours(ask), self._ssn.cluster.node_log.position
 
     def refuse(self, ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
-        """Refuse revocable nodes to pods that do not allow it, and to all pods outside the hours of the zone."""
+        """Filter out revocable nodes: always for a pod that does not opt in, and for all pods outside the zone's
+        hours.
+        """
         zones = nodes.label(REVOCABLE_ZONE)
         allowed = may_be_revoked(ask.task)
         for zone in {zone for zone in zones.values if zone}:
@@ -111,7 +115,7 @@ class Tdm(Plugin):
                 verdict.fail(zones.where(lambda z, zone=zone: z == zone), reason, UNRESOLVABLE)  # type: ignore[misc]
 
     def prefer(self, ask: Ask, nodes: Nodes) -> Any:
-        """float64[k]: pods that may be revoked prefer revocable nodes."""
+        """Score the nodes of open revocable zones with 100 for a pod that may use them; all other scores are 0."""
         if not may_be_revoked(ask.task):
             return np.zeros(nodes.k)
         return nodes.label(REVOCABLE_ZONE).map(lambda zone: _SCORE if zone and not self.obstacle(zone) else 0.0)
@@ -119,7 +123,10 @@ class Tdm(Plugin):
     # ------------------------------------------------------------------ victims
 
     def of_ordinary_nodes(self, preemptor: Task, candidates: Sequence[Task]) -> tuple[Sequence[Task], int]:
-        """Pods that must not be revoked may preempt preemptable pods on ordinary nodes."""
+        """Return the preemptable candidates on non-revocable nodes, within their disruption budgets, and the vote.
+
+        A preemptor that is itself preemptable or revocable gets no victims.
+        """
         if preemptor.preemptable or may_be_revoked(preemptor):
             return (), REJECT
         found = (
@@ -133,7 +140,7 @@ class Tdm(Plugin):
         return within_budgets(found), PERMIT
 
     def overdue(self, tasks: Sequence[Task]) -> list[Task]:
-        """Preemptable pods on nodes of zones whose hours are over, once in a period."""
+        """Return the preemptable pods to evict from zones whose hours are over, at most once per eviction period."""
         ssn = self._ssn
         if self._evicted_at + self._period > ssn.steady:
             return []
@@ -154,10 +161,10 @@ class Tdm(Plugin):
 
 
 def may_be_revoked(task: Task) -> bool:
-    """Whether the pod may use nodes that can be taken away."""
+    """Return whether the pod has opted in to running on revocable nodes."""
     return podflags.revocable_zone(task.pod.metadata) == "*"
 
 
 def is_starving(job: Job) -> bool:
-    """A job that must not be preempted is starving while any of its pods waits."""
+    """Return whether a job is starving for this plugin: it is not preemptable, and has a pending pod."""
     return not job.preemptable and job.counts[PENDING] > 0

@@ -13,11 +13,11 @@ _DAY_S = 24 * 3600
 
 
 class WindowError(ValueError):
-    """A text that is not a window; the message is Volcano's, or says which time is wrong."""
+    """Raised for text that is not a valid time window. The message is Volcano's, or says which time is wrong."""
 
 
 class Window(NamedTuple):
-    """Seconds after midnight."""
+    """A daily time window, with `start` and `end` in seconds after local midnight."""
 
     start: int
     end: int
@@ -28,14 +28,14 @@ class Window(NamedTuple):
         return (self.end - self.start) % _DAY_S or _DAY_S
 
     def is_open(self, now: float) -> bool:
-        """Whether this unix time lies in the window."""
+        """Return whether the unix time `now` lies in the window."""
         second = second_of_day(now)
         if self.start < self.end:
             return self.start <= second <= self.end
         return second >= self.start or second <= self.end
 
     def next_change(self, now: float) -> float:
-        """The next unix time at which the window may open or have closed."""
+        """Return the next unix time at which the window opens or has just closed."""
         second = second_of_day(now)
         waits = [(edge - second) % _DAY_S or _DAY_S for edge in (self.start, self.end + 1)]
         return int(now) + min(waits)
@@ -47,7 +47,7 @@ def second_of_day(now: float) -> int:
 
 
 def parse_window(text: str) -> Window:
-    """A window such as `9:00-17:30`. Raises `WindowError`."""
+    """Parse a time window such as `9:00-17:30`. Raise `WindowError` if it is invalid."""
     parts = text.strip().split("-")
     if len(parts) != 2:
         raise WindowError(f"revocable zone {text} format error")

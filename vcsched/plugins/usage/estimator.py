@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 
 class Estimator:
-    """The arguments of the section `estimator`, and the estimate that follows from them."""
+    """Estimates the load of a new pod from its requests and limits, using the arguments of the section `estimator`."""
 
     def __init__(self, args: Arguments) -> None:
         about = "Part of its request that a new pod is expected to use."

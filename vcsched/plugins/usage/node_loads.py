@@ -25,11 +25,12 @@ _STARTING_S = 5.0  # how often a node is read again while one of its pods has no
 
 
 class NodeLoads(Ledger):
-    """`measured` (float64[2, n]: cpu, memory) is in percent, and 0 where it is stale. `idle` (float64[n]) is the
-    weighted part of a node that is expected to be unused, from 0 to 1, and 0 where the load is stale.
+    """The load of each node: what was measured, plus estimates for pods that are too new to be measured.
 
-    A row is read again when its node, its pods or the measurements change, and at the time in `_due`, when its
-    measurement or an estimate expires. `version` changes when that happens. Within a session, operations update `idle`.
+    `measured` (float64[2, n]: cpu, memory) is in percent, and 0 where it is stale. `idle` (float64[n]) is the weighted
+    fraction of a node that is expected to be unused, and 0 where the load is stale. A row is read again when its node,
+    its pods or the measurements change, and at the time in `_due`, when its measurement or an estimate expires.
+    `version` changes when that happens. Within a session, operations update `idle`.
     """
 
     lasting: ClassVar[bool] = True
@@ -66,7 +67,7 @@ class NodeLoads(Ledger):
         self.version += 1
 
     def _resize(self, n: int) -> None:
-        """Cut the arrays to `n` rows, or add rows that are due."""
+        """Resize the arrays to `n` rows. New rows are marked as due to be read."""
         more = max(0, n - len(self.idle))
         self.measured = np.pad(self.measured[:, :n], ((0, 0), (0, more)))
         self.idle, self._due = np.pad(self.idle[:n], (0, more)), np.pad(self._due[:n], (0, more))

@@ -59,7 +59,7 @@ DEFAULT_SAMPLING = SamplingFlags()
 
 
 def _always(switch: str) -> bool:
-    """Enable every extension point, for the automatic plugins, which have no entry in the configuration."""
+    """Return True for every switch. The automatic plugins use this, because the configuration does not list them."""
     return True
 
 
@@ -202,7 +202,7 @@ class Scheduler:
         """Return a new session with its plugins opened."""
         retry_faults(self.cache)
         health = self.cache.part(NodeHealth)
-        self._health_reporter.refresh(self.metrics)
+        self._health_reporter.report(self.metrics)
         plugins: list[tuple[Opening, Plugin]] = [self._health_rules] if health.is_active else []
         plugins += self.plugins
         last_tier = len(self.configuration.tiers)

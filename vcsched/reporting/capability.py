@@ -41,9 +41,11 @@ def _withheld(cache: SchedulerCache, job: Job, capability: Capability, name: str
 
 
 def would_get_a_raise(cache: SchedulerCache, demand: JobDemand, capability: Capability) -> bool:
-    """Return whether a job that fits the free amounts is sure to start with a higher capability: no other job waits
-    under that capability, amounts alone decide where its pods fit, and those amounts are neither guaranteed to other
-    queues nor held for admitted jobs."""
+    """Return whether raising a capability is sure to start a job that fits the free resources.
+
+    That is so if no other job waits under the capability, amounts alone decide where the job's pods fit, and those
+    amounts are neither guaranteed to other queues nor held for admitted jobs.
+    """
     state, job = cache.cluster_state, demand.job
     for name in capability.members:
         if any(other is not job and other.is_waiting() for other in reversed(state.queues[name].jobs.values())):

@@ -26,7 +26,10 @@ _OTHER = {REASON_SCHEDULED: REASON_UNSCHEDULABLE, REASON_UNSCHEDULABLE: REASON_S
 
 def write_status(ssn: Session, job: Job, phase: str, found: Listed, why: Diagnosis, *, told: bool) -> bool:
     """Write a PodGroup's status if it differs from the last one seen or sent, and return whether it was written.
-    `found` has the conditions that plugins set in this session. `Unschedulable` is set from `why`, only if `told`."""
+
+    `found` has the conditions that plugins set in this session. `told` says that the diagnosis `why` is due to be
+    reported; only then is `Unschedulable` set from it.
+    """
     assert job.obj is not None
     ours = job.conditions_sent
     for condition in found:

@@ -15,7 +15,10 @@ if TYPE_CHECKING:
 
 
 def in_best_domain(state: ClusterState, need: DomainNeed | None, slots: Slots) -> tuple[str, Slots]:
-    """Return the label and slots of the allowed domain that fits the most pods; ("", `slots`) if `need` is None."""
+    """Return the label and slots of the allowed domain that fits the most pods.
+
+    If the job needs no domain (`need` is None), return "" and `slots` unchanged.
+    """
     if need is None:
         return "", slots
     tree, inside = state.domains.tree(need.tree), np.zeros(len(slots.by_row))

@@ -17,8 +17,11 @@ _CACHED: Final = 1_000
 
 
 class Finding:
-    """The first check that a job fails: `misfit` (a pod fits no node), `too_few_nodes`, or `shortage` (too little is
-    free). At most one of these attributes has a reason, and the others are None."""
+    """The result of comparing a job's needs with the nodes, which is the first of three checks that fails.
+
+    The checks are `misfit` (a pod fits no node), `too_few_nodes`, and `shortage` (too little is free). At most one of
+    these attributes has a reason, and the others are None.
+    """
 
     def __init__(self, supply: Supply, demand: JobDemand) -> None:
         self.misfit = misfit(supply, demand)

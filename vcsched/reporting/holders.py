@@ -47,7 +47,10 @@ def held_on_nodes(supply: Supply, demand: JobDemand, domain: DomainNeed | None) 
 
 
 def held_in_sums(cache: SchedulerCache, job: Job, refusal: Why) -> Why:
-    """Return `refusal`, reworded to name the holder if a hold alone made admission or a capability refuse the job."""
+    """Return `refusal`, reworded to name the holding job if the refusal is due only to resources held for that job.
+
+    This applies to refusals by admission and by a capability.
+    """
     if refusal.holder and (known := _hold_of(cache, refusal.holder)) is not None:
         return messages.QUEUE_HELD(
             queue=job.queue_name, size=_size(known), **_facts(known, job.namespace, cache.clock())
@@ -64,7 +67,7 @@ def held_in_sums(cache: SchedulerCache, job: Job, refusal: Why) -> Why:
 
 
 def with_holder(cache: SchedulerCache, job: Job, denial: Why) -> Why:
-    """Return `denial`, why a job may not request nodes, reworded to name the gang whose hold causes it, if any."""
+    """Return `denial`, the reason why a job may not request nodes, reworded to name a gang whose hold causes it."""
     if not denial.holder or (hold := _hold_of(cache, denial.holder)) is None:
         return denial
     return messages.NO_NODES_BESIDE(queue=denial.facts["queue"], **_facts(hold, job.namespace, cache.clock()))
@@ -76,7 +79,7 @@ def _hold_of(cache: SchedulerCache, key: str) -> Hold | None:
 
 
 def _size(hold: Hold) -> str:
-    """Return a clause with the holder's minimum of its dearest resource, or "" if it has none."""
+    """Return a clause that gives the holding job's minimum of its most valuable resource, or "" if it has none."""
     minimum = (hold.job.min_resources if hold.job is not None else None) or {}
     return "".join([f"; that job needs {name} {human(name, minimum[name])}" for name in dearest_first(minimum)[:1]])
 

@@ -26,7 +26,7 @@ class HealthReporter:
         self._cache = cache
         self._reported: dict[str, set[str]] = {}
 
-    def refresh(self, metrics: Metrics) -> None:
+    def report(self, metrics: Metrics) -> None:
         cache, health = self._cache, self._cache.part(NodeHealth)
         for name in health.unread:
             with cache.cluster_state.object_faults.isolate(cache.cluster_state.nodes_by_name.get(name)):

@@ -139,8 +139,10 @@ class NodeRequests:
         return min([float((cap.left() + cap.granted.get(job.key, 0.0))[column]) for cap in caps], default=np.inf)
 
     def unasked(self, ssn: Session, queue: Job | str) -> list[float]:
-        """Return, by resource column, how much capability of a job or queue is neither used nor granted to requests for
-        nodes. Return zeros if no capability applies, or if the capabilities have changed since `begin`."""
+        """Return, by resource column, how much capability of a job or queue is neither used nor granted for new nodes.
+
+        Return zeros if no capability applies, or if the capabilities have changed since `begin`.
+        """
         caps = self._over(ssn, queue) if ssn.limits.by_queue() is self._capabilities else []
         left: list[float] = np.min([cap.left() for cap in caps], axis=0).tolist() if caps else []
         return left or [0.0] * ssn.space.width

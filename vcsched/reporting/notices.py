@@ -1,4 +1,4 @@
-"""When the reason of a pending job is reported, so that neither the API server nor the reader is flooded.
+"""Decides when a pending job's reason is reported, so that neither the API server nor the reader is flooded.
 
 A job's first obstacle is reported at once, and a different one after it has lasted some seconds. The numbers in a
 reason change all the time, so new numbers alone are reported rarely, and on the PodGroup only. `Diagnosis.key` decides
@@ -29,7 +29,7 @@ INCOMPLETE_S = 60.0
 """How long a gang may lack pods before that is reported. Controllers create pods one by one, some after admission."""
 
 _CERTAIN = (messages.PODS_OVER_QUOTA, recovery.RELEASED)
-"""The reasons for missing pods that are no such delay of a controller."""
+"""The reasons for missing pods that cannot be a controller's usual delay, and so do not wait for `INCOMPLETE_S`."""
 
 
 class Reminders:
@@ -86,8 +86,11 @@ def has_lasted(ssn: Session, job: Job, last: LastReport, found: Diagnosis, *, is
 
 
 def is_doubtful(ssn: Session, task: Task, reason: str) -> bool:
-    """Return whether to withhold a change of a pod's condition reason, which autoscalers read. A pod keeps the reason
-    `Schedulable` until it has not fitted for `HOLDS_S` seconds, and no pod changes from another reason to that one."""
+    """Return whether to postpone changing the reason in a pod's condition, which autoscalers read.
+
+    A pod keeps the reason `Schedulable` until it has not fitted for `HOLDS_S` seconds, and a pod with another reason
+    never changes to `Schedulable`.
+    """
     marked: WrittenCondition | None = task.marked
     last = task.job.verdict if task.job is not None else None
     if last is None or marked is None or marked.reason == reason:

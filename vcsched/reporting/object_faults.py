@@ -1,4 +1,4 @@
-"""Reports the objects that an error in their bookkeeping has stopped (`model.object_faults`), and tries them again."""
+"""Reports and retries the jobs, queues and nodes that an internal error has stopped (see `model.object_faults`)."""
 
 from typing import TYPE_CHECKING
 
@@ -21,8 +21,10 @@ if TYPE_CHECKING:
 
 
 def report_faults(cache: SchedulerCache, log: Faults) -> None:
-    """Log each new fault, and give its object an event. Release the queues and nodes that have passed their trial. Call
-    it after a session."""
+    """Log each new fault, and send an event for its object. Call this after a session.
+
+    Queues and nodes that were retried in that session without an error are returned to service.
+    """
     faults = cache.cluster_state.object_faults
     new, faults.new = faults.new, {}
     for subject, error in new.items():
@@ -40,7 +42,10 @@ def report_faults(cache: SchedulerCache, log: Faults) -> None:
 
 
 def retry_faults(cache: SchedulerCache) -> None:
-    """Have every step look again at the objects whose time is up. Call it before a session."""
+    """Read the stopped objects whose retry time has come again, so that the next session tries them.
+
+    Call this before a session.
+    """
     faults, now = cache.cluster_state.object_faults, cache.steady()
     for subject in [subject for subject, at in faults.retry_at.items() if at <= now]:
         del faults.retry_at[subject]
@@ -62,7 +67,7 @@ def kind_name(subject: Job | Queue | Node) -> str:
 
 
 def _touch(cache: SchedulerCache, subject: Job | Queue | Node) -> None:
-    """Make the next session notice that an object is stopped or released."""
+    """Mark a job or node as changed, so that the next session notices that it was stopped or returned to service."""
     if isinstance(subject, Job):
         cache.accounting.touch(subject)
     elif isinstance(subject, Node):

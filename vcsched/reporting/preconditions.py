@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from vcsched.model.queue import Queue
 
 
-def flaw_of_objects(cache: SchedulerCache, job: Job) -> Why | None:
+def obstacle_of_objects(cache: SchedulerCache, job: Job) -> Why | None:
     """Return a reason if a job has a fault or awaits other jobs, or its PodGroup or queue cannot be used."""
     if job.fault:
         return messages.JOB_FAULT(error=job.fault)

@@ -35,7 +35,10 @@ class ProtectedBorrowers:
         self._covered: dict[Job, dict[Task, str]] = {}
 
     def notes(self, owing: dict[Queue, float], name: str, amount: float) -> list[Why]:
-        """Return a note naming a protection if less than `amount` can be reclaimed from the borrowers in `owing`."""
+        """Return a note that names an eviction protection, if protections keep `amount` from being reclaimed.
+
+        `owing` has the borrowed amount of each borrowing queue. The list is empty if enough is unprotected.
+        """
         notes: list[Why] = []
         for queue, borrowed in owing.items():
             if queue.reclaimable:
@@ -116,7 +119,10 @@ class ProtectedBorrowers:
         return max(0, int(min(slots, default=0.0)))
 
     def _unprotected(self, queue: Queue, name: str, most: float) -> tuple[float, str]:
-        """Return how much of a resource a queue's unprotected pods use, up to `most`, and if less, a protection."""
+        """Return how much of a resource a queue's unprotected pods use, up to `most`, and the name of a protection.
+
+        The name is "" if `most` is reached.
+        """
         found, protection, examined = 0.0, "", 0
         for job in queue.jobs.values():
             if job.is_all_pending():

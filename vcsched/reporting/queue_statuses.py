@@ -128,7 +128,9 @@ class QueueStatuses:
 
 
 def charged_devices(cluster_state: ClusterState, queue: Queue) -> dict[str, int]:
-    """Return, by resource, how much more of shared cards a queue and its descendants got than they are charged for."""
+    """Return, by resource, how much shared card capacity a queue and its descendants use beyond what they are
+    charged.
+    """
     found: dict[str, int] = {}
     for other, sums in cluster_state.part(SharedDevices).beyond_requests().items():
         if queue.row in _way(cluster_state.queues, other):

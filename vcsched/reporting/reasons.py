@@ -92,7 +92,7 @@ class Diagnoser:
 
     def _apart_from_resources(self, job: Job) -> Why | None:
         cache, queue, refusal = self._cache, job.queue, job.refusal
-        if (why := preconditions.flaw_of_objects(cache, job)) is not None or queue is None:
+        if (why := preconditions.obstacle_of_objects(cache, job)) is not None or queue is None:
             return why
         if job.is_ready() and not job.pending:
             return None
@@ -112,7 +112,7 @@ class Diagnoser:
         task = first_unfit(job) or next(iter(job.pending.values()), None)
         fit = None if task is None else job.fit_errors.get(task.uid)
         limits, short = self._limits(demand), None
-        if lasting := self._flaw_of_pods(job, task, fit) or finding.misfit:
+        if lasting := self._obstacle_of_pods(job, task, fit) or finding.misfit:
             found = Diagnosis([lasting, *limits])
         elif lasting := finding.too_few_nodes:
             found = Diagnosis([*limits, messages.NEEDS_CLOSED_NODES() if would_suffice(demand) else lasting])
@@ -151,7 +151,7 @@ class Diagnoser:
                 notes += self.borrowers.beyond_share(queue, shared, amount)
         return notes
 
-    def _flaw_of_pods(self, job: Job, task: Task | None, fit: FitRecord | None) -> Why | None:
+    def _obstacle_of_pods(self, job: Job, task: Task | None, fit: FitRecord | None) -> Why | None:
         placeholders = self._cache.placeholders
         if placeholders.awaited(job)[0] and (obstacle := placeholders.obstacle(job)):
             return messages.LATER_PODS_UNFIT(obstacle=obstacle)
@@ -172,7 +172,7 @@ class Diagnoser:
     def _temporary_causes(
         self, demand: JobDemand, limits: list[Why], short: Why | None, fit: FitRecord | None
     ) -> list[Why]:
-        """Return why a job waits that would fit its usable nodes if they were empty."""
+        """Return why a job waits, for a job that would fit its usable nodes if they were empty."""
         job, refusal = demand.job, demand.job.refusal
         domain = None if refusal is None else refusal.domain
         held = None if short or is_confined(refusal) else held_on_nodes(self.supply, demand, domain)

@@ -1,8 +1,8 @@
-"""Finds the blocked jobs whose reason has changed although they have not.
+"""Finds the blocked jobs whose reason for waiting has changed although the jobs have not.
 
-Retry conditions say when a job may start, not when it waits for something else. So after any change, the waiting jobs
-are diagnosed again, one of each group of similar jobs in turn. If one has a new code, its whole group becomes urgent,
-as all jobs do when a node changes. The rates bound both the CPU time and the writes that follow.
+Retry conditions say when a job may start, not when it begins to wait for something else. So after any change, the
+waiting jobs are diagnosed again, one of each group of similar jobs in turn. If one has a new code, its whole group
+becomes urgent, as all jobs do when a node changes. Rate limits bound both the CPU time and the writes that follow.
 """
 
 from collections import OrderedDict

@@ -59,7 +59,10 @@ class UsableNodes:
 
 
 class PodKind:
-    """A job's `count` needed pods with the requests and usable nodes of `task`. `fit` has their last filter results."""
+    """The pods that a job needs which have the same requests and usable nodes as `task`.
+
+    `count` is their number, and `fit` has their last filter results.
+    """
 
     def __init__(self, task: Task, reach: FormReach, nodes: UsableNodes, fit: FitRecord | None) -> None:
         self.task = task
@@ -140,7 +143,9 @@ class Supply:
         return self.state.nodes.alloc[:, : self.state.nodes.n]
 
     def unused(self, beside: HoldScope | None = None) -> FloatArray:
-        """Return the free amounts by resource and node row. Holds count as free, except those in scope `beside`."""
+        """Return the free amounts by resource and node row. Held resources count as free, except the holds in
+        `beside`.
+        """
         if beside not in self._amounts:
             withheld = self.cache.withheld
             self._amounts[beside] = (
@@ -175,7 +180,10 @@ class Supply:
         return nodes.down.get(name, 0)
 
     def slots(self, kind: PodKind, beside: HoldScope | None = None) -> Slots:
-        """Return how many pods of `kind` fit the free resources, by node and in total, after the holds in `beside`."""
+        """Return how many pods of `kind` fit the free resources, by node and in total.
+
+        Held resources count as free, except the holds in `beside`.
+        """
         key = kind.nodes, kind.task.request, beside
         if key not in self._slots:
             by_row = kind.nodes.slots(self.unused(beside), kind.task.request)

@@ -1,1 +1,1 @@
-"""The whole cluster state as a file or in the log, for people and tools; `dump` writes it."""
+"""Writes the whole cluster state to a file or the log, for people and tools. The entry points are in `dump`."""

@@ -1,4 +1,4 @@
-"""The seventh document of the dump: what Volcano's six do not show, and the reasons of decisions."""
+"""The seventh document of the dump, which has what Volcano's six documents omit, and the reasons for decisions."""
 
 from typing import TYPE_CHECKING, Any
 
@@ -19,7 +19,11 @@ _SUMS = ("alloc", "requested", "inqueue", "admitted", "running_reserve", "elasti
 
 
 def beyond(cache: SchedulerCache, resources: Resources) -> dict[str, Any]:
-    """Queues, objects that are not scheduled and why, writes in flight, evictions, and why each waiting job waits."""
+    """Return the dump's seventh document, with the state that Volcano's format has no place for.
+
+    It lists queues, the objects that are not scheduled and why, writes in flight, evictions, and why each waiting job
+    waits.
+    """
     cluster_state = cache.cluster_state
     refused: dict[str, dict[str, str]] = {}
     steady = cache.steady()
@@ -94,7 +98,7 @@ def _queue(cluster_state: ClusterState, queue: Queue, resources: Resources) -> d
 
 
 def _waiting(job: Job, steady: float) -> dict[str, Any]:
-    """Why a job is not ready: what refused it, and up to when it need not be tried again."""
+    """Return the dump's entry for a job that is not ready: what refused it, and its retry conditions."""
     blocked, said = job.blocked, job.verdict
     return {
         "Phase": job.phase,

@@ -1,10 +1,12 @@
 """The dump: the whole cluster state for people and tools, as a JSON file or in the log (spec 02 §19).
 
-Made between sessions, so it is what a session would see. The first six lines of the file are the documents of the
-reference under the names of its fields; the seventh has what those leave out: queues, jobs that take no part, pods
-whose node has not come, refused objects, writes in flight, what each job is held back by. It contains no secrets: the
-cluster state has no environment variables of containers, and of annotations only those are written that are read here.
-Only its owner may read the file, which is written to a temporary name and then renamed.
+It is made between sessions, so it shows what a session would see. The first six lines of the file are Volcano's
+documents, with Volcano's field names. The seventh has what those leave out: queues, jobs that are not scheduled, pods
+whose node is unknown, refused objects, writes in flight, and why each job waits.
+
+The dump contains no secrets: the cluster state has no environment variables of containers, and only the annotations
+that the scheduler reads are written. Only its owner may read the file, which is written under a temporary name and then
+renamed.
 """
 
 import logging
@@ -44,7 +46,7 @@ def dump_json(cache: SchedulerCache, directory: str | os.PathLike[str]) -> Path:
 
 
 def dump_gzip(cache: SchedulerCache) -> bytes:
-    """Return the content of that file, compressed with gzip."""
+    """Return the JSON dump of the cluster state, as `dump_json` writes it, compressed with gzip."""
     packer = zlib.compressobj(1, wbits=31)
     return b"".join([packer.compress(piece) for piece in _documents(cache)]) + packer.flush()
 
@@ -70,7 +72,7 @@ def _log_lines(text: str) -> None:
 
 
 def _documents(cache: SchedulerCache) -> Iterator[bytes]:
-    """The six documents of Volcano and our own, one per line, in pieces."""
+    """Yield the dump in chunks of bytes: Volcano's six JSON documents and vcsched's own, one per line."""
     cluster_state = cache.cluster_state
     resources = Resources(cluster_state.space)
     images = count_images(cluster_state)

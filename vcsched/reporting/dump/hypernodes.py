@@ -10,8 +10,10 @@ if TYPE_CHECKING:
 
 
 def hypernode_documents(cluster_state: ClusterState) -> list[dict[str, Any]]:
-    """Return the names by tier, the tiers by name, the nodes of each HyperNode, and the HyperNodes. As in Volcano, a
-    set is an object with empty values."""
+    """Return four of the dump's documents: HyperNode names by tier, tiers by name, nodes by HyperNode, and HyperNodes.
+
+    As in Volcano, a set is an object with empty values.
+    """
     known = cluster_state.domains.hypernodes
     if not known:
         return [{}, {}, {}, {}]

@@ -1,4 +1,4 @@
-"""Jobs in the dump (spec 02 §19, 01 §3). Tasks stand in `Tasks` whole; `TaskStatusIndex` has their uids."""
+"""Jobs in the dump (spec 02 §19, 01 §3). `Tasks` has the full tasks, and `TaskStatusIndex` only their uids."""
 
 from typing import TYPE_CHECKING, Any
 
@@ -20,7 +20,7 @@ NANOSECONDS = 1_000_000_000
 
 
 def job_document(cluster_state: ClusterState, job: Job, resources: Resources) -> dict[str, Any]:
-    """A PodGroup with its tasks, counts and sums."""
+    """Return the dump's entry for a job: its PodGroup, tasks, counts and resource sums."""
     obj, table, row = job.obj, cluster_state.job_table, job.row
     meta = obj.metadata if obj is not None else None
     notes = meta.annotations if meta is not None else {}

@@ -21,7 +21,7 @@ READY = 1
 
 
 def count_images(cluster_state: ClusterState) -> Counter[str]:
-    """Image name -> number of nodes that have it."""
+    """Return, for each image name, the number of nodes that have the image."""
     return Counter(
         name
         for node in cluster_state.nodes_by_name.values()
@@ -32,7 +32,7 @@ def count_images(cluster_state: ClusterState) -> Counter[str]:
 def node_document(
     cluster_state: ClusterState, node: Node, resources: Resources, images: Counter[str]
 ) -> dict[str, Any]:
-    """A node with its sums and tasks."""
+    """Return the dump's entry for a node, with its resource sums and tasks."""
     obj, table, row = node.obj, cluster_state.nodes, node.row
     more = {name: amount for name, amount in oversubscription_of(obj).items() if amount}
     capacity = readable(obj.status.capacity)
@@ -65,7 +65,7 @@ def node_document(
 
 
 def task_document(task: Task, resources: Resources) -> dict[str, Any]:
-    """One pod, with the status that this scheduler has given it."""
+    """Return the dump's entry for a pod, with the status that this scheduler has given it."""
     pod = task.pod
     asked = resources.of(task.request.by_name)
     return {

@@ -1,4 +1,4 @@
-"""The CPUs of nodes in the dump: as their agents report them, and as pods on their way leave them (spec 01 §9)."""
+"""The NUMA CPUs of nodes in the dump: as their agents report them, and after newly placed pods (spec 01 §9)."""
 
 import json
 from typing import TYPE_CHECKING, Any
@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
 
 def numa_fields(numa: NumaNodes, name: str) -> dict[str, Any]:
-    """The three fields of a node; pods are named as Volcano names them, by an object written as text."""
+    """Return the three NUMA fields of a node's dump entry. As in Volcano, a pod's key is a JSON object as text."""
     reported, left, chosen = numa.told(name)
     pods = {}
     for task, cpus in chosen.items():
@@ -23,7 +23,9 @@ def numa_fields(numa: NumaNodes, name: str) -> dict[str, Any]:
 
 
 def decision_of(pod: Pod) -> Any:
-    """How many CPUs of which NUMA node stand on a pod; None if nothing does that can be read."""
+    """Return the CPU counts by NUMA node from a pod's topology decision annotation; None if it is missing or
+    invalid.
+    """
     try:
         return json.loads(pod.metadata.annotations.get(TOPOLOGY_DECISION, ""))["numa"]
     except ValueError, LookupError, TypeError:

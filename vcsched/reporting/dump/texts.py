@@ -1,4 +1,4 @@
-"""The dump in the log: one text a node and a job, and a few numbers (spec 02 §19, last paragraphs)."""
+"""The dump as log text: one entry for each node and job, and some statistics (spec 02 §19, last paragraphs)."""
 
 import gc
 import resource
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 
 def node_text(cluster_state: ClusterState, node: Node) -> str:
-    """A node with its sums and a line a task."""
+    """Return the log text for a node: its resource sums, and one line for each task."""
     obj, table = node.obj, cluster_state.nodes
     sums = {name: resources.spell(table.amounts_of(name, node.row)) for name in ("alloc", "idle", "used", "releasing")}
     taints = [f"{t.key}={t.value}:{t.effect}" for t in obj.spec.taints]
@@ -37,7 +37,7 @@ def node_text(cluster_state: ClusterState, node: Node) -> str:
 
 
 def job_text(cluster_state: ClusterState, job: Job) -> str:
-    """A job with what it has and a line a task."""
+    """Return the log text for a job: its queue, phase and allocated resources, and one line for each task."""
     held = resources.spell(cluster_state.job_table.amounts_of("alloc", job.row))
     lacks = "" if job.queue is not None else " (takes no part)"
     return (
@@ -47,7 +47,7 @@ def job_text(cluster_state: ClusterState, job: Job) -> str:
 
 
 def statistics(cache: SchedulerCache) -> str:
-    """How much there is, and how much memory the process has taken at most."""
+    """Return a log line with the number of objects of each kind, and the peak memory of the process."""
     state = cache.cluster_state
     peak = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
     return (

@@ -1,6 +1,6 @@
-"""Small values of the dump: lines of JSON as Volcano writes them, and resource amounts.
+"""Helpers that encode the dump's JSON and resource amounts as Volcano does (spec 02 §19).
 
-Keys are sorted, `<`, `>` and `&` escaped, sets are objects with empty objects as values (spec 02 §19).
+Keys are sorted, `<`, `>` and `&` are escaped, and a set is an object whose values are empty objects.
 """
 
 from collections.abc import Iterable, Iterator, Mapping
@@ -45,16 +45,16 @@ READ = frozenset((
 """The annotations that the scheduler reads. Others may contain anything: kubectl, kapp and Rancher keep a copy of the
 whole object there, including secrets in environment variables."""
 READ_PREFIXES = (keys.HAMI_REGISTER_PREFIX, keys.HAMI_USE_PREFIX, keys.HAMI_NO_USE_PREFIX)
-"""The same for annotations whose key has the model of a card."""
+"""The key prefixes of further annotations that the scheduler reads. The rest of such a key is a card's model."""
 
 
 def encode(value: Any) -> bytes:
-    """One document and the end of its line."""
+    """Encode one document as a line of JSON, including the newline."""
     return _escaped(_encoder.encode(value)) + b"\n"
 
 
 def encode_map(items: Iterable[tuple[str, Any]]) -> Iterator[bytes]:
-    """A document that is a large map, in pieces; the keys must come sorted."""
+    """Encode a large map as one line of JSON, and yield it in chunks. `items` must be sorted by key."""
     opening = b"{"
     for key, value in items:
         yield opening + _escaped(_encoder.encode(key) + b":" + _encoder.encode(value))
@@ -73,7 +73,7 @@ def as_set(members: Iterable[str]) -> dict[str, dict[str, Any]]:
 
 
 def wire(obj: Any) -> Any:
-    """An API object as plain values, as far as it is read, without annotations that nobody here reads."""
+    """Return an API object as plain JSON values, with only the fields and annotations that the scheduler reads."""
     plain = msgspec.to_builtins(obj)
     if isinstance(plain.get("metadata"), dict):
         plain["metadata"]["annotations"] = annotations_of(obj.metadata)
@@ -86,13 +86,13 @@ def annotations_of(meta: ObjectMeta) -> dict[str, str]:
 
 
 class Resources:
-    """Amounts in Volcano's form and units."""
+    """Converts resource amounts to Volcano's JSON form and units."""
 
     def __init__(self, space: Space) -> None:
         self._space = space
 
     def of(self, amounts: Mapping[str, float]) -> dict[str, Any]:
-        """Amounts by name."""
+        """Convert amounts by resource name to Volcano's form."""
         scalars = {name: a * resources.scale(name) for name, a in amounts.items() if name not in (CPU, MEMORY)}
         return {
             "MilliCPU": amounts.get(CPU, 0.0),
@@ -102,12 +102,12 @@ class Resources:
         }
 
     def row(self, column: FloatArray, row: int) -> dict[str, Any]:
-        """The non-zero amounts of one row of a table's column."""
+        """Convert the non-zero amounts in one row of a table column to Volcano's form."""
         names = enumerate(self._space.names)
         return self.of({name: float(column[c, row]) for c, name in names if column[c, row] and not is_typed(name)})
 
     def listed(self, quantities: Mapping[str, Any] | None) -> dict[str, Any]:
-        """A resource list of an API object; one that cannot be read counts as empty."""
+        """Convert the resource list of an API object to Volcano's form. An invalid list counts as empty."""
         return self.of(readable(quantities or {}))
 
 

@@ -208,7 +208,7 @@ class Scheduler:
         last_tier = len(self.configuration.tiers)
         if self._protected_share.is_needed(self.cache.cluster_state, reclaims=self.configuration.reclaims):
             plugins.append((Opening(ProtectedShare.name, last_tier, _always), self._protected_share))
-        if self.cache.cluster_state.limits.go_beyond_shares():
+        if self.cache.cluster_state.limits.has_limits_beyond_shares():
             plugins.append((Opening(QueueLimits.name, last_tier, _always), self._pod_limit))
         if self.cache.part(Autoscaler).detect() or self._autoscaling.was_on:
             plugins.append((Opening(Autoscaling.name, last_tier, _always), self._autoscaling))

@@ -181,14 +181,14 @@ def test_a_node_that_has_returned_is_not_named_for_its_next_container(run, monke
         await asyncio.sleep(0.01)
         yield [b"2026-01-01T00:00:01Z hello"]
 
-    async def refresh(job, refresh=progress.Progress.refresh, **options):
+    async def fetch(job, fetch=progress.Progress.fetch, **options):
         if job.pods:
             await asyncio.wait_for(returned.wait(), 10)
             monkeypatch.setattr(streams, "SILENCE_S", 10)
-        await refresh(job, **options)
+        await fetch(job, **options)
 
     monkeypatch.setattr(Client, "lines", lines)
-    monkeypatch.setattr(progress.Progress, "refresh", refresh)
+    monkeypatch.setattr(progress.Progress, "fetch", fetch)
     monkeypatch.setattr(streams, "say", lambda text: (progress.say(text), returned.set()))
     monkeypatch.setattr(streams, "SILENCE_S", 0.05)
     restarted = ended(0)

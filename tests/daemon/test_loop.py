@@ -206,15 +206,15 @@ def test_an_edited_plugin_is_used_and_a_broken_one_is_not(
     registry = Registry(str(plugins))
     in_force = InForce(registry, str(conf), str(plugins), world.scheduler.metrics, strict=False)
     in_force.load()
-    assert not in_force.refresh()
+    assert not in_force.reload()
 
     (plugins / "counting.py").write_text(COUNTING.format(version=2))
     in_force.note_plugins()
-    assert in_force.refresh()
+    assert in_force.reload()
 
     (plugins / "counting.py").write_text("def New(:")
     in_force.note_plugins()
-    assert not in_force.refresh()
+    assert not in_force.reload()
     assert "custom plugins stay as they were" in caplog.text
 
 

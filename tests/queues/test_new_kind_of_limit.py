@@ -60,7 +60,7 @@ class LimitsWithUserCaps(Limits):
         own = self._caps.setdefault(key, UserCap(self._state, subject.queue, user_of(subject)))
         return [own, *super().over(subject)]
 
-    def go_beyond_shares(self):
+    def has_limits_beyond_shares(self):
         return True
 
 

@@ -17,7 +17,7 @@ from vcsched.model.amounts.gpu_types import is_gpu
 from vcsched.model.waiting.blocked import RetryHint
 from vcsched.model.waiting.hold import Hold
 from vcsched.policies.autoscaler.autoscaler import Autoscaler
-from vcsched.queues.demand import dearest_resource, needed_tasks
+from vcsched.queues.demand import costliest_resource, needed_tasks
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
@@ -104,7 +104,7 @@ class Arrivals:
                     left -= count
             if task.request is main:
                 fitting += found
-            if found < len(tasks) and is_gpu(dearest_resource(task)):  # a CPU pod could take its new nodes
+            if found < len(tasks) and is_gpu(costliest_resource(task)):  # a CPU pod could take its new nodes
                 for row in [node.row for node in ssn.part(Autoscaler).unfinished_nodes()]:
                     if ssn.usable.pools().reach(task.form, ssn.usable.groups_of(job)).allowed[row] and row not in held:
                         held[row], free[:, row] = free[:, row].copy(), 0.0

@@ -4,7 +4,7 @@ from typing import TYPE_CHECKING, Final
 
 from vcsched.model.rules.node_affinity import rule_of
 from vcsched.model.rules.selectors import IN
-from vcsched.queues.demand import dearest_resource, needed_tasks, total_of
+from vcsched.queues.demand import costliest_resource, needed_tasks, total_of
 from vcsched.shares.borrowing import borrows
 
 if TYPE_CHECKING:
@@ -36,7 +36,7 @@ def could_use(task: Task | None, labels: dict[str, list[str]]) -> bool:
 
 def compete(one: Task | None, other: Task | None) -> bool:
     """Return whether two pods might use the same new nodes."""
-    if one is None or other is None or dearest_resource(one) != dearest_resource(other):
+    if one is None or other is None or costliest_resource(one) != costliest_resource(other):
         return False
     pools = [{p.key: list(p.values) for p in parts if p.operator == IN} for parts in rule_of(other.form).alternatives]
     if not any(could_use(one, labels) for labels in pools):

@@ -13,7 +13,7 @@ from vcsched.autoscaling.node_pools import pools_for
 from vcsched.kube.keys import KARPENTER_MISMATCHES
 from vcsched.model.waiting import codes
 from vcsched.policies.autoscaler.autoscaler import Autoscaler
-from vcsched.queues.demand import dearest_resource
+from vcsched.queues.demand import costliest_resource
 
 if TYPE_CHECKING:
     from vcsched.autoscaling.shortfall import Shortfall
@@ -83,7 +83,7 @@ class Growth:
             if not answer.is_purchase:
                 refused, refused_at = refused or (answer.text, task), min(refused_at, answer.at)
                 continue
-            has_order = has_order or dearest_resource(task) == dearest_resource(main)
+            has_order = has_order or costliest_resource(task) == costliest_resource(main)
             ordered_at = max(ordered_at, answer.at)
             for name in answer.pools:
                 if name in autoscaler.found.groups or name in autoscaler.found.claims:

@@ -14,7 +14,7 @@ from vcsched.model.amounts.gpu_types import is_gpu
 from vcsched.model.amounts.resources import amounts
 from vcsched.model.rules.taints import untolerated
 from vcsched.policies.autoscaler.autoscaler import Autoscaler
-from vcsched.queues.demand import dearest_resource, needed_tasks
+from vcsched.queues.demand import costliest_resource, needed_tasks
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -43,7 +43,7 @@ def pools_for(cluster_state: ClusterState, task: Task, *, guesses: bool = True) 
     pools = [
         pool for pool in cluster_state.part(Autoscaler).found.pools or (NodePool(),) if could_use(task, pool.labels)
     ]
-    if guesses and is_gpu(resource := dearest_resource(task)):
+    if guesses and is_gpu(resource := costliest_resource(task)):
         pools = [pool for pool in pools if _shows_gpus(cluster_state, pool, resource)] or pools
     else:  # nodes without GPUs are cheaper
         gpus = {NVIDIA_GPU, *filter(is_gpu, cluster_state.space.names)}
@@ -93,7 +93,7 @@ class Ceiling:
     def __init__(self, cluster_state: ClusterState, usable: Usable, job: Job, task: Task, pods: int) -> None:
         self._state, self.task, self.pods, table = cluster_state, task, pods, cluster_state.nodes
         self.slots: FloatArray = usable.pools().slots(task.form, usable.groups_of(job), table.alloc[:, : table.n])
-        self.resource: str = dearest_resource(task)
+        self.resource: str = costliest_resource(task)
         self._pools = pools_for(cluster_state, task)
         self.likely: float = self._with(self._pools, keeps_sizes=True)
 

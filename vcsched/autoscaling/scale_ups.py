@@ -19,7 +19,7 @@ from vcsched.model.scale_up import Phase, ScaleUp
 from vcsched.model.status import ALLOCATED, PIPELINED
 from vcsched.model.waiting import codes, messages
 from vcsched.policies.autoscaler.autoscaler import Autoscaler
-from vcsched.queues.demand import dearest_resource, total_of
+from vcsched.queues.demand import costliest_resource, total_of
 from vcsched.reporting.scale_ups import NODES_MAY_HELP
 
 if TYPE_CHECKING:
@@ -101,7 +101,7 @@ class ScaleUps(NodeScaling):
             return False
         room = self._rooms.of(self._ssn, gang, state.task, GPU_PRODUCT)
         types = sorted({node.labels.get(GPU_PRODUCT, "") for node in room.bought} - {""})
-        if len(types) < 2 or max(room.free.values()) >= state.pods or not is_gpu(dearest_resource(state.task)):
+        if len(types) < 2 or max(room.free.values()) >= state.pods or not is_gpu(costliest_resource(state.task)):
             return False
         attempts.ask_for_types(self._ssn, gang, state, sorted(types, key=room.free.__getitem__, reverse=True))
         return True

@@ -12,7 +12,7 @@ from vcsched.model.amounts.resources import dearness
 from vcsched.model.rules.selectors import IN, NOT_IN, Requirement, requirement
 from vcsched.model.status import ALLOCATED, PIPELINED
 from vcsched.policies.autoscaler.autoscaler import Autoscaler
-from vcsched.queues.demand import dearest_resource, needed_tasks
+from vcsched.queues.demand import costliest_resource, needed_tasks
 
 if TYPE_CHECKING:
     from vcsched.autoscaling.room import Room
@@ -223,5 +223,5 @@ class Shortfall:
 
 
 def _size(task: Task) -> tuple[tuple[bool, bool, tuple[int, str]], float]:
-    name = dearest_resource(task)
+    name = costliest_resource(task)
     return dearness(name), task.request.get(name)

@@ -351,7 +351,7 @@ class SchedulerCache:
         self._settle_jobs_and_queues()
         for policy in self.policies:
             policy.begin_session()
-        self.successors.come()  # placeholders for lost pods, in the queues that the policies have decided on
+        self.successors.insert_placeholders()  # in the queues that the policies have decided on
         self._settle_tables()
         for policy in self.policies:
             policy.nodes_settled()

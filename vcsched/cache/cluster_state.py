@@ -237,7 +237,7 @@ class ClusterState:
                 self._waiting.pop(key, None)
         return self._waiting
 
-    def looked_at(self) -> None:
+    def end_session(self) -> None:
         """Start new sets of changed jobs and queues at the end of a session.
 
         The changed jobs stay in `earlier` for one more session, for readers that ran before the last change.

@@ -141,7 +141,7 @@ def _leave(number: int, _: object) -> None:
 
 async def _running_pod(job: Progress, *, follows_update: bool = False) -> Obj:
     while True:
-        await job.refresh(follows_update=follows_update)
+        await job.fetch(follows_update=follows_update)
         if job.end:
             say(job.outcome()[1])
             raise click.ClickException("the job ended before the session began")

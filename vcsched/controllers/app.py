@@ -196,7 +196,7 @@ class App:
         """Watch a kind and fill its store from a fresh list. Return False if the API server does not serve the kind."""
         if not await self._watch_if_served(resource):
             return False
-        await self._cluster.refresh(resource)
+        await self._cluster.relist(resource)
         return True
 
     async def _watch_if_served(self, resource: Resource) -> bool:

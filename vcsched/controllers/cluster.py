@@ -73,7 +73,7 @@ class Cluster:
             if not params["continue"]:
                 return
 
-    async def refresh(self, resource: Resource) -> None:
+    async def relist(self, resource: Resource) -> None:
         """List a resource and make its store match the list.
 
         Objects that change during the list keep their newer state.

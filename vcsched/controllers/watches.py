@@ -50,7 +50,7 @@ class StoreWatch(Known[Any]):
     """Feeds one store of a cluster with whole objects.
 
     The replies to our own writes feed the store too, so an object that a list lacks may just be newer than that list.
-    It is therefore not removed at once; `Cluster.refresh` decides, with a list that begins later.
+    It is therefore not removed at once; `Cluster.relist` decides, with a list that begins later.
     """
 
     def __init__(self, cluster: Cluster, resource: Resource) -> None:
@@ -62,7 +62,7 @@ class StoreWatch(Known[Any]):
 
     async def run(self) -> None:
         """Watch until cancelled."""
-        await asyncio.gather(Reflection(self._cluster.client, self, self._resource).run(), self._refresh())
+        await asyncio.gather(Reflection(self._cluster.client, self, self._resource).run(), self._relist())
 
     @override
     def upsert(self, raw: msgspec.Raw | bytes) -> tuple[str, str]:
@@ -85,11 +85,11 @@ class StoreWatch(Known[Any]):
     def versions_restart(self) -> None:
         self._in_doubt.set()
 
-    async def _refresh(self) -> None:
+    async def _relist(self) -> None:
         while await self._in_doubt.wait():
             self._in_doubt.clear()
             try:
-                await self._cluster.refresh(self._resource)
+                await self._cluster.relist(self._resource)
             except ApiError as error:
                 log.warning("cannot list %s: %s", self._resource.full_name, error)
                 self._in_doubt.set()

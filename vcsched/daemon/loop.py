@@ -106,7 +106,7 @@ class Loop:
         began, cpu_before = time.monotonic(), time.thread_time()
         scheduler.diagnoser.outage = None
         try:
-            if self._in_force.refresh():
+            if self._in_force.reload():
                 scheduler.configure(self._in_force.configuration)
                 self._on_reload()
             cache.drain()

@@ -1,6 +1,6 @@
 """The configuration and the custom plugins in force, and their reload between sessions (spec 02 §6.4, §6.5).
 
-The watches run in separate threads and only set a flag; `refresh` does the reload in the session thread. If a file or
+The watches run in separate threads and only set a flag; `reload` reads the files in the session thread. If a file or
 plugin is invalid, the old one stays in force, and the log, a metric and an event show it.
 """
 
@@ -79,7 +79,7 @@ class InForce:
         """Request a reload of the custom plugins. May be called from any thread."""
         self._plugins_changed.set()
 
-    def refresh(self) -> bool:
+    def reload(self) -> bool:
         """Reload what changed since the last call; True if the scheduler must be configured again."""
         if not (self._conf_changed.is_set() or self._plugins_changed.is_set()):
             return False

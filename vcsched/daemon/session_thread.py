@@ -199,7 +199,7 @@ class SchedulingThread:
             log.warning("--leader-elect is false: a second scheduler of %s beside this one would overfill nodes", names)
         self._led = True
         self._watchdog.work()
-        self._in_force.refresh()
+        self._in_force.reload()
         self._in_force.on_refusal = self._report_refusal
         if self._in_force.refusal:
             self._report_refusal(self._in_force.refusal)

@@ -46,7 +46,7 @@ class Standby:
             with ThreadPoolExecutor(1, "election") as thread:
                 election = thread.submit(io.elect, stopped)
                 while wait([election], _POLL_S).not_done:
-                    self._in_force.refresh()
+                    self._in_force.reload()
                 return election.result()
         finally:
             over.set()

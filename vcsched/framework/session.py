@@ -204,7 +204,7 @@ class Session(Points):
             settle(self)  # in any case, no tentative state remains after the session
             if self._has_offered:
                 self.cluster_state.changes += 1
-            self.cluster_state.looked_at()
+            self.cluster_state.end_session()
             self.cluster_state.departed.clear()
             self._cache.flush()
             self.search_budget.end(cache.steady())

@@ -277,7 +277,7 @@ def dismiss_expected(ssn: Session) -> None:
         ssn.placed.pop(job.key, None)
         ssn.blocked_jobs.lift(job)  # of what was refused to them
     ssn.cluster_state.changes += 1
-    ssn.part(Successors).leave()
+    ssn.part(Successors).remove_placeholders()
 
 
 def is_undone_at_close(op: Op) -> bool:

@@ -171,7 +171,7 @@ class IO:
         """Return the counts and latencies of API requests so far."""
         return self._client.tally.figures
 
-    def raise_fence(self, why: str = "fenced") -> None:
+    def shut_fence(self, why: str = "fenced") -> None:
         """Block all further requests. May be called from any thread; takes effect before it returns."""
         self.fence.shut(why)
 

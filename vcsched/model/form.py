@@ -34,7 +34,7 @@ class Form:
 
     `spec` is the spec of the first pod seen with this form. `extra` holds the keys that enabled plugins declared with
     `shape_key`. `pinned` is the entry of `extra` about CPUs that the kubelet pins, None for most pods, and `limits` is
-    the entry that device plugins read. `needs_unbuilt` is always "". If `request` includes devices, `asked` is the form
+    the entry that device plugins read. If `request` includes devices, `asked` is the form
     without those devices. Plugins cache parsed rules with `compiled`, so a rule is parsed once per form.
     """
 
@@ -45,7 +45,6 @@ class Form:
         self.extra = extra
         self.pinned = next((part for part in extra if isinstance(part, Wanted)), None)
         self.limits = next((part for part in extra if isinstance(part, Limits)), None)
-        self.needs_unbuilt = ""
         self.asked: Form | None = None
         self._compiled: dict[Callable[[Form], Any], Any] = {}
 

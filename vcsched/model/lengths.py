@@ -124,7 +124,7 @@ class Lengths:
     def known_s(self, task: Task, *, learned: bool) -> float | None:
         """Return a pod's run time in seconds, or None if it is unknown. With `learned`, the run times of pods of the
         same form count as known."""
-        said = self.said_s(task)
+        said = self.declared_s(task)
         return self.learned_s(task.form) if said is None and learned else said
 
     def learned_s(self, form: Form) -> float | None:
@@ -150,7 +150,7 @@ class Lengths:
         return {task: end for task in tasks if (end := self.known_end(task, now, learned=learned)) is not None}
 
     def declaring(self, tasks: Collection[Task]) -> Collection[Task]:
-        """Return the pods that may declare a run time. Most pods do not, and this check is faster than `said_s`."""
+        """Return the pods that may declare a run time. Most pods do not, and this check is faster than `declared_s`."""
         if self._estimates:
             return tasks
         return [
@@ -200,7 +200,7 @@ class Lengths:
             return lengths[longer + int(chance * (len(lengths) - longer))] - ran_s
         return max(ran_s, AT_LEAST_S) * chance / (1 - chance)
 
-    def said_s(self, task: Task) -> float | None:
+    def declared_s(self, task: Task) -> float | None:
         """Return a pod's declared run time in seconds, or None. An estimate counts only while its namespace is trusted
         to estimate well.
         """

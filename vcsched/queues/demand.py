@@ -14,7 +14,7 @@ from vcsched.kube import keys
 from vcsched.model import readiness
 from vcsched.model.amounts.algebra import add_into
 from vcsched.model.amounts.gpu_types import split_name
-from vcsched.model.amounts.resources import dearest_first
+from vcsched.model.amounts.resources import costliest_first
 from vcsched.model.status import PIPELINED
 from vcsched.model.task import Request
 
@@ -184,9 +184,9 @@ def main_resource(wanted: dict[int, float], share: Sequence[float], types: TypeC
     return max(ranks)[2] if ranks else None
 
 
-def dearest_resource(task: Task) -> str:
+def costliest_resource(task: Task) -> str:
     """Return the name of the most expensive resource that a pod requests, for which an autoscaler would add a node."""
-    return next(iter(dearest_first(task.request.by_name)), keys.PODS)
+    return next(iter(costliest_first(task.request.by_name)), keys.PODS)
 
 
 def request_of(amounts: Mapping[int, float]) -> Request:

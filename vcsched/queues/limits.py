@@ -181,7 +181,7 @@ class Limits:
         needs = self.narrow_needs(job) if self.narrow_columns() else {}
         return bool(needs) and any(n > each.unused(column) for each in self.narrow(job) for column, n in needs.items())
 
-    def go_beyond_shares(self) -> bool:
+    def has_limits_beyond_shares(self) -> bool:
         """Return whether any limit on pods or any per-user limit exists, so that the plugin `pod-limit` must run."""
         return bool(self.pod_limits() or self.narrow_columns())
 

@@ -5,7 +5,7 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from vcsched.model.amounts.resources import dearest_first, human
+from vcsched.model.amounts.resources import costliest_first, human
 from vcsched.model.waiting import messages
 from vcsched.model.waiting.words import as_holder, time_text
 from vcsched.queues.reasons import held_for_admitted
@@ -24,7 +24,7 @@ def held_on_nodes(supply: Supply, demand: JobDemand, domain: DomainNeed | None) 
     fit only without holds, or if filters refuse the other nodes."""
     table, state, now = supply.cache.withheld.table(), supply.state, supply.cache.clock()
     for kind in demand.kinds if len(table.rows) else ():
-        scope = table.scope_of(demand.job, now + (state.lengths.said_s(kind.task) or inf))
+        scope = table.scope_of(demand.job, now + (state.lengths.declared_s(kind.task) or inf))
         closed = frozenset[int]() if kind.fit is None else kind.fit.closed_to_job
         if not (len(entries := table.entries(scope)) or closed):
             continue
@@ -81,7 +81,7 @@ def _hold_of(cache: SchedulerCache, key: str) -> Hold | None:
 def _size(hold: Hold) -> str:
     """Return a clause that gives the holding job's minimum of its most valuable resource, or "" if it has none."""
     minimum = (hold.job.min_resources if hold.job is not None else None) or {}
-    return "".join([f"; that job needs {name} {human(name, minimum[name])}" for name in dearest_first(minimum)[:1]])
+    return "".join([f"; that job needs {name} {human(name, minimum[name])}" for name in costliest_first(minimum)[:1]])
 
 
 def _facts(hold: Hold, namespace: str, now: float) -> dict[str, object]:

@@ -3,7 +3,7 @@
 from typing import TYPE_CHECKING, Final
 
 from vcsched.kube.keys import PODS, TAINT_CONTROL_PLANE
-from vcsched.model.amounts.resources import dearest_first, human, in_order
+from vcsched.model.amounts.resources import costliest_first, human, in_order
 from vcsched.model.outages import CORDONED, NOT_READY
 from vcsched.model.rules.taints import UNSCHEDULABLE
 from vcsched.model.status import HOLDING
@@ -51,7 +51,7 @@ def _beside_daemons(supply: Supply, kind: PodKind) -> Why | None:
     node = state.node_at[int(slots.argmax())]
     if node is not None and not slots_in(left_by_daemons(state, node)[:, None], request.items)[0]:
         left = supply.usable.beside_daemons(supply.cache.steady())[:, slots > 0]
-        for name in dearest_first(request.by_name):
+        for name in costliest_first(request.by_name):
             if request.get(name) > (most := float(left[state.space.index[name]].max(initial=0.0))):
                 facts = {"resource": name, "needs": human(name, request.get(name)), "most": human(name, most)}
                 return messages.TOO_LARGE_BESIDE_DAEMONS(pod=kind.task.name, **facts)
@@ -62,7 +62,7 @@ def _beside_daemons(supply: Supply, kind: PodKind) -> Why | None:
 def too_few_nodes(supply: Supply, demand: JobDemand) -> Why | None:
     """Return why a job's usable nodes could not hold all its needed pods at once even if empty, or None."""
     job, needs = demand.job, demand.needs
-    for name in dearest_first(needs.amounts):
+    for name in costliest_first(needs.amounts):
         if needs.amounts[name] > (total := supply.total(demand.nodes_for(name), name)):
             return messages.CLUSTER_TOO_SMALL(
                 usable=_USABLE if total < supply.cache.usage.total(name) else "",
@@ -112,7 +112,7 @@ def _unreachable(supply: Supply, job: Job, task: Task) -> Why:
 def _too_large(supply: Supply, task: Task, selected: BoolArray) -> Why | None:
     asked, fits = task.request.by_name, selected.copy()
     usable = "" if selected.sum() == len(supply.state.nodes_by_name) else _USABLE
-    for name in dearest_first(asked):
+    for name in costliest_first(asked):
         offered = supply.allocatable()[supply.state.space.index[name]]
         fits &= offered >= asked[name]
         if asked[name] > (most := float(offered[selected].max())):

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Final
 
 from vcsched.cache.gangs.job_states import awaits_resume
 from vcsched.conf.duration import wait_text
-from vcsched.model.amounts.resources import dearest_first
+from vcsched.model.amounts.resources import costliest_first
 from vcsched.model.job_names import kind_and_name
 from vcsched.model.waiting import codes, messages
 from vcsched.model.waiting.diagnosis import Diagnosis
@@ -147,7 +147,7 @@ class Diagnoser:
                 notes and notes[-1].message is messages.BORROWED and not (is_deferred or is_paused)
             ):  # nothing else says why
                 notes.append(messages.NO_VICTIMS())
-            if name in dearest_first(demand.needs.amounts)[:1]:
+            if name in costliest_first(demand.needs.amounts)[:1]:
                 notes += self.borrowers.beyond_share(queue, shared, amount)
         return notes
 

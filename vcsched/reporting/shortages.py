@@ -4,7 +4,7 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from vcsched.model.amounts.resources import dearest_first, human
+from vcsched.model.amounts.resources import costliest_first, human
 from vcsched.model.waiting import messages
 from vcsched.model.waiting.words import counted, named, unit, units
 from vcsched.search.slots import slots_in
@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 def shortage(supply: Supply, demand: JobDemand) -> Why | None:
     """Return a reason naming a resource that is too scarce or too fragmented for a job, or None. Devices come first."""
     amounts = demand.needs.amounts
-    names = dearest_first(amounts)
+    names = costliest_first(amounts)
     short = next((name for name in names if amounts[name] > supply.free(demand.nodes_for(name), name)), "")
     if not short or short != names[0]:
         for kind in demand.kinds:
@@ -41,7 +41,7 @@ def _scattered(supply: Supply, demand: JobDemand, kind: PodKind, short: str) -> 
     first, then memory and CPU. The check stops at `short`, the resource of which too little is free in total."""
     asked, unused, mask = kind.task.request.by_name, supply.unused(), kind.nodes.mask
     each = "each pod" if kind.count > 1 else "a pod" if len(demand.kinds) > 1 else demand.needs.who
-    together, names = np.where(mask, np.inf, 0.0), dearest_first(asked)
+    together, names = np.where(mask, np.inf, 0.0), costliest_first(asked)
     for index, name in enumerate(names):
         if name == short:
             break

@@ -6,7 +6,7 @@ from collections.abc import Hashable, Mapping
 from math import inf
 from typing import TYPE_CHECKING
 
-from vcsched.model.amounts.resources import dearest_first
+from vcsched.model.amounts.resources import costliest_first
 from vcsched.model.rules.node_affinity import rule_of
 
 if TYPE_CHECKING:
@@ -58,4 +58,4 @@ def _of_form(form: Form) -> int:
 
 
 def _magnitude(amounts: Mapping[str, float]) -> Hashable:
-    return next(((name, int(amounts[name]).bit_length()) for name in dearest_first(amounts)), None)
+    return next(((name, int(amounts[name]).bit_length()) for name in costliest_first(amounts)), None)

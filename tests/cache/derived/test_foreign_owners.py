@@ -59,7 +59,7 @@ def test_the_estimate_of_a_vcjob_holds_only_in_its_namespace(world, namespace, s
 
     world.create(vcjob, *claiming(vcjob))
 
-    assert world.cache.cluster_state.lengths.said_s(world.task("copy", OTHER)) == seconds
+    assert world.cache.cluster_state.lengths.declared_s(world.task("copy", OTHER)) == seconds
 
 
 def test_a_job_of_another_namespace_cannot_spoil_the_place_that_a_replacement_takes(world):

@@ -279,7 +279,7 @@ def test_an_overrun_costs_only_its_own_namespace_the_credit_and_only_for_a_while
     assert set(world.binds()) == {"default/brief-0", "sales/deadline-0"}
     lengths = world.cache.cluster_state.lengths
     lengths.observe([], world.now + NO_CREDIT_S, world.cache.cluster_state.object_faults)
-    assert lengths.said_s(world.task("brief-0", "sales")) == 60
+    assert lengths.declared_s(world.task("brief-0", "sales")) == 60
 
 
 @pytest.mark.slow

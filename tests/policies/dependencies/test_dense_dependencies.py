@@ -56,7 +56,7 @@ def lines_per_dependency(objects):
     dependencies = world.cache.part(Dependencies)
     world.upsert(everything(job("further", "last-0")))
 
-    lines = lines_run(dependencies.refresh)
+    lines = lines_run(dependencies.begin_session)
 
     assert world.gang_of("further-0").awaited.message is BEHIND
     return lines / sum(map(len, dependencies.waiting["default"].values()))

@@ -18,7 +18,7 @@ def portrait(cache: SchedulerCache) -> dict[str, Any]:
     cluster_state.stale_contributions.update({job.key: job for job in cluster_state.replacing if job.attached})
     cluster_state.replacing.clear()  # as `successors` below
     cache.begin_session()
-    cache.successors.leave()  # whom to expect knows only who saw the loss
+    cache.successors.remove_placeholders()  # whom to expect knows only who saw the loss
     return {
         "nodes": {name: _row(cluster_state.nodes, node.row) for name, node in cluster_state.nodes_by_name.items()},
         "queues": {name: _row(cluster_state.queue_table, queue.row) for name, queue in cluster_state.queues.items()},

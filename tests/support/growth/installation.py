@@ -147,7 +147,7 @@ class SchedulerProcess:
         self.cache = cache = new_cache(options=cache_options, clock=clock, steady=clock)
         self.scheduler = Scheduler(cache, parse(configuration), seed=0)
         self._questions = Questions(answers(""))
-        idle = SimpleNamespace(refresh=lambda: False, work=lambda: None)
+        idle = SimpleNamespace(reload=lambda: False, work=lambda: None)
         self._sessions = Loop(cache, self.scheduler, idle, self._questions, 1.0, idle)
         workloads = WorkloadWatches(client, cache.link, IOSettings("", "", (), gangs_from=GANGS_FROM), Reflector.run)
         ungrouped = UngroupedPods(workloads.gate.put, cache.link.put)
@@ -203,7 +203,7 @@ async def _controllers(client, loop):
     cluster, pods = Cluster(client), Pods(chosen.scheduler_names)
     cluster.stores = stores_for(resource for name in chosen.controllers for resource in _CONTROLLERS[name][1])
     for resource in cluster.stores:
-        await cluster.refresh(resource)
+        await cluster.relist(resource)
     parts = [_CONTROLLERS[name][0](cluster, pods, chosen) for name in sorted(chosen.controllers)]
     parts += [*(StoreWatch(cluster, resource) for resource in cluster.stores), Reflection(client, pods)]
     for work in cluster.send_events(), *(each.run() for each in parts):

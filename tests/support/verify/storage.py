@@ -60,12 +60,12 @@ def _verify_used(cluster_state: ClusterState) -> None:
 
 def _verify_counts(cluster_state: ClusterState, pool: Pool) -> None:
     nodes = [node for node in cluster_state.node_at if node is not None]
-    for wish in pool.asked:
-        counts = pool.counts(wish)
+    for requirement in pool.asked:
+        counts = pool.counts(requirement)
         for node in nodes:
             found = sum(
                 len(shelf.volumes)
                 for shelf in pool.shelves
-                if suits(wish, shelf.traits) and shelf.reach.includes(node.labels)
+                if suits(requirement, shelf.traits) and shelf.reach.includes(node.labels)
             )
-            same(f"node {node.name}", f"volumes for {wish}", int(counts[node.row]), found)
+            same(f"node {node.name}", f"volumes for {requirement}", int(counts[node.row]), found)

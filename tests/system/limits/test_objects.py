@@ -122,7 +122,7 @@ def test_placeholders_are_bounded_for_a_gang_and_in_all(
         world.sync()
         world.cache.drain()
         world.cache.successors.find_partially_bound()
-        world.cache.successors.come()
+        world.cache.successors.insert_placeholders()
         return {job.name: len(tasks) for job, tasks in world.cache.successors.expected.items()}
 
     assert capped(placeholders) == {"small": 1, "a": 1_000, "b": 499}

@@ -10,7 +10,7 @@ from vcsched.actions.eviction.victims.guaranteed import is_guaranteed
 from vcsched.answers.questions.waiting import is_under_way
 from vcsched.conf.duration import wait_text
 from vcsched.kube.keys import PREEMPTABLE
-from vcsched.model.amounts.resources import dearest_first
+from vcsched.model.amounts.resources import costliest_first
 from vcsched.model.protection import is_waived
 from vcsched.model.status import EVICTABLE
 from vcsched.model.waiting import codes, messages
@@ -49,7 +49,7 @@ def _outranked(scheduler: Scheduler, demand: JobDemand, *, is_at_limit: bool) ->
     Only pods that hold the waiting job's main resource count, and only if an action that evicts them is configured.
     """
     job, borrowers = demand.job, scheduler.diagnoser.borrowers
-    if job.queue is None or not (names := dearest_first(demand.needs.amounts)):
+    if job.queue is None or not (names := costliest_first(demand.needs.amounts)):
         return
     jobs: list[Job] = []
     if scheduler.configuration.preempts:

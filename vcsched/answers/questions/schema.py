@@ -11,7 +11,7 @@ from vcsched.formats import ANSWER
 
 
 class Answer(msgspec.Struct, rename="camel", gc=False):
-    """Fields are written in camel case, as Kubernetes' own."""
+    """The base of all parts of an answer. Field names are written in camel case, as in Kubernetes."""
 
 
 class Versioned(Answer, tag_field="formatVersion", tag=ANSWER):
@@ -22,15 +22,16 @@ class Versioned(Answer, tag_field="formatVersion", tag=ANSWER):
 
 
 class Reason(Answer):
-    """The first obstacle on the way: a stage with a short name, and a sentence that says what to change."""
+    """The first obstacle that keeps a job waiting. `stage` is its short code, and the sentence says what to change."""
 
     stage: str
     sentence: str
 
 
 class Trouble(Answer):
-    """Why a job does not do its work, where the cause is not the scheduler's. `pod` is one that shows it, and `task`
-    its number in an array. A sentence that blames `failed_pods` is `before_failure` and then `failure_text`."""
+    """A problem of a job that the scheduler does not cause, such as a crashing pod. `pod` names an affected pod, and
+    `task` is that pod's number in an array. If the sentence blames `failed_pods`, it consists of `before_failure`
+    followed by `failure_text`."""
 
     stage: str
     sentence: str
@@ -42,8 +43,8 @@ class Trouble(Answer):
 
 
 class Gang(Answer):
-    """How many pods it needs to start, how many there are, have a place, are held by gates, or cannot be used; all by
-    their status."""
+    """The pod counts of a gang: how many pods it needs to start, and how many exist, have a node, are held by
+    scheduling gates, or cannot be used. Pods are counted by their status."""
 
     needs: int
     created: int
@@ -54,14 +55,14 @@ class Gang(Answer):
 
 
 class Against(Answer):
-    """On how many nodes a reason stood against the pod."""
+    """One reason for which nodes refused a pod, and the number of those nodes."""
 
     reason: str
     nodes: int
 
 
 class Examined(Answer):
-    """What stood against a pod on the nodes that were looked at, and what plugins remark."""
+    """Why the examined nodes refused a pod, with the remarks of plugins."""
 
     examined: int
     reasons: list[Against]
@@ -69,8 +70,8 @@ class Examined(Answer):
 
 
 class Ahead(Answer):
-    """How many jobs of its queue wait before it, how many younger ones have passed it, and a name for each. `queues`:
-    those whose turn comes first, with the number of jobs that wait there."""
+    """A waiting job's place in its queue: how many jobs wait before it, how many younger jobs have overtaken it, and an
+    example of each. `queues` lists the queues that are served first, each with its number of waiting jobs."""
 
     waiting: int
     first: str
@@ -80,8 +81,8 @@ class Ahead(Answer):
 
 
 class Reservation(Answer, omit_defaults=True):
-    """Nodes that are kept for the job, and in how many seconds they should be free, which may be a guess. Without
-    nodes, only its part of a capability is kept, and an autoscaler is then asked for nodes."""
+    """The nodes that are reserved for a job, and in how many seconds they should be free, which may be a guess. A
+    reservation without nodes keeps only the job's part of a capability; an autoscaler is asked for the nodes later."""
 
     nodes: list[str]
     in_seconds: int
@@ -89,7 +90,8 @@ class Reservation(Answer, omit_defaults=True):
 
 
 class Usage(Answer, omit_defaults=True):
-    """What a queue and those below it hold of a resource; its limit and what it deserves, where there is one."""
+    """How much of one resource a queue and its descendants hold. The queue's limit and deserved share are included if
+    it has them."""
 
     resource: str
     used: str
@@ -98,8 +100,8 @@ class Usage(Answer, omit_defaults=True):
 
 
 class History(Answer):
-    """What a queue has held of a resource on average; what it held a half-life ago counts half. `namespaces` has the
-    same for some of its namespaces, the largest first."""
+    """A queue's average past use of one resource. Use that is one half-life old counts half. `namespaces` has the
+    averages of some of the queue's namespaces, the largest first."""
 
     resource: str
     half_life_seconds: int
@@ -116,8 +118,8 @@ class QueueUsage(Answer, omit_defaults=True):
 
 
 class Outside(Answer):
-    """What the pods of a namespace that count for no queue hold of a device. The namespace "" stands for all that the
-    caller may not see."""
+    """How much of one device resource is held by the pods of a namespace that belong to no queue. The namespace "" sums
+    up all namespaces that the caller may not see."""
 
     namespace: str
     resource: str
@@ -126,8 +128,9 @@ class Outside(Answer):
 
 
 class Prediction(Answer):
-    """What becomes of a job in a trial. `stopped`: there was no time to see the end, and this is what was found.
-    `domain`: the topology domain in which it starts, if any. The hours are the work that the evicted pods lose."""
+    """The simulated outcome for a job. `stopped` means that the simulation ran out of time, so the result is partial.
+    `domain` is the topology domain in which the job starts, if any. The hours measure the work that evicted pods
+    lose."""
 
     starts: bool
     stopped: bool
@@ -141,14 +144,14 @@ class Prediction(Answer):
 
 
 class Help(Prediction, kw_only=True):
-    """A change that lets the job start, and how."""
+    """A change that would let a job start, with the simulated outcome."""
 
     change: str
 
 
 class Helps(Answer):
-    """Changes that would help, and how many others there was no time to try. `tried`: how many trials have
-    ended. `running`: more are to come, and `/helps` gives them."""
+    """The changes that would let a job start, and the number of changes that there was no time to try. `tried` counts
+    the finished trials. `running` means that more results will follow at `/helps`."""
 
     found: list[Help]
     untried: int
@@ -157,10 +160,11 @@ class Helps(Answer):
 
 
 class AboutPodGroup(Versioned):
-    """`explain` of a PodGroup or job. `inCacheOnly`: no PodGroup defines it. `kind`, `name`: of its workload.
-    `batchJob`: the batch/v1 Job that owns the pods, if any. `warnings`: what may harm the job later.
-    `domain`: the topology domain of its placed pods. `devices`: how many devices its claims hold, by driver.
-    `progress`: how many tasks of an array have ended. `timeLimit`: how long its queue lets it run."""
+    """The answer of `explain` for a PodGroup or job. `inCacheOnly` means that no PodGroup object defines the job.
+    `kind` and `name` identify its workload, and `batchJob` the batch/v1 Job that owns its pods, if any. `warnings`
+    lists what may harm the job later. `domain` is the topology domain of its placed pods, and `devices` counts the
+    devices of its claims by driver. `progress` says how many tasks of an array have ended, and `timeLimit` how long the
+    queue lets the job run."""
 
     pod_group: str
     name: str
@@ -198,7 +202,8 @@ class PodClaim(Answer):
 
 
 class AboutPod(Versioned, omit_defaults=True):
-    """`explain` of a pod. `fitsOn`: a node where it alone would fit."""
+    """The answer of `explain` for a pod. `fitsOn` names a node on which the pod would fit without the rest of its
+    gang."""
 
     pod: str
     status: str
@@ -213,8 +218,9 @@ class AboutPod(Versioned, omit_defaults=True):
 
 
 class Waiting(Answer, omit_defaults=True):
-    """One job that waits; of one that cannot be read only the reason. `name`: that of its workload, if it differs.
-    `pods`: of a group without a PodGroup, those that wait. `placed` and `created` leave out finished pods."""
+    """A waiting job. An entry for a job that cannot be read has only the reason. `name` is the workload's name, if that
+    differs from the key. For a group without a PodGroup, `pods` counts the waiting pods. `placed` and `created` leave
+    out finished pods."""
 
     pod_group: str
     why: Reason | None
@@ -228,7 +234,7 @@ class Waiting(Answer, omit_defaults=True):
 
 
 class AllWaiting(Versioned):
-    """`explain` without a name: how many wait, and the first of them by age."""
+    """The answer of `explain` without a name: the number of waiting jobs, and the oldest ones."""
 
     count: int
     first: list[Waiting]
@@ -238,7 +244,8 @@ class AllWaiting(Versioned):
 
 
 class Setting(Answer):
-    """A cap on users, a time limit or an idle time. `name` is that of its flag, and `queue` the one that states it."""
+    """A queue's cap on users, time limit or idle time. `name` is the flag that sets it, and `queue` is the queue on
+    which it is set."""
 
     name: str
     value: str
@@ -246,8 +253,8 @@ class Setting(Answer):
 
 
 class AboutQueue(Versioned):
-    """`explain` of a queue. `protectionLimitSeconds`: the limit in force, which may be an ancestor's. `warnings`: the
-    ignored settings of the queue and its ancestors."""
+    """The answer of `explain` for a queue. `protectionLimitSeconds` is the protection limit in force, which may be
+    inherited from an ancestor. `warnings` lists the ignored settings of the queue and its ancestors."""
 
     queue: str
     exists: bool
@@ -263,7 +270,7 @@ class AboutQueue(Versioned):
 
 
 class Free(Answer):
-    """What is free of a resource on a node, and what it has."""
+    """The free and the total amount of one resource on a node."""
 
     resource: str
     free: str
@@ -271,7 +278,7 @@ class Free(Answer):
 
 
 class Holder(Answer):
-    """A job, and how many pods it has there."""
+    """A job with pods on a node, and the number of those pods."""
 
     job: str
     pods: int
@@ -292,7 +299,8 @@ class SharedCard(Answer):
 
 
 class AboutNode(Versioned):
-    """`explain` of a node. `outage`: why it takes no pods. `maintenance`: when it is down. `health`: its faults."""
+    """The answer of `explain` for a node. `outage` says why the node takes no pods, `maintenance` when it will be down,
+    and `health` which faults it has."""
 
     node: str
     cordoned: bool
@@ -314,9 +322,9 @@ class AboutNode(Versioned):
 
 
 class Share(Answer, omit_defaults=True):
-    """A queue, so deep in the tree; what it has none of is left out, and so is the `state` Open.
-    `lent`: the part of its share that it does not use, whether or not another queue borrows it.
-    `pods`: how many count against its `pod_limit`, if it has one. `protectionLimitSeconds`: as in `explain`."""
+    """One row of `queues`: a queue, its depth in the tree, and its amounts. Empty fields are left out, and so is the
+    `state` Open. If the queue has a `pod_limit`, `pods` counts the pods under that limit. `protectionLimitSeconds` is
+    the protection limit in force."""
 
     name: str
     depth: int
@@ -346,10 +354,10 @@ class TypeShares(Answer):
 
 
 class Queues(Versioned):
-    """`queues`: each after its parent. `offered`: the resources that nodes have. `ignored`: the fields of a queue that
-    no plugin reads, each with the cause. `unavailable`: the part of `total` that is idle on nodes that take no pods.
-    `types`: the same for each GPU type of the resource. `warnings`: the settings that are ignored. `autoscaled`: an
-    autoscaler may add nodes with other resources."""
+    """The answer of `queues`, with each queue after its parent. `offered` names the resources that nodes have.
+    `ignored` lists the fields of queues that no plugin reads, each with the cause, and `warnings` the ignored settings.
+    `unavailable` is the part of `total` that is idle on nodes that take no pods. `types` repeats the shares for each
+    GPU type of the resource. `autoscaled` means that an autoscaler may add nodes with other resources."""
 
     resource: str
     total: str
@@ -367,8 +375,9 @@ class Queues(Versioned):
 
 
 class Planned(Prediction, tag_field="formatVersion", tag=ANSWER, kw_only=True):
-    """`plan -f`: what would become of one job of the manifest. `never`, for a manifest of one job: why it could not
-    start even if all other jobs had ended. `timeLimit`: what its queue allows, if that is less than it states."""
+    """The answer of `plan -f` for one job of a manifest. If the manifest has only one job, `never` says why that job
+    could not start even after all other jobs had ended. `timeLimit` is the run time that the queue allows, if the job
+    asks for more."""
 
     job: str
     queue: str
@@ -378,9 +387,9 @@ class Planned(Prediction, tag_field="formatVersion", tag=ANSWER, kw_only=True):
 
 
 class Compared(Versioned):
-    """`plan` with other rules or shares: pairs of what the next sessions do as things are, and then. `queues`: what
-    those hold that would hold something else. `starts` and `waits`: jobs that would, and else would not.
-    `needsAutoscaler`: this assumes new nodes."""
+    """The answer of `plan` for changed rules or shares. Each pair gives the result of the next sessions without the
+    change and with it. `queues` has the queues whose usage would differ. `starts` lists the jobs that start only with
+    the change, and `waits` those that wait only with it. `needsAutoscaler` means that the result assumes new nodes."""
 
     sessions: int
     placed: tuple[int, int]
@@ -392,9 +401,9 @@ class Compared(Versioned):
 
 
 class Ground(Answer):
-    """What an estimate rests on: how many jobs of its queue start before it, how many pods end by then, and of how many
-    of these the end is known. `timer`: it starts when nodes reopen, when it may evict, or when a broken gang's time is
-    up."""
+    """The basis of an estimated start: how many jobs of the same queue start earlier, how many pods end until then, and
+    how many of those pods have a known end. `timer` means that the job starts at a fixed time: when nodes reopen, when
+    it may evict, or when a broken gang's time is up."""
 
     ahead: int
     ended: int
@@ -403,11 +412,12 @@ class Ground(Answer):
 
 
 class Estimate(Versioned):
-    """`when`: in how many seconds, and between which. `held`: so many of so many earlier estimates were right.
-    `reliable`: neither too little is known, nor were too many of them wrong. `domain`: where it is expected to start.
-    `ahead`, `podGroup`: as in `explain`. `stoppedAtSeconds`: how far the simulation got, if it ran out of time.
-    `withinSeconds`: where too little is known, the start if no pod with an unknown run time ends.
-    `needsAutoscaler`: the start assumes new nodes, or there is none because it depends on the autoscaler."""
+    """The answer of `when`: the expected wait in seconds, with a lower and an upper bound. `held` says how many of the
+    earlier estimates were right. `reliable` is false if too little is known, or too many earlier estimates were wrong.
+    `domain` is the topology domain in which the job should start. `ahead` and `podGroup` are as in `explain`. If the
+    simulation ran out of time, `stoppedAtSeconds` says how far it got. If too little is known, `withinSeconds` is the
+    wait in case no pod of unknown run time ends. `needsAutoscaler` means that the start assumes new nodes, or is
+    unknown because it depends on the autoscaler."""
 
     job: str
     started: bool
@@ -468,7 +478,8 @@ class ListedJob(Answer):
 
 
 class JobList(Versioned):
-    """`jobs`: how many match, and the first of them. `isEstimating`: some starts await a simulation."""
+    """The answer of `jobs`: the number of matching jobs, and the first ones. `isEstimating` means that some start times
+    are still being simulated."""
 
     resource: str
     count: int
@@ -477,8 +488,9 @@ class JobList(Versioned):
 
 
 class NodeGroup(Answer):
-    """The nodes of one GPU type in one domain. `down`: they take no pods, so nothing on them is free. `idle`: none of
-    the first resource is used. `held`: the part of `free` that is withheld for jobs that do not run yet."""
+    """The nodes of one GPU type in one topology domain. `down` counts the nodes that take no pods, so nothing on them
+    is free. `idle` counts the nodes on which none of the first resource is used. `held` is the part of `free` that is
+    withheld for jobs that do not run yet."""
 
     gpu_type: str
     domain: str
@@ -492,8 +504,9 @@ class NodeGroup(Answer):
 
 
 class Capacity(Versioned):
-    """`nodes`: the domains are the values of the label `by`. `marked`: nodes by their fault or maintenance.
-    `pool_types`: the GPU types that the pools of an autoscaler are known to have; None without an autoscaler."""
+    """The answer of `nodes`. Its domains are the values of the node label `by`. `marked` groups nodes by their fault or
+    maintenance. `pool_types` lists the GPU types that an autoscaler's pools are known to have, and is None without an
+    autoscaler."""
 
     by: str
     resources: list[str]

@@ -27,7 +27,7 @@ from vcsched.model.outages import outage_of
 from vcsched.model.rules.node_affinity import rule_of
 from vcsched.model.rules.selectors import EXISTS, IN
 from vcsched.policies.autoscaler.autoscaler import Autoscaler, is_leaving
-from vcsched.queues.demand import dearest_resource
+from vcsched.queues.demand import costliest_resource
 
 if TYPE_CHECKING:
     from collections.abc import Hashable, Iterator
@@ -110,7 +110,7 @@ class SimulatedAutoscaler:
         self._headroom: dict[tuple[Form, str], float] = {}  # how much of a resource a full pool can still add
         for _, state, task in self._pending():
             if state.headroom is not None:
-                pool = task.form, dearest_resource(task)
+                pool = task.form, costliest_resource(task)
                 amount = state.headroom * task.request.get(pool[1])
                 self._headroom[pool] = max(self._headroom.get(pool, 0.0), amount)
 
@@ -158,7 +158,7 @@ class SimulatedAutoscaler:
             for task in lacking + [task for task in shortfall.needed if task.request is not main.request]:
                 orders.setdefault(order_of(task), []).append(task)
         else:
-            more = self._headroom.get((main.form, name := dearest_resource(main)), 0.0) / (
+            more = self._headroom.get((main.form, name := costliest_resource(main)), 0.0) / (
                 main.request.get(name) or 1.0
             )
             state.sizes[state.domain], state.refusal = room.capacity.get(state.domain, 0.0) + more, "no"
@@ -181,7 +181,7 @@ class SimulatedAutoscaler:
             return False
         if state.is_ordered or any(offer.pool not in self._pools for offer in self._offers_for(ssn, order, task)):
             return True
-        resource, labels = dearest_resource(task), order.labels()
+        resource, labels = costliest_resource(task), order.labels()
         amount = len(lacking) * task.request.get(resource)
         pools = [pool for pool in self._headroom if pool[1] == resource and rule_of(pool[0]).matches(labels, "")]
         if not self._is_plausible(ssn, order, task) or any(self._headroom[pool] < amount for pool in pools):
@@ -224,7 +224,7 @@ class SimulatedAutoscaler:
     def _models(self, ssn: Session, order: _Order, task: Task) -> IntArray:
         """Return the rows of the real, bought nodes that have an order's labels and its main resource."""
         keys = {each.key for each in order.conditions} - {order.label}
-        offered = ssn.node_table.cells.alloc[ssn.space.index[dearest_resource(task)]]
+        offered = ssn.node_table.cells.alloc[ssn.space.index[costliest_resource(task)]]
         nodes = [node for node in self._bought if all(order.allows(key, node.labels.get(key)) for key in keys)]
         return np.array([node.row for node in nodes if offered[node.row]], np.int64)
 
@@ -251,7 +251,7 @@ class SimulatedAutoscaler:
 
 def _may_fit_smaller_nodes(pool: NodePool, task: Task) -> bool:
     """Return whether other instance types might use the rest of a limit. A pod's CPUs say little of a GPU node's."""
-    resource = dearest_resource(task)
+    resource = costliest_resource(task)
     return not has_one_size(pool) and (resource in pool.limits or not is_gpu(resource))
 
 

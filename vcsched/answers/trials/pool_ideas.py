@@ -11,7 +11,7 @@ from vcsched.answers.trials.new_nodes import kind_for, unused_limits
 from vcsched.autoscaling.node_pools import NODES, limits_of, pools_for, rows_of, size_of, times_within
 from vcsched.model.amounts.resources import quantities
 from vcsched.policies.autoscaler.autoscaler import Autoscaler
-from vcsched.queues.demand import dearest_resource
+from vcsched.queues.demand import costliest_resource
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -59,7 +59,7 @@ def _higher_limits(cache: SchedulerCache, pool: NodePool, task: Task, pods: int)
         text = f"raise the limits of NodePool {pool.name} to {stated}" + ", rounded up to whole nodes" * (like is None)
         return Idea(text, _with_limits(cache, pool, {**pool.limits, **raised}), "room", count, of)
 
-    if times_within(unused, size) >= estimate or (like is None and dearest_resource(task) not in pool.limits):
+    if times_within(unused, size) >= estimate or (like is None and costliest_resource(task) not in pool.limits):
         return []
     return [of(estimate << doublings) for doublings in range(max(1, MOST_NODES // estimate).bit_length())]
 

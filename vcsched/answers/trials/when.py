@@ -295,7 +295,7 @@ class Future:
         """Return whether a timer runs, or any pod is terminating, or has a stated run time or a deadline."""
         state = self._cluster.cache.cluster_state
         return self._next_timer() < math.inf or any(
-            task.status == RELEASING or state.lengths.said_s(task) or self._deadline(task)
+            task.status == RELEASING or state.lengths.declared_s(task) or self._deadline(task)
             for task in state.tasks.values()
         )
 
@@ -417,19 +417,19 @@ class Future:
         if _awaits_its_gang(task) and not has_limit:
             self._stalled.setdefault(task.job_key, []).append(task)
             return
-        ran_s, said_s = age_s(task, now), lengths.said_s(task)
+        ran_s, declared_s = age_s(task, now), lengths.declared_s(task)
         if (guess_s := self._guess_before_limit(task, ran_s)) is not None:
             heapq.heappush(self._ends, (self._passed + guess_s, task.uid, False))
             self._assumes = self._states = True
             return
-        length_s = said_s or (lengths.regular_s(task.form) if self._uses_learned else None)
+        length_s = declared_s or (lengths.regular_s(task.form) if self._uses_learned else None)
         stated = [length_s - ran_s] if length_s is not None and length_s > ran_s else []
         if (deadline := self._deadline(task)) is not None:
             stated.append(max(0.0, deadline - now))
         if stated:
             heapq.heappush(self._ends, (self._passed + min(stated), task.uid, True))
             self._states = True
-            if not said_s and (deadline is None or min(stated) < deadline - now):
+            if not declared_s and (deadline is None or min(stated) < deadline - now):
                 self._learned.add(task.uid)
         elif not never_ends(task):  # every node has pods of DaemonSets
             self._assumes = True

@@ -160,7 +160,7 @@ class Successors:
                 self._expect(job, Lost(pod, role, until, is_guess=True))
         return len(roles)
 
-    def come(self) -> None:
+    def insert_placeholders(self) -> None:
         """Insert placeholders for the expected replacement pods at the start of a session, and drop expired entries."""
         now, replacing = self._cache.steady(), self._cache.cluster_state.replacing
         faults = self._cache.cluster_state.object_faults
@@ -217,7 +217,7 @@ class Successors:
         """Return whether a placeholder of the gang is a guess, and so may request more than the real pod will."""
         return job in self.expected and any(each.is_guess for each in self._lost[job].values())
 
-    def leave(self) -> None:
+    def remove_placeholders(self) -> None:
         """Remove the placeholders after the session's last decision. Nothing may be placed for them afterwards."""
         for tasks in self.expected.values():
             for task in tasks:

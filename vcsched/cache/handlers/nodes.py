@@ -48,13 +48,13 @@ def upsert(cache: SchedulerCache, obj: NodeObject) -> str:
         if node.labels != obj.metadata.labels:
             cache.cluster_state.domains.node_changed(name)
         node.obj = obj
-        show_capacity(cache, node, capacity)
+        write_capacity(cache, node, capacity)
         cache.cluster_state.read_node(node)
         if labels_changed:
             cache.cluster_state.counters.nodes_changed()
     before, flaw = held.offered(node), held.node_changed(node, is_new=is_new)
     if held.offered(node) != before:
-        new_resources = show_capacity(cache, node, capacity) or new_resources
+        new_resources = write_capacity(cache, node, capacity) or new_resources
     if is_new:
         pods.node_came_or_went(cache, node.tasks.values())
     if new_resources:
@@ -68,7 +68,7 @@ def delete(cache: SchedulerCache, key: str, uid: str) -> None:
         _remove(cache, node)
 
 
-def show_capacity(cache: SchedulerCache, node: Node, capacity: Capacity | None = None) -> bool:
+def write_capacity(cache: SchedulerCache, node: Node, capacity: Capacity | None = None) -> bool:
     """Write what a node offers to the node table. Returns whether it is the first to offer some held resource."""
     state = cache.cluster_state
     offered, (with_oversubscription, plain) = state.held.offered(node), capacity or capacity_of(node.obj)
@@ -87,7 +87,7 @@ def _add(cache: SchedulerCache, obj: NodeObject, capacity: Capacity) -> Node:
     cluster_state = cache.cluster_state
     node = Node(obj, cluster_state.nodes.new_row())
     cluster_state.new_node_row(node)
-    show_capacity(cache, node, capacity)
+    write_capacity(cache, node, capacity)
     cluster_state.counters.nodes_changed()
     cluster_state.domains.node_changed(node.name)
     for task in cluster_state.tasks_without_node.pop(node.name, {}).values():

@@ -92,9 +92,9 @@ def read_failed_job(kind: str, namespace: str, name: str, uid: str) -> FailedJob
     """
     with suppress(click.ClickException), connected() as cluster:
         job = Progress(cluster.client, find_one(cluster, served_kinds(cluster), kind.lower(), namespace, name))
-        cluster.run(job.refresh())
+        cluster.run(job.fetch())
         if uid in ("", job.obj["metadata"]["uid"]):
-            if job.end != "failed":  # else `refresh` has done it
+            if job.end != "failed":  # else `fetch` has done it
                 cluster.run(job.compare_logs())
             return FailedJob(cluster, job)
     return None

@@ -54,7 +54,7 @@ def _index(pod: Obj) -> int | None:
 
 
 class Progress:
-    """A job and its pods, as last read from the API server by `refresh`.
+    """A job and its pods, as last read from the API server by `fetch`.
 
     `end` is "" while the job goes on, and then "completed", "failed", "was cancelled" or "was deleted".
     """
@@ -139,7 +139,7 @@ class Progress:
     def is_indexed(self) -> bool:
         return text(self.obj, "spec.completionMode") == "Indexed"
 
-    async def refresh(self, *, follows_update: bool = False) -> None:
+    async def fetch(self, *, follows_update: bool = False) -> None:
         """Wait for the poll interval, and then read the job and its pods again.
 
         The job is read first, so that the pods of an ended job are final. With `follows_update`, switch to the new job

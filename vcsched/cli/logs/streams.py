@@ -68,7 +68,7 @@ class Logs:
             self._readers.append(asyncio.create_task(self._report_dead_nodes()))
         try:
             while not job.end and (self._follow or not self._tasks):
-                await job.refresh(follows_update=True)
+                await job.fetch(follows_update=True)
                 self._start_streams()
                 if not (waits or self._tasks or job.end):
                     return True

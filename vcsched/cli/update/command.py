@@ -79,7 +79,7 @@ def _waiting(cluster: Cluster, found: Found) -> Progress:
             "change its manifest, and run `kubectl replace --force`"
         )
     job = Progress(cluster.client, found)
-    cluster.run(job.refresh())
+    cluster.run(job.fetch())
     if job.end:
         raise click.ClickException(f"it {job.end}; submit a new job")
     if any(at(pod, "spec.nodeName") for pod in job.pods):

@@ -38,7 +38,7 @@ class Result:
 
 
 def live_result(live: Progress) -> Result:
-    """Return the result of a job as of its last refresh.
+    """Return the result of a job as of its last fetch.
 
     As a side effect, this sets `live.end` for a PodGroup that has failed.
     """

@@ -57,7 +57,7 @@ def wait_for(
         def look() -> bool:
             nonlocal left
             timeout_s = None if deadline == math.inf else deadline - time.monotonic()
-            cluster.run(_next_round(left, timeout_s) if next(rounds) else _refresh(left))
+            cluster.run(_next_round(left, timeout_s) if next(rounds) else _fetch(left))
             for each in left:
                 each.ask_history()
                 if each.is_done(goal):
@@ -69,8 +69,8 @@ def wait_for(
         return [each.result for each in everyone]
 
 
-async def _refresh(jobs: list[_Awaited]) -> None:
-    tasks = [asyncio.ensure_future(each.refresh()) for each in jobs]
+async def _fetch(jobs: list[_Awaited]) -> None:
+    tasks = [asyncio.ensure_future(each.fetch()) for each in jobs]
     try:
         await asyncio.gather(*tasks)
     finally:
@@ -85,7 +85,7 @@ async def _next_round(jobs: list[_Awaited], timeout_s: float | None) -> None:
                 await first.live.say_why_it_waits()
             pauses_itself = any(each.live is not None for each in jobs)
             await asyncio.sleep(progress.POLL_S * (max(1, len(jobs) / JOBS_PER_POLL) - pauses_itself))
-            await _refresh(jobs)
+            await _fetch(jobs)
 
 
 class _Awaited:
@@ -122,11 +122,11 @@ class _Awaited:
     def is_done(self, goal: str) -> bool:
         return self.result.state in GOALS[goal]
 
-    async def refresh(self) -> None:
+    async def fetch(self) -> None:
         """Read the job's objects. The result stays as it was if this is cancelled."""
         if self.live is None:
             return
-        await self.live.refresh(follows_update=True)
+        await self.live.fetch(follows_update=True)
         result = live_result(self.live)
         self._failed_step = self._failed_step or failed_step(self.live)
         is_guess = result.state in ENDED and self.live.found.source.family == BY_PODS  # more pods may follow

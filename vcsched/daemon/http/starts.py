@@ -64,7 +64,7 @@ class SharedStarts:
         key, age = ("key", "age") if is_page else ("podGroup", "ageSeconds")
         if not isinstance(answer, dict) or not any(map(waits, answer["jobs"])):
             return answer
-        await self._refresh(is_page=is_page)
+        await self._simulate_if_due(is_page=is_page)
         passed_s, rows = self._clock() - self._last.began, []
         starts = self._last.starts if passed_s <= OLDEST_S else {}
         is_estimating = self._running is not None and passed_s > OLDEST_S
@@ -75,7 +75,7 @@ class SharedStarts:
             rows.append(row if start is None or is_newer else row | _fields(start, int(passed_s)))
         return answer | {"jobs": rows, "isEstimating": is_estimating}
 
-    async def _refresh(self, *, is_page: bool) -> None:
+    async def _simulate_if_due(self, *, is_page: bool) -> None:
         """Start a simulation if one is due, and wait for it if it is likely to be quick.
 
         The web page asks again at every change, so it never gets the extra simulations that commands get in a small

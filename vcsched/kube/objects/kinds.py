@@ -134,7 +134,7 @@ OLDER_VERSIONS: dict[type[Object], tuple[str, ...]] = {DeviceTaintRule: ("v1beta
 """
 
 
-def is_asked_for(obj: Object) -> bool:
+def must_keep_whole(obj: Object) -> bool:
     """Return whether the I/O side must keep the whole object, because a write may need its last state.
 
     To save memory, it keeps only a fingerprint of bound pods, completed PodGroups, and kinds that can be as numerous as

@@ -90,7 +90,7 @@ class Server:
         """
         try:
             if self._io is not None:
-                self._io.raise_fence(why)
+                self._io.shut_fence(why)
                 log.critical("the I/O process ends: %s", why)
         finally:
             os._exit(1)

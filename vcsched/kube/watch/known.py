@@ -17,7 +17,7 @@ import msgspec
 
 from vcsched.kube.link import Deleted, Inbound, Unreadable, Upsert
 from vcsched.kube.objects import Object, ObjectMeta, decode, key_of
-from vcsched.kube.objects.kinds import is_asked_for, is_settled
+from vcsched.kube.objects.kinds import is_settled, must_keep_whole
 from vcsched.kube.watch.uids import ShortUid, digest, shortened, written_out
 from vcsched.kube.watch.unreadable import explain, meta_of, name_of, skeleton
 
@@ -171,7 +171,7 @@ class Known[O: Object]:
 
     def _kept(self, obj: O) -> O | int:
         """Return what to store for an object: the object itself if a write may need it, or else a fingerprint."""
-        if is_asked_for(obj):
+        if must_keep_whole(obj):
             return obj
         read = self._meta(obj.metadata), [getattr(obj, name) for name in self._body]
         try:

@@ -92,7 +92,7 @@ def in_order(names: Iterable[str]) -> list[str]:
     return sorted(names, key=rank)
 
 
-def dearest_first(asked: Mapping[str, float]) -> list[str]:
+def costliest_first(asked: Mapping[str, float]) -> list[str]:
     """Return the names of the requested resources, most valuable first: GPUs, other devices, memory, cpu. `pods` is
     left out.
     """

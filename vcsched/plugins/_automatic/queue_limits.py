@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 class QueueLimits(Plugin):
     """Enforces the queue limits that shares do not cover, such as pod counts and users' caps.
 
-    It runs after the configured plugins while `Limits.go_beyond_shares` returns True.
+    It runs after the configured plugins while `Limits.has_limits_beyond_shares` returns True.
     """
 
     name = "pod-limit"

@@ -51,7 +51,7 @@ class VolumeBindingFilter:
 
     def has_made(self, ask: Ask) -> bool:
         need = ask.shape.need
-        return need is not None and bool(need.made if need.may_match else need.wishes)
+        return need is not None and bool(need.made if need.may_match else need.requirements)
 
     def may_match(self, ask: Ask) -> bool:
         need = ask.shape.need
@@ -79,13 +79,15 @@ class VolumeBindingFilter:
         one.
         """
         need = _need(ask)
-        for requirement in need.wishes[len(need.wishes) - need.made :] if need.may_match else need.wishes:
+        for requirement in (
+            need.requirements[len(need.requirements) - need.made :] if need.may_match else need.requirements
+        ):
             _refuse_making(requirement, nodes, verdict)
 
     def refuse_unmatched(self, ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
         """Filter out the nodes on which a claim matches no free volume, and no new one can be provisioned either."""
         need = _need(ask)
-        requirements = need.wishes[: len(need.wishes) - need.made]
+        requirements = need.requirements[: len(need.requirements) - need.made]
         for requirement, matched in zip(requirements, self._storage.matches(requirements), strict=True):
             made = Verdict(nodes.k, verdict.texts)
             _refuse_making(requirement, nodes, made)

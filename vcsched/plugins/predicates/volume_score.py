@@ -58,7 +58,7 @@ class VolumeScore:
         capacity.
         """
         need, storage = ask.shape.need, self._storage
-        names = [] if need is None else [requirement.class_name for requirement in need.wishes]
+        names = [] if need is None else [requirement.class_name for requirement in need.requirements]
         return any(name in storage.pools or storage.offers.counts(name) for name in names)
 
     def score(self, ask: Ask, nodes: Nodes) -> FloatArray:

@@ -105,7 +105,7 @@ class Rules:
         A partially bound gang ignores reservations of its own priority. A pod that requests nothing and cannot conflict
         with a reserved gang ignores all reservations.
         """
-        job, length_s = task.job, self._ssn.cluster.lengths.said_s(task)
+        job, length_s = task.job, self._ssn.cluster.lengths.declared_s(task)
         if job is None:
             return Standing(-inf, length_s, "", False)
         is_harmless = task.best_effort and not conflict_kinds(task) and not self._table.has_sensitive()

@@ -12,10 +12,10 @@ from vcsched.cache.policy import Policy
 from vcsched.kube import keys, objects
 from vcsched.kube.link import Autoscalers, Deleted, ScaleUpAnswer
 from vcsched.model.amounts.gpu_types import is_gpu
-from vcsched.model.amounts.resources import dearest_first
+from vcsched.model.amounts.resources import costliest_first
 from vcsched.model.outages import unready_condition
 from vcsched.policies.autoscaler.request_pods import RequestPods
-from vcsched.queues.demand import dearest_resource
+from vcsched.queues.demand import costliest_resource
 from vcsched.resources.gpu_types.charges import GpuTypes
 
 if TYPE_CHECKING:
@@ -274,7 +274,7 @@ class Autoscaler(Policy):
 
     def adds_nodes_for(self, task: Task) -> bool:
         """Return whether the autoscaler can add nodes with a pod's main resource and a GPU type that it accepts."""
-        if not self.scaling or self._cache.cluster_state.space.index[dearest_resource(task)] not in self.scaling:
+        if not self.scaling or self._cache.cluster_state.space.index[costliest_resource(task)] not in self.scaling:
             return False
         types = task.request.types
         return types is None or not types.scope or not self.scaling.isdisjoint(types.scope)
@@ -287,7 +287,7 @@ class Autoscaler(Policy):
             return self.adds_nodes_for(job.scale_up.task)
         if job.pending:  # it has not been judged yet
             return all(self.adds_nodes_for(task) for task in job.pending.values())
-        names = dearest_first(job.min_resources or {})
+        names = costliest_first(job.min_resources or {})
         return bool(names) and self._cache.cluster_state.space.index.get(names[0]) in self.scaling
 
     def may_buy_for(self, job: Job) -> bool:

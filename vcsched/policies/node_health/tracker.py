@@ -124,7 +124,7 @@ class NodeHealth(Policy):
 
     def length_s(self, task: Task) -> float | None:
         """Return a pod's declared run time, or None. A service has none, whatever it says."""
-        return None if task.work_kind == SERVICE else self._state.lengths.said_s(task)
+        return None if task.work_kind == SERVICE else self._state.lengths.declared_s(task)
 
     # ------------------------------------------------------------------ nodes
 

@@ -66,7 +66,7 @@ def settle(cache: SchedulerCache) -> None:
         are_new = state.space.offer(inventory.offers.resources())
         for node in changed:
             with state.object_faults.isolate(node):
-                nodes.show_capacity(cache, node)
+                nodes.write_capacity(cache, node)
                 state.held.outdated.update({task: None for task in node.tasks.values() if task.devices is not None})
         if are_new:
             cache.resources_came()

@@ -9,7 +9,7 @@ without types.
 from typing import TYPE_CHECKING, Final, NamedTuple
 from weakref import WeakValueDictionary
 
-from vcsched.cache.handlers.nodes import show_capacity
+from vcsched.cache.handlers.nodes import write_capacity
 from vcsched.kube.keys import GPU_NODES
 from vcsched.kube.objects import Taint
 from vcsched.model.amounts.gpu_types import UNKNOWN, is_typed, split_name, type_of_device, typed_name
@@ -245,7 +245,7 @@ class GpuTypes:
         self._requests.clear()
         for node in list(self._nodes):
             with self._state.object_faults.isolate(node):
-                show_capacity(self._cache, node)
+                write_capacity(self._cache, node)
         self._scopes = Scopes(self._state, self.columns, self._rules)
         self._state.global_version += 1
 

@@ -33,12 +33,12 @@ class Choices:
 
     def choose(self, task: Task, node: Node) -> bool:
         """Choose volumes on a node for a pod's unbound claims; return False if it has none. Raises `Refused`."""
-        waiting = [claim for claim in task.volume_claims if claim.wish is not None]
+        waiting = [claim for claim in task.volume_claims if claim.requirement is not None]
         if not waiting:
             return False
         fresh = self.plan(task, node)
         for claim, volume in fresh:
-            if volume is None and (claim.wish is None or not claim.wish.offer.is_made):
+            if volume is None and (claim.requirement is None or not claim.requirement.offer.is_made):
                 raise Refused(f"no volume for claim {claim.key} is left on node {node.name}")
         for claim, volume in fresh:
             claim.choice = Choice(node.name, volume)
@@ -59,7 +59,9 @@ class Choices:
         """
         taken: list[Volume] = []
         found: list[tuple[Claim, Volume | None]] = []
-        for claim in sorted([c for c in task.volume_claims if c.wish is not None and c.choice is None], key=_size):
+        for claim in sorted(
+            [c for c in task.volume_claims if c.requirement is not None and c.choice is None], key=_size
+        ):
             volume = None if claim.selected_node else self._match(claim, node, taken)
             if volume is not None:
                 taken.append(volume)
@@ -90,12 +92,12 @@ class Choices:
         _invalidate_shapes(claim)
 
     def _match(self, claim: Claim, node: Node, taken: list[Volume]) -> Volume | None:
-        assert claim.wish is not None
-        if claim.wish.kept is not None:
+        assert claim.requirement is not None
+        if claim.requirement.kept is not None:
             kept = self._kept.get(claim.key)
-            return kept if claim.wish.kept.includes(node.labels) else None
-        pool = self._pools.get(claim.wish.class_name)
-        return pool.smallest(claim.wish, node.row, taken) if pool is not None else None
+            return kept if claim.requirement.kept.includes(node.labels) else None
+        pool = self._pools.get(claim.requirement.class_name)
+        return pool.smallest(claim.requirement, node.row, taken) if pool is not None else None
 
     def _take(self, volume: Volume) -> None:
         volume.is_chosen = True
@@ -104,7 +106,7 @@ class Choices:
 
 
 def _size(claim: Claim) -> int:
-    return claim.wish.size if claim.wish is not None else 0
+    return claim.requirement.size if claim.requirement is not None else 0
 
 
 def _invalidate_shapes(claim: Claim) -> None:

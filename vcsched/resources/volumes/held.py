@@ -102,7 +102,7 @@ class HeldVolumes(HeldResource):
 
     @override
     def awaits_objects(self, task: Task) -> bool:
-        return any(not claim.is_bound and claim.wish is None for claim in task.volume_claims)
+        return any(not claim.is_bound and claim.requirement is None for claim in task.volume_claims)
 
     @override
     def ties(self, task: Task) -> bool:

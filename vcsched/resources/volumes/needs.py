@@ -36,7 +36,7 @@ class Needs:
         """Return the need of a pod with a single unshared claim. This common case has a cheaper cache key."""
         problem = self._problem(task, claim)
         volume = self._storage.volumes.get(claim.volume_name) if claim.is_bound else None
-        requirement = claim.wish
+        requirement = claim.requirement
         may_match = requirement is not None and (
             requirement.kept is not None or requirement.class_name in self._storage.pools
         )
@@ -66,7 +66,7 @@ class Needs:
         exclusive = tuple([claim for claim in task.volume_claims if claim.is_exclusive and len(claim.users) > 1])
         for claim in task.volume_claims:
             problem = problem or self._problem(task, claim)
-            choice, requirement, handle = claim.choice, claim.wish, claim.handle
+            choice, requirement, handle = claim.choice, claim.requirement, claim.handle
             if handle is not None and storage.attachments.has_limit(handle[0]):
                 if len(claim.users) > 1:
                     shared.append(handle)
@@ -127,9 +127,9 @@ class Needs:
         return f'persistentvolume "{volume.name}" cannot be read: {volume.flaw}' if volume.flaw else ""
 
     def _without_volume(self, claim: Claim) -> str:
-        if claim.flaw or claim.wish is None:
+        if claim.flaw or claim.requirement is None:
             return f'persistentvolumeclaim "{claim.name}" cannot be read: {claim.flaw}'
-        class_name = claim.wish.class_name
+        class_name = claim.requirement.class_name
         made_by = self._storage.offers.classes.get(class_name)
         if made_by is not None and made_by.volume_binding_mode is None:
             return f'VolumeBindingMode not set for StorageClass "{class_name}"'

@@ -53,7 +53,7 @@ class Reading:
         claim.selected_node = (said.selected_node or "") if said is not None else ""
         claim.owner = next((owner.uid for owner in meta.owner_references if owner.controller), "")
         claim.is_exclusive = ONE_POD in spec.access_modes
-        claim.wish = None
+        claim.requirement = None
         if claim.is_bound:
             return
         if why := problem(spec.selector):
@@ -65,7 +65,7 @@ class Reading:
             claim.flaw = f"spec.resources.requests.storage: {error}"
             return
         class_name = (said.old_class if said is not None else None) or spec.storage_class_name or ""
-        claim.wish = self._intern_requirement(
+        claim.requirement = self._intern_requirement(
             VolumeRequirement(
                 class_name,
                 size,
@@ -82,7 +82,7 @@ class Reading:
 
         If that is None or does not suit the claim, remove the restriction.
         """
-        requirement = claim.wish
+        requirement = claim.requirement
         if requirement is None:
             return
         fits = (
@@ -93,7 +93,7 @@ class Reading:
         )
         reach = volume.reach if volume is not None and fits else None
         if reach is not requirement.kept:
-            claim.wish = self._intern_requirement(
+            claim.requirement = self._intern_requirement(
                 VolumeRequirement(
                     requirement.class_name,
                     requirement.size,

@@ -37,12 +37,12 @@ def _about(cluster_state: ClusterState, claim: Claim) -> str:
         return f"{who} is bound {place}" if place else ""
     if claim.selected_node:
         return f"a volume for {who} is being made where node {claim.selected_node} reaches it"
-    return f"{who} {_lacks(cluster_state, claim)}" if claim.wish is not None else ""
+    return f"{who} {_lacks(cluster_state, claim)}" if claim.requirement is not None else ""
 
 
 def _lacks(cluster_state: ClusterState, claim: Claim) -> str:
     """Return a phrase that says what an unbound claim waits for."""
-    requirement = claim.wish
+    requirement = claim.requirement
     assert requirement is not None
     name = requirement.class_name
     made_by = cluster_state.part(Storage).offers.classes.get(name)

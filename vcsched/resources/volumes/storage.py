@@ -205,13 +205,13 @@ class Storage:
 
     def reach_to_be(self, claim: Claim, node: str) -> Reach | None:
         """Return which nodes will reach the volume that is provisioned for a claim on `node`; None if unknown."""
-        made_by = self.offers.classes.get(claim.wish.class_name) if claim.wish is not None else None
+        made_by = self.offers.classes.get(claim.requirement.class_name) if claim.requirement is not None else None
         return self.topologies.around(node, driver_of(made_by.provisioner)) if made_by is not None else None
 
     def _identify(self, claim: Claim) -> None:
         """Set the driver and volume handle under which a claim counts against the attachment limits of nodes."""
         volume = self.volumes.get(claim.volume_name) if claim.volume_name else None
-        made_by = self.offers.classes.get(claim.wish.class_name) if claim.wish is not None else None
+        made_by = self.offers.classes.get(claim.requirement.class_name) if claim.requirement is not None else None
         driver = driver_of(made_by.provisioner) if made_by is not None else ""
         if volume is not None:
             driver = volume.driver
@@ -235,7 +235,11 @@ class Storage:
 
         If the pod would get any existing volume, only existing volumes count, and not the capacity for provisioning.
         """
-        plan = [(claim.wish, volume) for claim, volume in self.choices.plan(task, node) if claim.wish is not None]
+        plan = [
+            (claim.requirement, volume)
+            for claim, volume in self.choices.plan(task, node)
+            if claim.requirement is not None
+        ]
         found: dict[str, tuple[int, int]] = {}
         for requirement, volume in plan:
             asked, there = found.get(requirement.class_name, (0, 0))
@@ -251,7 +255,7 @@ class Storage:
 
     def users_of_class(self, name: str) -> Users:
         """Return the pods that have an unbound claim of a StorageClass, and update the driver of those claims."""
-        waiting = [c for c in self.claims.values() if c.wish is not None and c.wish.class_name == name]
+        waiting = [c for c in self.claims.values() if c.requirement is not None and c.requirement.class_name == name]
         for claim in waiting:
             self._identify(claim)
         return tuple(user for claim in waiting for user in claim.users)

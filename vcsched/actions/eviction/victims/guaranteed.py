@@ -4,7 +4,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.model.amounts.gpu_types import split_name
 from vcsched.policies.autoscaler.autoscaler import Autoscaler
-from vcsched.queues.demand import dearest_resource, total_by_name
+from vcsched.queues.demand import costliest_resource, total_by_name
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
@@ -38,4 +38,4 @@ def _has_lent_guarantee(cluster_state: ClusterState, task: Task) -> bool:
     if job is None or job.queue is None or not cluster_state.part(Autoscaler).adds_nodes_for(task):
         return False
     columns = state.queue_table.guaranteed_columns(job.queue.row, task.request.items, max(1, job.missing_pods()))
-    return any(split_name(state.space.names[column])[0] == dearest_resource(task) for column in columns)
+    return any(split_name(state.space.names[column])[0] == costliest_resource(task) for column in columns)

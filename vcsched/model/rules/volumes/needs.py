@@ -19,8 +19,8 @@ class Need:
     `problem` says why no node can take the pod until a claim changes, or is "". `reaches` has the node constraints of
     the claims' existing volumes, and `nodes` the nodes for which volumes are being provisioned.
 
-    `wishes` has the requirements of the claims without a volume, smallest first; the last `made` of them always get a
-    new volume. `may_match` says that there are free volumes that the others could get.
+    `requirements` are those of the claims without a volume, smallest first; the last `made` of them always get a new
+    volume. `may_match` says that there are free volumes that the others could get.
 
     `volumes` counts the volumes that the pod attaches to a node, by the resource that limits them. It leaves out the
     volumes in `shared`, which other pods use too and which may be attached already. `exclusive` has the claims that
@@ -31,7 +31,7 @@ class Need:
     problem: str
     reaches: tuple[Reach, ...]
     nodes: tuple[str, ...]
-    wishes: tuple[VolumeRequirement, ...]
+    requirements: tuple[VolumeRequirement, ...]
     made: int
     may_match: bool
     volumes: tuple[tuple[str, int], ...]
@@ -44,7 +44,7 @@ class Need:
         """A counter that grows whenever the set of nodes where the needed volumes can be provisioned may have
         changed.
         """
-        requirements = self.wishes
+        requirements = self.requirements
         if len(requirements) == 1:
             return requirements[0].offered
         return max([each.offered for each in requirements], default=0)
@@ -54,4 +54,4 @@ class Need:
         """A counter that grows whenever a change of storage, and not of nodes or claims, may have changed which nodes
         meet this need.
         """
-        return max([max(each.offered, each.matched) for each in self.wishes], default=0)
+        return max([max(each.offered, each.matched) for each in self.requirements], default=0)

@@ -35,8 +35,23 @@ class Claim:
     """
 
     __slots__ = (
-        "choice", "exists", "flaw", "handle", "is_bound", "is_exclusive", "is_leaving", "is_lost", "key",
-        "made_for", "owner", "placed", "selected_node", "uid", "users", "volume_name", "wish",
+        "choice",
+        "exists",
+        "flaw",
+        "handle",
+        "is_bound",
+        "is_exclusive",
+        "is_leaving",
+        "is_lost",
+        "key",
+        "made_for",
+        "owner",
+        "placed",
+        "requirement",
+        "selected_node",
+        "uid",
+        "users",
+        "volume_name",
     )  # fmt: skip
 
     def __init__(self, key: str) -> None:
@@ -52,7 +67,7 @@ class Claim:
         """Reset the claim to the state in which its API object does not exist."""
         self.exists = self.is_bound = self.is_exclusive = self.is_lost = self.is_leaving = False
         self.uid = self.owner = self.volume_name = self.selected_node = self.flaw = ""
-        self.wish: VolumeRequirement | None = None
+        self.requirement: VolumeRequirement | None = None
 
     @property
     def name(self) -> str:

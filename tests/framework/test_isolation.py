@@ -196,3 +196,26 @@ def test_a_plugin_that_did_not_open_hears_of_the_jobs_it_missed(world: SessionWo
     world.session(3)
 
     assert heard == [["default/old"], ["default/old"], []]
+
+
+def test_an_error_after_the_actions_skips_no_other_plugin(world: SessionWorld) -> None:
+    called = []
+
+    class Second(Plugin):
+        name = "second"
+
+        def open(self, ssn: Session) -> None:
+            ssn.after_actions.add(self, called.append)
+
+    class First(Plugin):
+        name = "first"
+
+        def open(self, ssn: Session) -> None:
+            ssn.after_actions.add(self, lambda _: 1 / 0)
+
+    with_plugin(world, Second)
+    with_plugin(world, First)
+
+    world.session()
+
+    assert len(called) == 1

@@ -95,6 +95,7 @@ class Recorder:
             self._append(Line(now, HEADER, format_version=RECORDING))
             self._held = {recorded: kind for kind in state.held.kinds for recorded in kind.recorded}
             self._read = {key for kind in state.held.kinds for key in kind.reads}
+            self._read.update(*[policy.reads for policy in cache.policies])
             for obj in chain(hypernodes, *[kind.objects() for kind in state.held.kinds], cache.objects()):
                 self._write_object(now, obj)
             self._write_gangs(cache)

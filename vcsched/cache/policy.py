@@ -1,6 +1,6 @@
 """The interface of a feature that acts between sessions. `vcsched.features` lists those that exist."""
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, ClassVar
 
 from mypy_extensions import mypyc_attr
 
@@ -20,6 +20,9 @@ class Policy:
     Every method is optional. Each cache has one instance, which other code finds with `ClusterState.part`. A loop over
     jobs, queues or nodes wraps its body in `object_faults.isolate`, so that an error stops only that object.
     """
+
+    reads: ClassVar[frozenset[str]] = frozenset()
+    """Annotations that only this policy reads. A recording keeps them, and drops unknown ones as possible secrets."""
 
     def __init__(self, cache: SchedulerCache) -> None:
         self._cache = cache
@@ -41,7 +44,11 @@ class Policy:
         """Note that one of our pods has succeeded or failed. `task` still shows the pod's previous version."""
 
     def hold_reason(self, pod: Pod) -> str:
-        """Return why a pod may not start, or "". Call `pods.read_again` when the answer changes."""
+        """Return why a pod may not start, or "". Users see the text with the reason code `invalid`.
+
+        The cache asks again whenever the pod changes. If the answer changes for another reason, call `read_again` of
+        `cache.handlers.pods` with the affected tasks.
+        """
         return ""
 
     def begin_session(self) -> None:

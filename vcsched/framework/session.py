@@ -182,10 +182,11 @@ class Session(Points):
     def close(self) -> None:
         """Close the plugins in reverse order, write statuses, and undo everything that was not committed."""
         cache = self._cache
-        try:
-            self.after_actions(self)
-        except FAULTS as error:
-            self.faults.caught(error, "no partially bound gang is released in this session")
+        for entry in self.after_actions.registered:
+            try:
+                entry.function(self)
+            except FAULTS as error:
+                self.faults.caught(error, f"plugin {entry.plugin} did not finish its work after the actions")
         unbound = self._reporter.report_holds(self)
         dismiss_expected(self)
         for opening, plugin in reversed(self._plugins):

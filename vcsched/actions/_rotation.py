@@ -1,12 +1,14 @@
-"""The order in which enqueue and allocate try jobs: queues take turns, and each turn tries a queue's first job (spec 04
-§4.2).
+"""The order in which `enqueue` and `allocate` try jobs (spec 04 §4.2).
 
-A blocked job takes part only while one of its retry conditions is met. In a full cluster that can be thousands of jobs,
-of which few will succeed. So queues and jobs are ordered lazily, and the turns end as soon as no condition is met and
-no untried job is left.
+The action picks the next queue, tries that queue's first job, and repeats. One such step is called a *turn*.
 
-Queues that have reached their share, and all jobs that would borrow, are postponed to a second round. That
-must not depend on which other jobs take part, or blocking a job would change the order of the others.
+A blocked job is tried only while one of its retry conditions is met. A full cluster can have thousands of such jobs,
+and few will succeed. So queues and jobs are sorted lazily. The loop ends as soon as no retry condition is met and no
+untried job is left.
+
+A second round handles the queues that have reached their share, and all jobs that would borrow. Whether a job waits for
+the second round must not depend on which other jobs are tried. Otherwise, blocking one job would change the order of
+the other jobs.
 """
 
 from collections.abc import Collection
@@ -109,8 +111,11 @@ class QueueRotation:
         return None
 
     def again(self, queue: Queue, job: Job | None = None) -> None:
-        """Put a queue back after its turn, together with `job` if that has more tasks to place. An empty queue is
-        dropped, unless that could change the order of the others."""
+        """Put a queue back into the rotation after one of its jobs was tried.
+
+        Pass `job` if that job has more tasks to place, so that the job is tried again. A queue without jobs is dropped,
+        unless dropping it could change the order of the other queues.
+        """
         waiting = self._waiting[queue]
         if job is not None:
             self._fresh[job] = None
@@ -119,7 +124,10 @@ class QueueRotation:
             self._queues.push(queue)
 
     def served(self, queue: Queue) -> None:
-        """Record that the current job was admitted or placed. If it borrows, its queue loses ties in queue order."""
+        """Record that the current job was admitted or placed.
+
+        If the job borrows, the job's queue loses later ties in the queue order.
+        """
         if self._borrows:
             end_turn(self._ssn, queue)
 
@@ -132,8 +140,10 @@ class QueueRotation:
         self._queues = orders.queue_of_queues(self._ssn, postponed)
 
     def _is_some_condition_met(self) -> bool:
-        """Return whether any retry condition is still met. When the last one ends, drop the queues that have only
-        blocked jobs."""
+        """Return whether any retry condition is still met.
+
+        Once no condition is met any more, drop the queues that have only blocked jobs.
+        """
         if not self._open:
             return False
         while self._open:

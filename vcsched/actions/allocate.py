@@ -1,9 +1,11 @@
-"""allocate: give pending tasks nodes, either all that a gang needs or none (spec 04 §4).
+"""allocate: give nodes to pending tasks. A gang gets all the nodes that it needs, or none (spec 04 §4).
 
-Jobs with nominated nodes go first, and partially bound gangs before jobs of equal or lower priority. Then queues take
-turns, one job a turn. A job that reaches its minimum is committed, and gets another turn for each further task. A gang
-that fits only on resources that are being released stays pipelined until the session ends. A job that does not fit is
-blocked until one of its retry conditions is met.
+Jobs with nominated nodes are tried first. A partially bound gang is tried before jobs of equal or lower priority. After
+that, the action repeatedly picks the next queue and tries one job of that queue. A try has three outcomes:
+
+- The job reaches its minimum. The placement is committed, and the job gets another try for each further task.
+- The gang fits only on resources that are being released. The gang stays pipelined until the session ends.
+- The job does not fit. The job is blocked until one of its retry conditions is met.
 """
 
 from collections import deque
@@ -66,9 +68,9 @@ class Allocate:
                 ssn.blocked_jobs.lift(job)  # its further pods have failed, but each session must hold these nodes
 
     def _complete(self, ssn: Session, partially_bound: list[Job], work: dict[Job, Work], jobs: list[Job]) -> None:
-        """Try `jobs`, giving each partially bound gang its turn before all jobs of equal or lower priority.
+        """Try to place the `partially_bound` gangs and the `jobs`.
 
-        The gang gets that turn regardless of its queue's share.
+        Each gang is tried before all jobs of equal or lower priority, regardless of the share of the gang's queue.
         """
         left = dict.fromkeys(jobs)
         for gang in partially_bound:
@@ -88,7 +90,7 @@ class Allocate:
         self._take_turns(ssn, QueueRotation(ssn, list(left)), work)
 
     def _take_turns(self, ssn: Session, turns: QueueRotation, work: dict[Job, Work]) -> None:
-        """Place the jobs that `turns` yields, and block those of overused queues."""
+        """Try to place each job that the rotation `turns` yields. Block the jobs of overused queues instead."""
         while (queue := turns.next_queue()) is not None:
             chosen = turns.next_job(queue)
             if chosen is None:
@@ -134,7 +136,7 @@ class Allocate:
         return statement
 
     def _could_be_whole(self, ssn: Session, gang: Job, work: dict[Job, Work]) -> bool:
-        """Return whether a partially bound gang could be completed if its turn were now. Nothing stays placed."""
+        """Return whether a partially bound gang could reach its minimum right now. This is a dry run."""
         is_whole = False
         with ssn.guard(gang, self.name):
             statement = self._run(gang, work[gang])
@@ -145,8 +147,10 @@ class Allocate:
         return is_whole and bool(work[gang])
 
     def _begin(self, ssn: Session, job: Job) -> Work:
-        """Clear a job's old reasons and return its tasks to place. A job that may not be placed is blocked and has
-        none."""
+        """Clear a job's old reasons for waiting, and return the tasks to place.
+
+        If the job may not be placed, block the job and return no tasks.
+        """
         job.forget_reasons()
         with ssn.guard(job, self.name):
             if may_be_placed(ssn, job):
@@ -170,10 +174,11 @@ class Allocate:
 
 
 def _hold_what_fits(ssn: Session, gang: Job) -> None:
-    """Pipeline the pods of a refused gang that had found a node, so that other jobs do not take those nodes.
+    """Keep the nodes that some pods of a refused gang had found, by pipelining these pods there.
 
-    This is for gangs whose lost pods are guessed. If a lost launcher is mistaken for one more worker, the gang would
-    otherwise lose the nodes of its lost workers.
+    Other jobs then cannot take the nodes. This is for a gang whose lost pods the scheduler has to guess. For example, a
+    lost launcher may be mistaken for one more worker, so that the gang is refused. Without this hold, the gang would
+    lose the nodes of its lost workers.
     """
     statement = ssn.statement()  # stays open until the session ends
     for task in list(gang.pending.values()):

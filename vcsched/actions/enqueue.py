@@ -1,12 +1,20 @@
-"""enqueue: admit PodGroups that are in phase Pending, one job per turn of a queue (spec 04 §3).
+"""enqueue: admit PodGroups that are in phase Pending (spec 04 §3).
 
-A job that states no `minResources` is admitted without a vote. So is a partially bound gang: an earlier scheduler had
-admitted it, and stopped before it wrote the phase. A released gang keeps its admission too. Plugins vote on all other
-jobs. A rejection for lack of resources does not count if `preempt` or `reclaim` could free them, an
-autoscaler add them, or the job is due to reserve them.
+The action repeatedly picks the next queue and handles one job of that queue. These jobs are admitted without a vote:
 
-A rejected job is blocked on the retry conditions that the voters give. When a condition is met, its jobs are voted on
-in job order, but only until admissions have used up what was freed. So a session's cost does not grow with the backlog.
+- A job that states no `minResources`.
+- A partially bound gang. An earlier scheduler admitted the gang, and stopped before writing the phase.
+- A gang whose nodes the scheduler has released. The gang keeps its admission.
+
+Plugins vote on all other jobs. A rejection for lack of resources is ignored in three cases:
+
+- `preempt` or `reclaim` could free the resources.
+- An autoscaler could add the resources.
+- The job is due for a reservation.
+
+A rejected job is blocked, with the retry conditions that the voting plugins give. When a condition is met, the jobs
+that wait for the condition are voted on in job order. Voting stops once the admitted jobs have used up the freed
+resources. So a session's cost does not grow with the backlog.
 """
 
 from typing import TYPE_CHECKING, ClassVar

@@ -1,9 +1,12 @@
 """preempt: a starving job evicts less important pods of its own queue (spec 04 §6).
 
-Queues take turns in queue order. In each, the starving jobs first evict pods of other jobs, in job order, and so
-does each further replica of a service. Then each job that has pods on nodes exchanges its less important pods for its
-more important pending ones. `eviction.search` finds the victims; this module says which pods they may be, and how ties
-between equal costs are broken.
+Queues are handled in queue order. There are two steps in each queue:
+
+- The starving jobs evict pods of other jobs, in job order. Each further replica of a service may evict in the same way.
+- Each job that has pods on nodes evicts its own less important pods, to start its more important pending pods.
+
+`eviction.search` finds the victims. This module says which pods may be victims, and how ties between equal costs are
+broken.
 """
 
 from functools import partial

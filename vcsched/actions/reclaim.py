@@ -1,8 +1,9 @@
 """reclaim: a job evicts pods of other queues that hold more than their share (spec 04 §7).
 
-Queues that are below their share take turns in queue order, and their starving jobs follow in job order. Then
-arrays and elastic jobs take the rest of the share.
-`eviction.search.victim_search` finds the victims; this module says which pods they may be, and how ties are broken.
+Queues that are below their share are handled in queue order, and each queue's starving jobs in job order. After that,
+arrays and elastic jobs take the rest of their queue's share.
+
+`eviction.search.victim_search` finds the victims. This module says which pods may be victims, and how ties are broken.
 """
 
 from functools import partial
@@ -162,10 +163,10 @@ class BetweenQueues(VictimRules):
 
     @override
     def evicting(self, job: Job, tasks: list[Task]) -> list[Task]:
-        """Return the tasks of a gang for which it may reclaim.
+        """Return the tasks of a gang for which victims may be reclaimed.
 
-        If the gang may reclaim as a whole, this includes pods that may not reclaim alone, such as a launcher without
-        GPUs in a queue that deserves only GPUs.
+        If the gang may reclaim as a whole, the result includes pods that may not reclaim alone. An example is a
+        launcher without GPUs in a queue that deserves only GPUs.
         """
         entitled = dict.fromkeys(super().evicting(job, tasks))
         others = [task for task in tasks if task not in entitled and not task.never_preempts]
@@ -190,7 +191,8 @@ class BetweenQueues(VictimRules):
     def _wants(self, ask: Ask, exceeds_share: bool, victim: Task) -> bool:
         """Return whether reclaim considers a pod as a victim for the task.
 
-        If the task's queue would exceed its share, it does not take a pod whose queue could reclaim the resources back.
+        `exceeds_share` says that the task would take its own queue beyond that queue's share. In that case a pod is not
+        considered if the pod's queue could reclaim the resources back.
         """
         if not may_take(self.ssn, ask, victim):
             return False
@@ -217,10 +219,11 @@ class BetweenQueues(VictimRules):
 
     @override
     def limit_victims(self, ask: Ask) -> Iterable[Task] | None:
-        """Return the pods that count against the limit that blocks the task, or None if no limit does.
+        """Return the pods that count against the queue limit that blocks the task, or None if no limit blocks the task.
 
-        Reclaim can relieve only a limit that several queues share, such as their parent's; for any other the result is
-        empty. Those queues share one list of pods, and `_wants` skips the reclaiming queue's own.
+        Reclaim can relieve only a limit that several queues have in common, such as the limit of their parent. For any
+        other limit the result is empty. All queues under a common limit use the same list of pods. `_wants` skips the
+        pods of the reclaiming queue.
         """
         limit = under_limit(self.ssn, ask)
         if limit is None:
@@ -238,8 +241,12 @@ class BetweenQueues(VictimRules):
     def cost(self, ctx: PreemptionContext, eviction: Eviction) -> Cost:
         """Return the cost of an eviction: its `Loss`, followed by tie-breakers.
 
-        At an equal loss, prefer not to take a queue below its share by breaking a gang. Then prefer the fewest victims,
-        a lone victim whose queue keeps its share, and the lowest priorities.
+        At an equal loss, the preferences are, in order:
+
+        - not taking a queue below its share by breaking a gang;
+        - the fewest victims;
+        - a single victim whose queue keeps its share;
+        - the lowest priorities.
         """
         below_share = eviction.breaks_a_gang and ctx.goes_below_share(eviction.victims)
         priorities = eviction.priorities

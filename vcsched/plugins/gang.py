@@ -126,8 +126,8 @@ class Gang(Plugin):
 def _look_at(job: Job) -> None:
     """Update whether a changed gang is complete or partially bound.
 
-    A gang that lacks pods only because its minimum was raised is not partially bound, and waits for them like other
-    jobs.
+    A gang that lacks pods only because its minimum was raised is not partially bound. Such a gang waits for nodes like
+    any other job.
     """
     job.note_if_whole()
     job.partially_bound = job.is_partial_gang() and not 0 < job.whole_with < job.min_available
@@ -195,7 +195,10 @@ def _kept(job: Job) -> int:
 
 
 def above_minimum(evictor: Task, candidates: Sequence[Task]) -> Victims:
-    """Return the candidates, in their order, whose eviction leaves their gangs with their minimum, and PERMIT."""
+    """Return the candidates that can be evicted without taking a gang below its minimum, and PERMIT.
+
+    The candidates keep their order.
+    """
     ready: dict[str, int] = {}
     victims = []
     for task in candidates:

@@ -81,7 +81,9 @@ class Overcommit(Plugin):
             self._promised[self._column[name]] += amount
 
     def _promised_before(self, priority: int, name: str) -> float:
-        """Return how much of a resource admitted jobs keep from a new job of this priority."""
+        """Return how much of a resource is promised to admitted jobs, and so unavailable to a new job of this
+        priority.
+        """
         column = self._column.get(name)
         if column is None:
             return 0.0

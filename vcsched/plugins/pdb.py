@@ -41,7 +41,10 @@ class Budget(NamedTuple):
     rule: LabelRule
 
     def covers(self, task: Task) -> bool:
-        """Return whether evicting the pod would use this budget. It would not if the status already lists the pod."""
+        """Return whether evicting the pod would use up some of this budget.
+
+        A pod that the budget's `status.disruptedPods` already lists does not.
+        """
         return task.name not in self.obj.status.disrupted_pods and self.rule.matches(task.pod.metadata.labels)
 
 
@@ -89,9 +92,10 @@ class Budgets(Ledger):
         return allowed if spent is None or not self._counts(spent, budget) else allowed - spent.count
 
     def exposed(self, budget: Budget, queue: Queue) -> int:
-        """Return how many pods of the budget may still be reclaimed despite it, being beyond the queue's own share.
+        """Return how many pods that the budget covers may still be reclaimed in spite of the budget.
 
-        The pods are counted once per session, and the session's victims are subtracted.
+        A budget does not protect pods beyond their queue's own share. These pods are counted once per session, and the
+        session's victims are subtracted.
         """
         if queue not in self._exposed:
             tasks = [task for job in queue.jobs.values() for task in job.tasks.values() if task.is_exposed]
@@ -160,7 +164,9 @@ class Pdb(Plugin):
 
     @override
     def protection(self, job: Job, victim: Task, now: float) -> str:
-        """Name a budget that allows fewer evictions than the job needs among the pods of the victim's job."""
+        """Return a sentence that names a budget that keeps `job` from evicting enough pods of the victim's
+        job, or "".
+        """
         pods = [victim] if victim.job is None else victim.job.tasks.values()
         for budget in [] if is_waived(victim, job) else self._budgets.of(victim):
             left = max(0, self._budgets.left(budget))
@@ -172,10 +178,12 @@ class Pdb(Plugin):
         return ""
 
     def within_budgets(self, tasks: Sequence[Task], evictor: Job | None = None) -> list[Task]:
-        """Return the tasks, in their order, that their budgets allow to be evicted one after the other.
+        """Return the tasks that their budgets allow to be evicted, one after another. The order is kept.
 
-        A task that exceeds one budget still counts against its other budgets. Every victim relieves its queue's share,
-        so a budget is waived only for as many evictions in all as it has pods beyond that share.
+        A task that exceeds one budget still counts against its other budgets.
+
+        A budget is waived for pods beyond their queue's own share. Every eviction brings the queue closer to that
+        share. So a budget with n such pods is waived only for its first n evictions.
         """
         taken: Counter[str] = Counter()
         free = []

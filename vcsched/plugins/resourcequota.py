@@ -1,13 +1,19 @@
 """resourcequota: admits no gang whose pods a ResourceQuota of its namespace would refuse (spec 05 §11.3).
 
-The API server charges a pod when it is created. So only the part of a gang's minimum whose pods do not exist yet is
-checked, and the same part of earlier admitted gangs counts as used. Resource names and scopes are interpreted as by the
-API server. A scope is matched against a pod of the gang, or else against its PodGroup; if neither decides it, the quota
-is left to the API server. The first refused job in job order keeps its place, so its minimum counts as used for the
-jobs behind it.
+The API server charges a pod to the quota when the pod is created. So the plugin checks only the pods of a gang's
+minimum that do not exist yet. The missing pods of gangs that were admitted earlier count as used.
 
-With `quotaAsWritten`, the whole minimum is checked, names are compared as written, scopes are ignored, only the
-admissions of the same session count, and an earlier tier can overrule the plugin.
+Resource names and scopes are interpreted as by the API server. A scope is matched against a pod of the gang, or else
+against the PodGroup. If neither decides the match, the quota is left to the API server.
+
+The first refused job in job order keeps its place: its minimum counts as used for the jobs behind it.
+
+With `quotaAsWritten`:
+
+- The whole minimum is checked.
+- Names are compared as written, and scopes are ignored.
+- Only the admissions of the same session count.
+- An earlier tier can overrule the plugin.
 """
 
 from collections import Counter
@@ -59,8 +65,9 @@ class Excess(NamedTuple):
 
 
 class _Promised(NamedTuple):
-    """What one quota will charge admitted jobs for pods that do not exist yet, and the first such job for each
-    entry.
+    """What one quota will charge for the pods of admitted jobs that do not exist yet.
+
+    For each entry of the quota, the first such job is recorded too.
     """
 
     amounts: Amounts
@@ -164,7 +171,11 @@ class QuotaAdmission(Plugin):
         return job.created <= self._ssn.now - rules.KEEPS_PLACE_S and not self._as_written
 
     def _first_in_line(self, namespace: str, quota: ResourceQuota) -> Job | None:
-        """Return the first refused job that has waited long enough, and will get its part of a quota as pods end."""
+        """Return the refused job for which a part of the quota is reserved, or None.
+
+        This is the first job in job order that has waited long enough, and that will fit the quota once running pods
+        end.
+        """
         ssn, key = self._ssn, (namespace, quota.metadata.name)
         if key not in self._first:
             line, self._first[key] = job_queue(ssn), None
@@ -179,10 +190,10 @@ class QuotaAdmission(Plugin):
         return self._first[key]
 
     def _will_fit(self, job: Job, others: list[Job]) -> bool:
-        """Return whether a job will fit all its quotas once the other jobs' pods that are likely to end have ended.
+        """Return whether a job will fit all its quotas later, when pods of the `others` have ended.
 
-        Usage that no known pod explains may belong to a pod that has just ended, so it counts only after
-        `STATUS_LAG_S`.
+        Only pods that are likely to end are assumed to end. A quota may report usage that no known pod explains. That
+        usage may belong to a pod that has just ended, so it counts only after `STATUS_LAG_S`.
         """
         now, is_unfit = self._ssn.now, False
         tasks = [task for other in others for task in other.tasks.values() if task.status not in TERMINATED]

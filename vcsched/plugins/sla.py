@@ -1,9 +1,10 @@
 """sla: a job that has waited too long comes first, and is admitted despite later plugins (spec 05 §11.2).
 
 The waiting time is set in the job's PodGroup, or else by the argument `sla-waiting-time`. After that time, the plugin
-votes to admit the job and to keep its pods pipelined; this overrules later tiers, except a ResourceQuota. Whatever the
-plugin's tier, the minimum of an overdue admitted job stays reserved against jobs that ask for admission, as long as the
-nodes could ever take it.
+votes to admit the job and to keep its pods pipelined. This vote overrules later tiers, except a ResourceQuota.
+
+Once such a job is admitted, its minimum stays reserved against other jobs that ask for admission. This holds in any
+tier, as long as the nodes could ever take the job.
 """
 
 import math

@@ -62,8 +62,11 @@ class Backtracking:
         self._wanted = self._missing = 0
 
     def place(self, job: Job, tasks: list[Task], nodes: NodeSet, wanted: int) -> Statement | None:
-        """Place the job's minimum on `nodes`, or else `wanted` of the tasks. Returns None, with nothing changed, if no
-        way is found."""
+        """Place the job's minimum on `nodes`, and return the statement.
+
+        If `wanted` is not 0, place that many of the tasks instead. If no placement is found, change nothing and return
+        None.
+        """
         ssn = self._ssn
         if ssn.compat.first_choice_stands:
             return None

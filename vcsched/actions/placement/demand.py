@@ -1,4 +1,7 @@
-"""The pending pods of one part of a job, compared with the free slots of the domains."""
+"""Compares pending pods with the free slots of the topology domains.
+
+The pods belong to one *part* of a job: the whole gang, a sub-group or a segment.
+"""
 
 from collections.abc import Hashable
 from typing import TYPE_CHECKING
@@ -19,10 +22,10 @@ if TYPE_CHECKING:
 
 
 class EqualPods:
-    """The pending pods of one shape, and how many of them fit each node and each domain.
+    """The pending pods of one shape, and how many such pods fit each node and each domain.
 
-    The counts in `bound` ignore job filters, and so are shared by all jobs. `by_row` and `by_domain` leave out the
-    nodes that job filters refuse.
+    - `bound`: the counts without the filters that depend on the job. All jobs share these counts.
+    - `by_row`, `by_domain`: the counts for this job. Nodes that the job's filters refuse count as 0.
     """
 
     def __init__(self, ssn: Session, task: Task, constraint: Constraint) -> None:

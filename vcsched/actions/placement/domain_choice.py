@@ -1,4 +1,7 @@
-"""The order in which domains are tried for one part of a job (docs/concepts/topology.md, spec 07 §5.3)."""
+"""The order in which domains are tried for one part of a job (docs/concepts/topology.md, spec 07 §5.3).
+
+A *part* is the whole gang, a sub-group or a segment.
+"""
 
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
@@ -19,10 +22,11 @@ if TYPE_CHECKING:
 
 
 def open_domains(part: GangPart, inside: Domain | None) -> tuple[BoolArray, BoolArray]:
-    """Return two masks over all domains: those that a part of a gang may use, and the widest of those.
+    """Return two masks over all domains: the domains that `part` may use, and the widest of these allowed domains.
 
-    The domains must lie within `inside` and satisfy the part's constraint. If the part has placed pods, they must also
-    lie within the widest allowed domain around those pods. Every search for a domain starts from these masks.
+    `part` is the whole gang, a sub-group or a segment. An allowed domain lies within `inside` and satisfies the part's
+    constraint. If some pods of the part are already placed, the domain must also lie within the widest allowed domain
+    around these pods. Every search for a domain starts from these masks.
     """
     constraint = part.constraint
     assert constraint is not None
@@ -44,12 +48,15 @@ def open_domains(part: GangPart, inside: Domain | None) -> tuple[BoolArray, Bool
 def candidates(
     ssn: Session, job: Job, part: GangPart, demand: Demand, wanted: int, inside: Domain, home: Domain | None
 ) -> Iterator[Domain]:
-    """Yield the domains within `inside` that may hold `wanted` of the part's pending pods, the best first.
+    """Yield the domains within `inside` that may hold `wanted` pending pods of `part`, the best domain first.
 
-    A part with placed pods stays in their domain, `home`, and widens it as far as its constraint allows. Otherwise
-    domains that hold all pending pods come first, tier by tier. Those that hold only the minimum follow, the largest
-    first, so that the job can grow. If the constraint is only a preference and `inside` is too small, `inside` is still
-    yielded last, so that its nodes give the reasons for the failure.
+    If some pods of the part are already placed, `home` is their domain. Then `home` and the wider domains around `home`
+    are yielded, as far as the part's constraint allows. Otherwise the order is:
+
+    - The domains that hold all pending pods, tier by tier.
+    - The domains that hold only the minimum. The largest comes first, so that the job can grow.
+    - `inside` itself, if it is too small and the constraint is only a preference. The nodes of `inside` then give the
+      reasons for the failure.
     """
     constraint = part.constraint
     assert constraint is not None
@@ -79,7 +86,7 @@ def candidates(
 
 
 def _around(constraint: Constraint, home: Domain, inside: Domain) -> list[Domain]:
-    """Return the allowed domains inside `inside` that a part with pods in `home` may use, the narrowest first."""
+    """Return the allowed domains that contain `home` and lie within `inside`, the narrowest first."""
     widest = constraint.widest(home)
     if widest is None:
         return []
@@ -90,9 +97,12 @@ def _around(constraint: Constraint, home: Domain, inside: Domain) -> list[Domain
 def _ranked(ssn: Session, job: Job, part: GangPart, demand: Demand, indexes: IntArray, count: int) -> IntArray:
     """Sort domains of one tier from best to worst for `count` pods.
 
-    Domains in which the fewest pods would get a bad node come first. Next, a `networkTopology` follows the plugins'
-    scores, and a preference that only a wider tier can meet takes the domain in which the pods spread least. Last, the
-    domain with the fewest free slots wins, so that large domains stay free.
+    The criteria, in order, are:
+
+    - The fewest pods would get a bad node.
+    - For a `networkTopology`: the plugins give the best score.
+    - For a preference that only a wider tier can meet: the pods spread over the fewest narrow domains.
+    - The domain has the fewest free slots, so that large domains stay free.
     """
     constraint = part.constraint
     assert constraint is not None

@@ -16,10 +16,13 @@ if TYPE_CHECKING:
 
 
 def fill_order(domain: Domain, slots: FloatArray, pods: float, used: FloatArray | None) -> list[Domain]:
-    """Return the narrowest domains inside `domain` that a number of pods should fill, in order.
+    """Return the narrowest domains inside `domain` that `pods` pods should fill, in filling order.
 
-    `slots` has the free slots of each domain, and `used` the gang's pods in it. Domains that the gang already uses come
-    first. Then the smallest child that holds the remaining pods is taken or, while there is none, the largest.
+    - `slots`: the free slots of each domain.
+    - `used`: the number of the gang's pods in each domain.
+
+    Child domains that the gang already uses come first. Next comes the smallest child that holds all remaining pods.
+    While no child is large enough for that, the largest child is taken.
     """
     order: list[Domain] = []
     stack = [(domain, pods)]

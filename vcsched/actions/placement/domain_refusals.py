@@ -101,7 +101,10 @@ def _reason(ssn: Session, miss: Miss) -> Why:
 
 
 def _could_hold(ssn: Session, miss: Miss, pods: EqualPods, domain: Domain) -> bool:
-    """Return whether a domain could hold these pending pods if only the pods of their own part stayed in it."""
+    """Return whether a domain could hold these pending pods if all unrelated pods left the domain.
+
+    Only the placed pods of the same gang, sub-group or segment (`miss.part`) are assumed to stay.
+    """
     left = ssn.node_table.alloc[:, : ssn.node_table.n].copy()
     for task in miss.part.tasks:
         for column, amount in task.request.items if task.node is not None and task.status != RELEASING else ():
@@ -136,8 +139,8 @@ def _needs(ssn: Session, request: Request, count: int, domain: Domain) -> tuple[
 def _retry_condition(ssn: Session, miss: Miss | None) -> RetryCondition:
     """Return the condition under which to retry a job that found no domain.
 
-    If one pod shape of the whole gang lacks slots, the condition is that a domain has enough. Otherwise it is that any
-    resources are freed.
+    If the whole gang lacks slots for one pod shape, retry when a domain has enough slots for that shape. Otherwise
+    retry when any resources are freed.
     """
     if miss is None or miss.part.title:
         return ssn.blocked_jobs.anything_freed()

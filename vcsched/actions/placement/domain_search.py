@@ -39,8 +39,11 @@ if TYPE_CHECKING:
 
 
 class Miss:
-    """The first part of a job that found no domain for a hard constraint. `tried` is the best domain whose slots
-    sufficed, if there is one, and `fit` the reasons of its nodes."""
+    """Describes the first part of a job (gang, sub-group or segment) that found no domain for a hard constraint.
+
+    - `tried`: the best domain that had enough slots, or None.
+    - `fit`: why the nodes of `tried` refused a pod.
+    """
 
     def __init__(self, part: GangPart, demand: Demand, wanted: int, inside: Domain, home: Domain | None) -> None:
         self.part = part
@@ -74,7 +77,11 @@ class DomainSearch:
     def place_part(
         self, part: GangPart, tasks: list[Task], wanted: int, inside: Domain | None, outer: Constraint | None
     ) -> Statement | None:
-        """Place at least `wanted` of a part's pending pods inside a domain of the enclosing constraint, `outer`."""
+        """Place at least `wanted` pending pods of a gang, sub-group or segment (`part`).
+
+        Return the statement, or None on failure. If another part contains `part`, then `inside` is that outer part's
+        domain, and `outer` is its constraint.
+        """
         constraint = part.constraint
         if constraint is None:
             demand = Demand(self._ssn, tasks, outer) if outer is not None and not part.parts else None

@@ -25,8 +25,10 @@ Test = Callable[[], bool]
 
 
 def has_room(ssn: Session, task: Task, node: Node, more: Sequence[Task] = ()) -> bool:
-    """Return whether the task's request fits the node's future idle resources plus those that the tasks in `more` would
-    free."""
+    """Return whether the task's request fits the node's future idle resources.
+
+    The resources of the tasks in `more` count as idle too.
+    """
     future = ssn.node_table.cells.future
     for column, amount in task.request.items:
         room = future[column][node.row]
@@ -50,10 +52,11 @@ def may_hold(ssn: Session, queue: Queue, task: Task) -> bool:
 
 
 def fit_test(ssn: Session, ask: Ask, node: Node, queue: Queue) -> Test:
-    """Return a function that checks whether the task could be pipelined on a node as the cluster is at that call.
+    """Return a function that checks whether the task could be pipelined on a node.
 
-    Volcano ignores what evictions change for pod affinity and spread constraints. Under its rules, those filters keep
-    the answer that they gave when this function was called.
+    The returned function looks at the current cluster state each time. There is one exception, under Volcano's rules:
+    Volcano ignores how evictions change pod affinity and spread constraints. So these filters keep the answer that they
+    gave when `fit_test` was called.
     """
     search, task, row = ssn.search, ask.task, node.row
     frozen = not ssn.eviction_policy.asks_filters
@@ -74,8 +77,11 @@ def nominated_node(ssn: Session, task: Task) -> Node | None:
 
 
 def blockers(ssn: Session, ask: Ask, node: Node) -> list[Task]:
-    """Return the pods on other nodes that keep a task off a node: by required anti-affinity across its rack or zone, or
-    because they hold something that only one pod can have."""
+    """Return the pods on other nodes that keep a task off `node`.
+
+    Such a pod has a required anti-affinity with the task across a rack or zone, or holds something that only one pod
+    can have.
+    """
     found = ssn.cluster_state.counters.repelling(ask.shape.match, node.row) if ask.shape.match else []
     for kind in ask.task.held:
         found += [each for each in kind.rivals(ask.task) if each.node not in (None, node) and not each.hidden]
@@ -83,10 +89,10 @@ def blockers(ssn: Session, ask: Ask, node: Node) -> list[Task]:
 
 
 class WithoutLeaving:
-    """A context manager in which filters see a node as it will be once its terminating pods are gone.
+    """A context manager in which filters see a node as if the node's terminating pods were already gone.
 
-    What former pods still hold on the node is hidden too. With an `ask`, so are the terminating pods on other nodes
-    that block that task (see `blockers`).
+    Resources that former pods still hold on the node are hidden too. If `ask` is given, terminating pods on other nodes
+    are also hidden where they block the task of `ask` (see `blockers`).
     """
 
     def __init__(self, ssn: Session, node: Node, ask: Ask | None = None) -> None:

@@ -49,12 +49,14 @@ def show_leaving(ssn: Session) -> None:
 def place_on_nominated_nodes(
     ssn: Session, work: dict[Job, deque[Task]], partially_bound: list[Job], could_be_whole: Callable[[Job], bool]
 ) -> None:
-    """Place jobs on their nominated nodes, where they still fit, before other jobs are placed.
+    """Place jobs on their nominated nodes, if the jobs still fit there. This runs before other jobs are placed.
 
     Partially bound gangs go before jobs of equal or lower priority. If a job starts, its remaining tasks stay in
-    `work`. A job that still waits for victims to terminate starts on other nodes if it can, unless a partially bound
-    gang with precedence may need those nodes and `could_be_whole` now. Otherwise the job stays pipelined until the
-    session ends, and is removed from `work`.
+    `work`.
+
+    A job that still waits for victims to terminate tries to start on other nodes. The exception is when a partially
+    bound gang with precedence may need these other nodes, and `could_be_whole` is true for that gang. A job that does
+    not start stays pipelined until the session ends, and is removed from `work`.
     """
     if not ssn.eviction_policy.keeps_nominations:
         return
@@ -145,7 +147,7 @@ def _start(job: Job, statement: Statement, work: dict[Job, deque[Task]]) -> None
 def _may_take_guaranteed(ssn: Session, job: Job, task: Task) -> bool:
     """Return whether another queue has an unused guarantee of a resource that the task requests.
 
-    The idle nodes may then be kept for that guarantee, and moving the job onto them would fragment them.
+    The idle nodes may then be kept for that guarantee. Moving the job to the idle nodes would fragment their resources.
     """
     if not ssn.preemptor_changed or job.queue is None:
         return False

@@ -22,11 +22,12 @@ def may_mix_types(ssn: Session, job: Job) -> bool:
 
 
 def single_types(ssn: Session, job: Job, placed: list[Task], nodes: NodeSet, available: FloatArray) -> list[NodeSet]:
-    """Return one node set for each GPU type on which a gang with mixed types might fit entirely.
+    """Return one node set for each GPU type that might hold all pods of a gang that now has mixed types.
 
-    `placed` are the gang's pods that were just placed and can still move. The type that most pods got comes first. The
-    list is empty if the gang has a single type already. `available` has the further resources that the pods may take,
-    by resource and node row.
+    The type that most pods got comes first. The list is empty if the gang has a single type already.
+
+    - `placed`: the gang's pods that were just placed and can still move.
+    - `available`: the further resources that the pods may take, by resource and node row.
     """
     columns, table = ssn.type_columns, ssn.node_table
     members = [task for task in job.tasks.values() if task.node is not None and task.status != RELEASING]

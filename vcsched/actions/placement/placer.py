@@ -1,7 +1,11 @@
 """The gang placer, which places a job's tasks on a node set and returns a statement or the reasons for failure.
 
-A job is a layout of parts. `domain_search` finds a domain for each part with a constraint, `pod_run` gives the pods of
-a part their nodes, and `backtracking` revises those choices. A plain gang is one part without a constraint.
+A job consists of nested *parts*: the whole gang, its sub-groups and its segments. A part may have a topology
+constraint. A plain gang is one part without a constraint.
+
+- `domain_search` finds a domain for each part that has a constraint.
+- `pod_run` gives nodes to the pods of a part.
+- `backtracking` revises the choice of nodes.
 """
 
 from collections import deque
@@ -26,8 +30,8 @@ if TYPE_CHECKING:
 class Placement(NamedTuple):
     """The result of the gang placer.
 
-    `statement` is the open statement if the gang got its minimum, or None if nothing was placed. `reasons` explains the
-    failure; after a success it covers the pods that were left out.
+    - `statement`: the open statement if the gang got its minimum, or None if nothing was placed.
+    - `reasons`: why the placement failed. After a success, why some pods were left out.
     """
 
     statement: Statement | None

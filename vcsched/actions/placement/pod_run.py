@@ -59,7 +59,9 @@ AFTER_EVICTIONS: Final = Mode(allocates=False, pipelines=True)
 
 
 class PodRun:
-    """Places sub-jobs during one action, and remembers across their turns which roles have failed."""
+    """Places the tasks of sub-jobs during one action. Between calls, it remembers which roles of a sub-job
+    have failed.
+    """
 
     def __init__(self, ssn: Session, mode: Mode) -> None:
         self._ssn = ssn
@@ -250,10 +252,10 @@ class PodRun:
         return record.and_also(REFUSED, (len(ssn.nodes) if given.rows is None else len(given.rows)) - len(nodes.rows))
 
     def _share_condition(self, job: Job, task: Task, placed: int) -> RetryCondition | None:
-        """Return the retry condition for a task that its queue's limits refused, or None for any change.
+        """Return when to retry a job after the queue's limits refused one of its tasks. None means after any change.
 
-        The condition is that the queue has enough left for all missing pods. If those pods differ, it is that the queue
-        has more left than now.
+        - If the job's missing pods are equal: retry when the queue has enough left for all these pods.
+        - If the missing pods differ: retry when the queue has more left than now.
         """
         hint = self._ssn.allocatable.hint(job.queue, task)
         if hint is None:
@@ -262,10 +264,10 @@ class PodRun:
         return self._ssn.blocked_jobs.shared(hint, missing) if missing else RetryCondition(hint.measure)
 
     def _capacity_condition(self, job: Job, ask: Ask, nodes: NodeSet, placed: int) -> RetryCondition | None:
-        """Return the retry condition for a task that no node of `nodes` takes, or None for any change.
+        """Return when to retry a job after no node in `nodes` accepted one of its tasks. None means after any change.
 
-        The condition is that the nodes have free slots for all missing pods. If those pods differ, it is that resources
-        were freed there which this task could use.
+        - If the job's missing pods are equal: retry when the nodes have free slots for all these pods.
+        - If the missing pods differ: retry when the nodes gain free resources that this task could use.
         """
         search, blocked_jobs = self._ssn.search, self._ssn.blocked_jobs
         openings, missing = search.openings(ask, nodes), _missing(job, placed)
@@ -318,10 +320,10 @@ class PodRun:
         return True
 
     def _goes_on(self, job: Job, sub: SubJob, wanted: int, possible: int) -> bool:
-        """Return whether to try further tasks after one has failed (spec 04 §4.4 rule 9).
+        """Return whether to try further tasks after one task has failed (spec 04 §4.4 rule 9).
 
-        That is so while the sub-job can still reach its minimum or, with `wanted`, while `possible` is at least that
-        number.
+        If `wanted` is not 0, continue while `possible` is at least `wanted`. Otherwise continue while the sub-job can
+        still reach its minimum.
         """
         if wanted:
             return possible >= wanted
@@ -346,8 +348,11 @@ def give_up(statement: Statement, reasons: Reasons) -> None:
 
 
 def taking_rows(ssn: Session, job: Job, rows: IntArray | None) -> IntArray | None:
-    """Return `rows` (None: all nodes) without the nodes for which the API server recently refused binds of this job.
-    Returns `rows` itself if that removes none or all of them; the job's back-off then limits the attempts."""
+    """Return `rows` without the nodes to which the API server recently refused to bind pods of this job.
+
+    `rows` may be None, which means all nodes. If every node would be removed, return `rows` unchanged. The job's
+    back-off then limits the attempts.
+    """
     passed_over = ssn.part(RefusingNodes).passed_over(job.key, ssn.steady)
     if not passed_over:
         return rows
@@ -370,10 +375,10 @@ def is_pipelined(ssn: Session, job: Job, sub: SubJob) -> bool:
 
 
 def _missing(job: Job, placed: int) -> int:
-    """Return how many pods a job lacked for its minimum before `placed` of them were placed, at least 1.
+    """Return how many pods a job lacked for its minimum before the last `placed` pods were placed.
 
-    Return 0 if a single number is not meaningful, because the pods differ or roles or sub-groups have their own
-    minimums.
+    The result is at least 1, except that 0 means that no single number applies. That is the case if the pods differ, or
+    if roles or sub-groups have their own minimums.
     """
     if job.policies or job.role_minimum or len({task.form for task in job.pending.values()}) > 1:
         return 0

@@ -19,8 +19,9 @@ if TYPE_CHECKING:
 class Reasons:
     """Why the gang placer could not place a job's pods, and when to retry the job.
 
-    `fits` has the tasks that no node takes, and `attempts` the tasks that had a node until the gang was given up. The
-    job is worth another try when one of the `conditions` is met; None among them means any change.
+    - `fits`: the tasks that no node accepts.
+    - `attempts`: the tasks that had a node until the placer gave up on the gang.
+    - `conditions`: the job is retried when one of these is met. An entry of None is met by any change.
     """
 
     __slots__ = ("attempts", "conditions", "fits", "gated", "is_over_share", "replaces", "share_speaker", "topology")

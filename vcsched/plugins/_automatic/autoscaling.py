@@ -54,7 +54,10 @@ class Autoscaling(Plugin):
         self._replacements.update(ssn)
 
     def _at_bind(self, ssn: Session, warned: set[Job], task: Task) -> dict[str, str] | None:
-        """Return the annotations for a pod's bind. Warn its job, once a session, if the autoscaler ignores them."""
+        """Return the annotations to add when a pod is bound.
+
+        If the autoscaler ignores this pod, also send a warning event to the pod's job, at most once per session.
+        """
         if ssn.part(Autoscaler).ignores(task) and task.job is not None and task.job not in warned:
             warned.add(task.job)
             ssn.event(task.job, "Warning", "Expendable", IGNORED)

@@ -1,4 +1,4 @@
-"""Reserves part of a user's cap for that user's first waiting job, so that smaller jobs cannot starve it."""
+"""Reserves part of a user's cap for that user's first waiting job, so that smaller jobs cannot starve the job."""
 
 from collections import deque
 from functools import partial
@@ -39,9 +39,10 @@ class Behind(NamedTuple):
 
 
 class _Line(NamedTuple):
-    """The jobs under one user's cap that have waited long enough to reserve a part of it, in job order.
+    """The jobs that have waited long enough to reserve a part of one user's cap.
 
-    `kept` has the amounts reserved for each job that has been judged so far.
+    - `jobs`: these jobs, in job order.
+    - `kept`: the amounts to reserve, for each job that has been examined so far.
     """
 
     jobs: deque[Job]
@@ -96,7 +97,11 @@ class CapLines:
         return messages.CAP_KEPT(user=user, queue=found.cap.queue, first=first)
 
     def hint(self, found: Behind) -> RetryHint:
-        """Return a retry hint that is met when both jobs fit, the first no longer waits, or the jobs are reordered."""
+        """Return a retry hint for a job that has to wait behind an earlier job.
+
+        The hint is met when both jobs fit the cap, when the earlier job no longer waits, or when the jobs are
+        reordered.
+        """
         return RetryHint(partial(self._has_moved, found, self._until), 1.0, (found, self._until))
 
     def _has_moved(self, found: Behind, until: float) -> float:
@@ -123,8 +128,8 @@ class CapLines:
     def _kept_for(self, job: Job, cap: UserCap) -> dict[int, float]:
         """Return the amounts of a cap to reserve for a job, by resource column.
 
-        Return {} if the job would not start even with them, for example while it exceeds its user's cap in a lower
-        queue.
+        Return {} if the job would not start even with these amounts. For example, the job may also exceed its user's
+        cap in a queue further down the tree.
         """
         ssn = self._ssn
         if not self._lacks_only_room(job):

@@ -1,7 +1,8 @@
 """Checks whether evictions could bring a queue within its limits for some gated pods.
 
-`preempt` and `reclaim` act only for pods without gates. So the queue gate must be removed from a pod that they could
-serve, or priority and shares would not count for that pod. The actions decide later which pods are evicted."""
+`preempt` and `reclaim` act only for pods without gates. So if these actions could help a pod, the pod's queue gate must
+be removed. Otherwise priority and shares would not count for that pod. The actions decide later which pods are evicted.
+"""
 
 from typing import TYPE_CHECKING
 

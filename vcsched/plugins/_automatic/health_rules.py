@@ -44,8 +44,11 @@ class HealthRules(Plugin):
     def close(self, ssn: Session) -> None:
         """Schedule a session for the next time at which the filter's answers may change.
 
-        That is when a maintenance or node pause ends, a maintenance comes too near for a job, or a namespace's run-time
-        estimates are trusted again.
+        The answers may change when:
+
+        - a maintenance or the pause of a node ends;
+        - a maintenance comes too near for a job to finish in time;
+        - a namespace's run-time estimates are trusted again.
         """
         health = ssn.part(NodeHealth)
         if not health.starts:
@@ -64,10 +67,11 @@ class HealthRules(Plugin):
             verdict.fail(is_faulty & nodes.attribute(name_of).where(barred.__contains__), BARRED, UNRESOLVABLE)
 
     def refuse_second_job(self, ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
-        """Filter out a node that recently rejected pods, as long as its kubelet has yet to admit another job's pod.
+        """Filter out a node that recently rejected pods, while a pod of another job awaits the kubelet's admission
+        there.
 
-        A broken node thus fails only one job at a time. Terminating pods count too, so that an eviction does not seem
-        to help.
+        So a broken node fails only one job at a time. A terminating pod counts too, so that evicting the pod does not
+        seem to help.
         """
         is_busy = np.zeros(nodes.table.n, dtype=np.bool_)
         for node in self._on_trial:

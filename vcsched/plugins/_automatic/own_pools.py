@@ -1,7 +1,11 @@
-"""Computes a queue's own share of the CPUs and memory of a subset of the nodes, for `protected_share`.
+"""Computes a queue's own share of the CPUs and memory on a subset of the nodes, for `protected_share`.
 
-A share of the whole cluster could fill the only nodes that another queue can use. So GPU nodes are divided like their
-GPUs, and the nodes that a job without devices can use are divided like the whole cluster."""
+A queue with a share of the whole cluster could fill the only nodes that another queue can use. So subsets of nodes are
+divided too:
+
+- The CPUs and memory of GPU nodes are divided in the same proportions as the GPUs.
+- The nodes that a job without devices can use are divided in the same proportions as the whole cluster.
+"""
 
 from math import ceil, inf
 from typing import TYPE_CHECKING, Final, NamedTuple
@@ -80,9 +84,14 @@ def gpu_columns(ssn: Session) -> list[int]:
 
 
 def beside_gpus(alloc: FloatArray, parts: dict[int, float], own: list[float]) -> dict[tuple[int, int], float]:
-    """Return the CPUs and memory that a queue owns on GPU nodes, by (GPU column, resource); inf if it owns all. `parts`
-    has the queue's fraction of each GPU type: a quarter of the A100s gives a quarter of the A100 nodes' CPUs. The queue
-    gets more only if its `own` share exceeds the sum of these amounts and of all nodes without GPUs."""
+    """Return the CPUs and memory that a queue owns on GPU nodes, by (GPU column, resource column).
+
+    A value is infinity if the queue owns all of that resource on these nodes.
+
+    `parts` has the queue's fraction of each GPU type. For example, a quarter of the A100s gives a quarter of the CPUs
+    of the A100 nodes. The queue gets more only if its `own` share is larger than these amounts plus all the nodes
+    without GPUs.
+    """
     nodes = {gpu: alloc[gpu] > 0 for gpu in parts}
     of_node = np.full(alloc.shape[1], -1.0)
     for gpu, part in parts.items():

@@ -27,10 +27,10 @@ Amounts = dict[Key, float]
 
 
 class Share(NamedTuple):
-    """A queue's own share, which limits its protected pods.
+    """A queue's own share, which limits the queue's protected pods.
 
-    `amounts` has the limits, tolerance included, by resource column or by a key from `beside`. `of_pools` has the
-    fractions of the CPUs and of the memory that the queue owns in any pool of nodes.
+    - `amounts`: the limits, including the tolerance. A key is a resource column, or a result of `beside`.
+    - `of_pools`: the fraction of the CPUs, and the fraction of the memory, that the queue owns in any pool of nodes.
     """
 
     amounts: dict[int, float]
@@ -50,11 +50,12 @@ class Share(NamedTuple):
 
 
 class Units(NamedTuple):
-    """A job's pods that are protected from eviction, grouped as by `protected_units`.
+    """A job's pods that are protected from eviction, in the groups that `protected_units` forms.
 
-    `stated` pods are protected by an annotation or priority class, `budgeted` pods by a PodDisruptionBudget, and
-    `interactive` pods are notebooks with neither. `since` is the monotonic time at which a group was first seen to have
-    a node.
+    - `stated`: the groups that an annotation or a priority class protects.
+    - `budgeted`: the groups that a PodDisruptionBudget protects.
+    - `interactive`: notebooks that have none of these protections.
+    - `since`: the monotonic time at which a group was first seen on a node.
     """
 
     queue: Queue
@@ -66,10 +67,12 @@ class Units(NamedTuple):
 
 
 class Account:
-    """The jobs of one queue that have protected pods, and what those pods hold.
+    """The jobs of one queue that have protected pods, and the resources that these pods hold.
 
-    `tasks` are the pods in the jobs' `Units.stated`, and `held` sums the requests of the placed ones. The account is
-    recomputed when one of the jobs, or `basis`, changes.
+    - `tasks`: the pods that an annotation or a priority class protects (`Units.stated`).
+    - `held`: the summed requests of the `tasks` that are placed.
+
+    The account is recomputed when one of the jobs changes, or when `basis` changes.
     """
 
     def __init__(self) -> None:
@@ -87,8 +90,11 @@ class Account:
         return self.share.most(key) - self.held.get(key, 0.0)
 
     def wanted(self, tasks: list[Task]) -> Amounts:
-        """Return the summed requests of `tasks` by resource column. The result also has an entry for each `Pool` that
-        the pods count against, with their CPUs or memory, because the share limits each pool separately."""
+        """Return the summed requests of `tasks`, by resource column.
+
+        The share also limits each pool of nodes separately. So the result has a further entry for each `Pool` that the
+        pods count against. That entry holds the pods' CPUs or memory.
+        """
         wanted: Amounts = {}
         wanted.update(total_of([task.request for task in tasks]).items())
         for task in tasks:
@@ -107,8 +113,10 @@ class Accounts(SumLedger):
         self.gpus: dict[int, memoryview[float]] = {}  # by type and node row
 
     def held_by(self, account: Account, tasks: list[Task]) -> Amounts:
-        """Return what placed pods hold: `account.wanted(tasks)`, plus their CPUs and memory on each GPU type's
-        nodes.
+        """Return the resources that these placed pods hold.
+
+        The result is `account.wanted(tasks)` with further entries: the pods' CPUs and memory on the nodes of each GPU
+        type.
         """
         held = account.wanted(tasks)
         for gpu_type, gpus in self.gpus.items():
@@ -143,8 +151,13 @@ class Accounts(SumLedger):
 
 
 def own_shares_of(ssn: Session, own: FloatArray, queues: list[Queue]) -> dict[Queue, Share]:
-    """Return the own `Share` of each of `queues`. A resource that no queue owns is unlimited. A queue that owns only
-    devices gets the CPUs and memory that come with their nodes, and the unowned fraction of any pool of nodes."""
+    """Return the own `Share` of each of `queues`.
+
+    A resource that no queue owns is unlimited. A queue that owns only devices also gets CPUs and memory:
+
+    - On nodes with the queue's devices, the queue gets the CPUs and memory that come with these devices.
+    - In any pool of nodes, the queue gets the fraction that no queue owns.
+    """
     parents = {ROOT, *[queue.obj.spec.parent for queue in ssn.queues.values()]}
     is_owned = own[:, [queue.row for queue in ssn.queues.values() if queue.name != ROOT]].sum(axis=1).tolist()
     taken = own[:, [queue.row for queue in ssn.queues.values() if queue.name not in parents]].sum(axis=1).tolist()
@@ -171,10 +184,11 @@ def own_shares_of(ssn: Session, own: FloatArray, queues: list[Queue]) -> dict[Qu
 
 
 def _part(own: float, of_all: float, size: float) -> float:
-    """Return the fraction of any node pool that a queue owns.
+    """Return the fraction of a resource that a queue owns in any pool of nodes.
 
-    `own` is the queue's own share of the resource, `of_all` the sum of all queues' shares, and `size` the total of the
-    nodes that the queue may use.
+    - `own`: the queue's own share of the resource.
+    - `of_all`: the sum of the shares of all queues.
+    - `size`: the total of the resource on the nodes that the queue may use.
     """
     return own / (min(of_all, size) or own) if own else max(0.0, 1 - of_all / (size or 1.0))
 

@@ -1,14 +1,16 @@
 """Confines the pods that are protected from eviction to their queue's own share, if the queue has a protection limit.
 
-A pod that asks for a protection starts only if the queue's protected pods then fit that share. They can still come to
-exceed it: a protection may be added to a running pod, and a share may shrink. The pods beyond the share are then
-*exposed*: they keep running, but other queues may reclaim them.
+A pod that asks for a protection starts only if all protected pods of the queue then fit the own share. The protected
+pods can still come to exceed the share: a protection may be added to a running pod, or the share may shrink. The pods
+beyond the share are then *exposed*: they keep running, but other queues may reclaim them.
 
-A PodDisruptionBudget delays no start. It protects its pods only within what the other protections leave of the share,
-which for this purpose does not shrink during an outage. Whatever is left after that *shelters* notebooks from reclaim,
-also in a queue without a limit.
+A PodDisruptionBudget never delays the start of a pod. A budget protects pods only within the part of the share that the
+other protections do not use. For this purpose, the share does not shrink during an outage.
 
-Nothing is stored, because all of this follows from the objects. The share also bounds the CPUs and memory on GPU nodes
+The rest of the share *shelters* notebooks, which means that it protects them from reclaim. This also applies in a queue
+without a protection limit.
+
+Nothing is stored, because everything follows from the objects. The share also bounds the CPUs and memory on GPU nodes
 and in pools of nodes; see `own_pools`.
 """
 
@@ -197,7 +199,10 @@ class ProtectedShare(Plugin):
                 self._settle(ssn, account)
 
     def _settle(self, ssn: Session, account: Account) -> None:
-        """Assign a queue's own share to its jobs, longest protected first, and expose the remaining pods to reclaim."""
+        """Decide which protected pods of a queue fit the queue's own share, and let other queues reclaim the rest.
+
+        The jobs that have been protected for the longest time get the share first.
+        """
         units = account.jobs
         account.tasks = {task for each in units.values() for unit in each.stated for task in unit}
         in_pools = [job for job in units if not units[job].has_devices]
@@ -250,7 +255,10 @@ class ProtectedShare(Plugin):
     # ------------------------------------------------------------------ pending pods beyond the share
 
     def counts(self, task: Task) -> bool:
-        """Return whether a pod counts as protected. All pods of a protected gang do while it is below its minimum."""
+        """Return whether a pod counts as protected.
+
+        While a protected gang is below its minimum, all pods of the gang count as protected.
+        """
         job = task.job
         if job is None or job not in self._units or not self._units[job].stated:
             return False
@@ -263,10 +271,13 @@ class ProtectedShare(Plugin):
         return tuple(self._accounts.of[self._units[task.job].queue].pools.get(task, []))
 
     def _limiting(self, task: Task) -> Account | None:
-        """Return the account whose share a pod must fit to start, or None if no share limits the pod.
+        """Return the account whose share a pod must fit in order to start, or None if no share limits the pod.
 
-        No share limits an unprotected pod, a running gang that replaces lost pods, or a pod for which an autoscaler
-        adds nodes.
+        No share limits these pods:
+
+        - an unprotected pod;
+        - a pod that replaces a lost pod of a running gang;
+        - a pod for which an autoscaler adds nodes.
         """
         job = task.job
         if job is None or not self.counts(task) or (job.partially_bound and not job.is_whole()):
@@ -274,8 +285,11 @@ class ProtectedShare(Plugin):
         return None if self._ssn.part(Autoscaler).adds_nodes_for(task) else self._accounts.of[self._units[job].queue]
 
     def _refusing(self, task: Task) -> Amounts:
-        """Return the amounts of a pod's request that do not fit the share for protected pods: one resource or pool, or
-        else all GPU types that the pod accepts. Return {} if the share lets the pod start."""
+        """Return the amounts of a pod's request that do not fit the share for protected pods.
+
+        The result has either one resource or pool, or all the GPU types that the pod accepts. It is {} if the share
+        lets the pod start.
+        """
         if (account := self._limiting(task)) is None:
             return {}
         wanted, types = account.wanted([task]), choices(self._ssn, task)
@@ -285,7 +299,7 @@ class ProtectedShare(Plugin):
         return full if len(full) == len(types) else {}
 
     def _full_types(self, ask: Ask) -> tuple[str, ...]:
-        """Return the GPU types that a pod accepts, but of which it would exceed the share for protected pods."""
+        """Return the GPU types that a pod accepts, but for which the share for protected pods has too little left."""
         types = choices(self._ssn, ask.task) if self.counts(ask.task) else {}
         return tuple([self._names[each] for each, amount in types.items() if self._exceeds(ask, each, each, amount)])
 
@@ -298,8 +312,11 @@ class ProtectedShare(Plugin):
         return tuple([self._names[gpu_type] for gpu_type in full])
 
     def _exceeds(self, ask: Ask, key: int, column: int, amount: float) -> bool:
-        """Return whether `amount` more of the resource `column` would exceed the share's limit for `key`. A dry run
-        assumes that other pods have ended, so it counts at most the usage of the pod's own job."""
+        """Return whether `amount` more of the resource `column` would exceed the share's limit for `key`.
+
+        A dry run assumes that the pods of other jobs have ended. So in a dry run, the usage is capped at what the pod's
+        own job uses.
+        """
         if (account := self._limiting(ask.task)) is None or ask.job is None:
             return False
         held = account.held.get(key, 0.0)
@@ -395,10 +412,11 @@ class ProtectedShare(Plugin):
 
 
 def _budgeted(jobs: list[Job], units: dict[Job, Units]) -> list[tuple[Job, list[Task]]]:
-    """Return the pod groups that disruption budgets protect, in the order in which the queue's share covers them.
+    """Return the groups of pods that disruption budgets protect, in the order in which they get the queue's share.
 
-    Ready groups come first, because evicting the others disrupts nothing. Jobs with the same fullest node are adjacent,
-    so that the uncovered ones tend to fill whole nodes, which reclaim can empty.
+    Groups whose pods are ready come first, because evicting unready pods disrupts nothing. Jobs that run mainly on the
+    same node are listed next to each other. So the groups that get no share tend to fill whole nodes, which reclaim can
+    then empty.
     """
     groups: dict[str, list[Job]] = {}
     for job in jobs:
@@ -419,7 +437,10 @@ def _shelter(ssn: Session, job: Job, units: list[list[Task]], *, is_sheltered: b
 
 
 def _hold_back(ssn: Session, job: Job, *, is_over: bool) -> None:
-    """Record whether a job's protected pods alone exceed the own share. Such a job does not count as queue demand."""
+    """Record whether a job's protected pods are, by themselves, too large for the queue's own share.
+
+    The requests of such a job do not count as demand of the queue.
+    """
     if job.is_over_protected_share != is_over:
         job.is_over_protected_share = is_over
         if is_over:

@@ -1,8 +1,11 @@
-"""Admission by scheduling gate: pods keep a gate until their queue can hold them (spec 02 §16.6, 05 §10.5).
+"""Admission by scheduling gate: a pod keeps its gate until the pod fits its queue (spec 02 §16.6, 05 §10.5).
 
-Autoscalers ignore gated pods, so no node is bought for a pod that only its queue holds back. The gate is removed
-without a look at the nodes. From then on the pod's request is reserved in its queue until it is placed, so that the
-node which is bought for it is not left unused. The pods of a gang's minimum are ungated together or not at all."""
+Autoscalers ignore gated pods, so no node is bought for a pod that waits only for its queue. The gate is removed without
+checking the nodes. From then until the pod is placed, the pod's request is reserved in its queue. So a node that is
+bought for the pod is not left unused.
+
+The pods of a gang's minimum are ungated together or not at all.
+"""
 
 import math
 from collections.abc import Iterable

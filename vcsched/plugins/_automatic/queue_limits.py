@@ -97,8 +97,9 @@ class QueueLimits(Plugin):
         return found
 
     def refused_types(self, ask: Ask) -> tuple[str, ...]:
-        """Return the GPU types that a pod accepts, but that would exceed a limit on part of a queue, like a user's
-        cap.
+        """Return the GPU types that a pod accepts, but with which the pod would exceed a narrow limit.
+
+        A narrow limit covers only some jobs of a queue. An example is a user's cap.
         """
         narrow = [] if ask.job is None else self._ssn.limits.narrow(ask.job)
         names, types = self._ssn.space.names, choices(self._ssn, ask.task) if narrow else {}
@@ -138,9 +139,10 @@ class QueueLimits(Plugin):
 
 
 def _left_to_admit(limit: Capability, queue: str, below: int | None, column: int) -> float:
-    """Return how much of a limit is available to admit a new job of a queue, in one resource column.
+    """Return how much of a limit is available for admitting a new job of a queue, in one resource column.
 
-    If `below` is given, what jobs with a lower priority hold counts as available, because they can be preempted.
+    If the priority `below` is given, the resources of jobs with a lower priority count as available, because these jobs
+    can be preempted.
     """
     left = limit.unused(column) - limit.admitted(column)
     return left if below is None else left + limit.held_below(queue, below, column)

@@ -1,7 +1,9 @@
 """The filter and score of a scheduler with a NodeShard (spec 03 §17).
 
-Both read only the node, so they compose with any node set, such as a topology domain. In soft mode the score outweighs
-all others: the shard comes first among the nodes with idle resources, and then among those with releasing ones."""
+Both depend only on the node, so they work with any node set, such as a topology domain. In soft mode this score
+outweighs all other scores. Among the nodes with idle resources, the shard's nodes come first. The same holds among the
+nodes whose resources are still being released.
+"""
 
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any, Final, override
@@ -65,7 +67,10 @@ class ShardRules(Plugin):
 
 
 def _replaced(ssn: Session, before: BoolArray, names: Iterable[str]) -> BoolArray:
-    """Return a mask of the nodes in `names`, and have the session reconsider those that differ from `before`."""
+    """Return a mask of the nodes in `names`.
+
+    `before` is the previous mask. The session is told to reconsider each node whose value has changed.
+    """
     mask = np.zeros(ssn.node_table.n, dtype=np.bool_)
     mask[[ssn.nodes[name].row for name in names if name in ssn.nodes]] = True
     n = min(len(before), len(mask))

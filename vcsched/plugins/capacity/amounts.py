@@ -43,11 +43,12 @@ class LimitCells(NamedTuple):
 
 
 class QueueAmounts:
-    """What each queue holds, deserves and may hold in one session, including its descendants.
+    """What each queue holds, deserves and may hold in one session. A queue's amounts include its descendants.
 
-    `held`, `claims`, `most`, `deserved` and `guarantee` are indexed [column][row]. `claims` is what admitted jobs lack
-    of their minimum, less what jobs hold beyond theirs. `ways` has, for each queue that may have jobs, the rows whose
-    limits apply: its own, then its ancestors'.
+    - `held`, `claims`, `most`, `deserved`, `guarantee`: amounts, indexed [column][row].
+    - `claims`: what admitted jobs still lack of their minimums, minus what jobs hold beyond their minimums.
+    - `ways`: for each queue that may have jobs, the rows of the queues whose limits apply. The queue's own row comes
+      first, and then the rows of its ancestors.
     """
 
     def __init__(
@@ -127,9 +128,9 @@ class QueueAmounts:
         return False
 
     def deserves_main(self, row: int, wanted: dict[int, float], *, are_held: bool = False) -> bool:
-        """Return whether a queue stays within its deserved amount of the main resource of `wanted` if it adds `wanted`.
+        """Return whether a queue could add `wanted` and still stay within its deserved amount.
 
-        Set `are_held` if the queue holds those amounts already.
+        Only the main resource of `wanted` is checked. Set `are_held` if the queue holds the `wanted` amounts already.
         """
         share = [deserved[row] for deserved in self.deserved]
         main = main_resource(wanted, share, self._types)

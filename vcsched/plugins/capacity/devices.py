@@ -59,9 +59,10 @@ class DeviceQuota:
         return limits._replace(most=most, capability=capability)
 
     def excess(self, ssn: Session, usage: QueueAmounts, queue: Queue, task: Task) -> Why | None:
-        """Return why a pod's ResourceClaims exceed a queue limit in a way that its request does not show, or None.
+        """Return why a pod's ResourceClaims exceed a queue limit, or None.
 
-        ResourceClaims that its queue shares with other queues count too.
+        This finds only the excesses that the pod's request does not show. ResourceClaims that the pod's queue shares
+        with other queues count too.
         """
         for row in usage.ways.get(queue.name, ()) if ssn.cluster.divided_charges else ():
             owner, is_inside = usage.tree.at[row].name, partial(_is_inside, usage.tree, row)
@@ -98,10 +99,11 @@ def _is_inside(tree: Tree, row: int, queue_name: str) -> bool:
 
 
 def _claimed(ssn: Session, tree: Tree, row: int, task: Task, name: str) -> int:
-    """Return how much of a resource is requested by the ResourceClaims of a pending pod and of a queue's placed pods.
+    """Return the total amount of a resource that ResourceClaims request in a queue.
 
-    The queue's descendants count too. This is needed because Volcano also limits a resource that no node offers, and no
-    pod's request includes such a resource.
+    The total covers the claims of the pending `task`, and of the placed pods in the queue and its descendants. The
+    pods' requests cannot be used for this: they omit a resource that no node offers, but Volcano limits such a resource
+    too.
     """
     claims = {
         claim: claim.spec.written.get(name, 0)

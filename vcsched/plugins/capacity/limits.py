@@ -1,11 +1,13 @@
-"""What queues may hold, deserve and are guaranteed, as columns (spec 05 §8.1, §9.3).
+"""Computes what queues may hold, deserve and are guaranteed (spec 05 §8.1, §9.3).
 
-Without a hierarchy, a queue may hold its guarantee and what all guarantees leave of the cluster. In a tree it may
-hold what the guarantees of its siblings leave of its parent's limit. In both cases its capability is an upper limit.
-A resource that the capability does not name has the parent's limit, or none if no ancestor names it. If the root
-names some resources, the others are not available.
+Without a hierarchy, a queue may hold its own guarantee plus the part of the cluster that is guaranteed to no queue. In
+a tree, a queue may hold its parent's limit minus the guarantees of its siblings. In both cases the queue's capability
+is an upper limit.
 
-Amounts are float64[C, rows] by row of the queue table; rows without a queue have arbitrary values.
+A resource that a capability does not name has the parent's limit, or no limit if no ancestor names the resource. If the
+root names some resources, the other resources are not available.
+
+Amounts are float64[C, rows], by row of the queue table. Rows without a queue have arbitrary values.
 """
 
 from collections.abc import Iterable
@@ -40,9 +42,12 @@ class QueueBounds(NamedTuple):
     nothing: BoolArray  # bool[rows]
 
     def within(self, left: FloatArray, total: FloatArray, top: IntArray) -> QueueBounds:
-        """Return the bounds for a cluster of which only `left` is available. If the queues in the rows `top` deserve
-        more together, all deserved amounts shrink in proportion, but not below the guarantees. What queues deserve
-        beyond the `total` could never be held at once, so it does not count."""
+        """Return the bounds for a cluster in which only the amounts `left` are available.
+
+        `top` has the rows of the top-level queues. If these queues together deserve more than `left`, all deserved
+        amounts shrink in proportion, but not below the guarantees. Deserved amounts beyond the cluster's `total` could
+        never be held at once, so they do not count.
+        """
         claimed = np.minimum(self.deserved[:, top].sum(axis=1), total)
         short = claimed > left
         if not short.any():
@@ -82,7 +87,10 @@ def flat_limits(ssn: Session, queues: Iterable[Queue], tolerance: FloatArray) ->
 
 
 def tree_limits(ssn: Session, tree: Tree, queues: Iterable[Queue], tolerance: FloatArray) -> QueueBounds:
-    """Return the bounds of a tree, from the root down. Faulty queues keep the unused values of their spec."""
+    """Return the bounds of all queues of a tree, computed from the root down.
+
+    A queue that has no valid place in the tree keeps the values from its spec. These values are never used.
+    """
     n, guarantee = ssn.queue_table.n, ssn.usable.guarantees()
     deserved, named = _stated(ssn, queues, guarantee)
     capability = ssn.limits.stated.copy()
@@ -124,10 +132,11 @@ def _open_root(total: FloatArray, capability: FloatArray, most: FloatArray, root
 
 
 def _stated(ssn: Session, queues: Iterable[Queue], guarantee: FloatArray) -> tuple[FloatArray, BoolArray]:
-    """Return the deserved amounts that the queues' specs state, and a mask of the resources that they name.
+    """Return the deserved amounts in the queues' specs, and a mask of the resources that each spec names.
 
-    A queue that names one GPU type gets an amount of every type. The rest of its amount of the plain GPU resource is
-    divided among the types that it does not name, in proportion to their sizes.
+    A queue that names one GPU type gets an amount of every GPU type. First the named types are subtracted from the
+    queue's amount of the plain GPU resource. The remainder is divided among the other types, in proportion to how many
+    GPUs of each type the cluster has.
     """
     n, types = ssn.queue_table.n, ssn.type_columns
     deserved, named = np.maximum(ssn.queue_table.deserved[:, :n], guarantee), _named(ssn.space, queues, n)
@@ -142,10 +151,11 @@ def _stated(ssn: Session, queues: Iterable[Queue], guarantee: FloatArray) -> tup
 
 
 def with_parts(ssn: Session, tree: Tree, limits: QueueBounds) -> FloatArray:
-    """Return the deserved amounts, with an amount of each GPU type for every queue.
+    """Return the deserved amounts, completed so that every queue has an amount of each GPU type.
 
-    Sibling queues that name no type divide what the others leave of it, in proportion to their amounts of the plain GPU
-    resource. Unless the cluster has several GPU types, the result is `limits.deserved` itself.
+    Sibling queues that name a GPU type get their stated amounts first. The siblings that name no type divide the rest,
+    in proportion to their amounts of the plain GPU resource. Unless the cluster has several GPU types, the result is
+    `limits.deserved` itself.
     """
     types, n = ssn.type_columns, ssn.queue_table.n
     if not any(int(np.count_nonzero(ssn.total[list(members)])) > 1 for members in types.of_base.values()):

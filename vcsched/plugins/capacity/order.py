@@ -89,10 +89,11 @@ class QueueOrder:
         return lambda queue: (_common_ancestors(self._paths[queue.name], own), self._key_in_tree(queue))
 
     def _can_sort(self) -> bool:
-        """Return whether all queues of the tree can be ordered by a sort key instead of pairwise.
+        """Return whether all queues of the tree can be ordered by a sort key, instead of by comparing pairs.
 
-        That needs the shares of parent queues to be frozen, and no parent to tie with a sibling. Otherwise the order
-        can have a cycle: queues below tied parents compare by age, but siblings by share.
+        A sort key needs two conditions: the shares of parent queues are frozen, and no parent ties with a sibling.
+        Otherwise the order can have a cycle, because the children of two tied parents compare by age while siblings
+        compare by share.
         """
         if self._is_sortable is None:
             tree = self._amounts.tree
@@ -119,7 +120,7 @@ class QueueOrder:
         return True
 
     def _have_no_ties(self, children: Children) -> bool:
-        """Return whether no child that has children of its own can tie in share with a sibling during this session."""
+        """Return whether no parent queue among `children` can have the same share as a sibling during this session."""
         parts, nothing = {self._share_of(queue.row) for queue in children.inner}, self._amounts.nothing
         if len(parts) < len(children.inner):
             return False
@@ -144,8 +145,11 @@ class QueueOrder:
     # ------------------------------------------------------------------ victims
 
     def closer_first(self, left: Queue, right: Queue, preemptor: Queue) -> int:
-        """Compare two victim queues. The one that shares more ancestors with the preemptor's queue loses pods first,
-        and then the one that is last in the order of queues."""
+        """Compare two queues by which one loses pods to the `preemptor` queue first.
+
+        The queue that has more ancestors in common with `preemptor` loses first. On a tie, the queue that comes later
+        in the queue order loses first.
+        """
         near, far, own = (self._paths.get(queue.name) for queue in (left, right, preemptor))
         if near is None or far is None or own is None:
             return 0

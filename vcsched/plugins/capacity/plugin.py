@@ -177,10 +177,10 @@ class Capacity(Plugin):
         self._logged_faults = faults
 
     def _scale_deserved(self, ssn: Session) -> None:
-        """Scale down the deserved amounts to the resources that outages and other schedulers leave.
+        """Scale the deserved amounts down to what is available after outages and the pods of other schedulers.
 
-        A resource is scaled only if queues request more than is left, within their deserved amounts. Until then,
-        borrowers bear the loss.
+        A resource is scaled only if the queues request more than is available. Here a queue's requests count only up to
+        its deserved amount. Below that point, only borrowers lose resources.
         """
         levels, deserved = self._tree.levels, self._unscaled.deserved
         top = levels[0][0] if levels else np.flatnonzero(ssn.queue_table.alive[: ssn.queue_table.n])
@@ -241,8 +241,9 @@ class Capacity(Plugin):
         return self._reclaim.under_limit(queue, task) or self._guarantees.under_limit(queue, task)
 
     def is_within_limit(self, queue: Queue, task: Task) -> bool:
-        """Return whether the task fits the limits of the queue and its ancestors, or merely replaces evicted
-        victims.
+        """Return whether the task fits the limits of the queue and its ancestors.
+
+        A task that only replaces the victims that were evicted for it also passes.
         """
         way = self._amounts.ways.get(queue.name)
         if task.devices is not None and self._devices.excess(self._ssn, self._amounts, queue, task) is not None:
@@ -262,7 +263,7 @@ class Capacity(Plugin):
         return all(held[column][row] + amount <= capability[column, row] for column, amount in wanted for row in way)
 
     def current(self) -> FloatArray:
-        """Return what queues deserve, with a part of each GPU type for those that name none."""
+        """Return what each queue deserves. A queue that names no GPU type gets a computed amount of each type."""
         return self._parts
 
     def own(self) -> FloatArray:
@@ -303,11 +304,15 @@ class Capacity(Plugin):
         return self._hints.of_task(queue, task) or self._guarantees.hint(queue, task) or self._hints.of_queue()
 
     def may_reclaim(self, queue: Queue, tasks: Sequence[Task]) -> bool:
-        """Return whether the queue may reclaim for all these tasks.
+        """Return whether the queue may reclaim for all these tasks together.
 
-        Together they must fit its limit. In their main resource they must also fit what the queue deserves, or what one
-        of its ancestors up to `ancestorReclaimLevel` deserves. A resource that the tasks need only in one of their
-        device alternatives counts too.
+        Two conditions must hold:
+
+        - The tasks fit the queue's limit.
+        - In their main resource, the tasks fit the deserved amount of the queue, or of an ancestor up to
+          `ancestorReclaimLevel`.
+
+        A resource that the tasks need in only one of their device alternatives counts too.
         """
         wanted = total_of([task.request.as_pending() for task in tasks])
         if self._is_entitled(queue, wanted):

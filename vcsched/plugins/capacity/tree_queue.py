@@ -1,9 +1,10 @@
 """A priority queue of the scheduling queues of a tree, made of one heap for each parent.
 
-At each level, the child that holds the smallest fraction of what it deserves comes first, with all its descendants. So
-a department does not get everything just because it has many teams, or teams that hold nothing yet. A turn changes only
-the shares of one queue and its ancestors, so only those are reordered. A parent's heap is built when a turn first
-reaches it.
+At each level, the child that holds the smallest fraction of its deserved amount comes first, with all its descendants.
+So a department does not get everything just because it has many teams, or teams that hold nothing yet.
+
+Trying a job changes only the shares of the job's queue and of that queue's ancestors, so only these queues are
+reordered. A parent's heap is built when it is first needed.
 """
 
 from collections.abc import Collection
@@ -25,8 +26,10 @@ IS_BRANCH = 8
 
 
 class TreeQueue:
-    """Hands out the waiting queues of a tree in order. Only the queue that was popped last may be pushed. Queues that
-    may have no jobs, because they are faulty or have children, come last."""
+    """Hands out the waiting queues of a tree in order. Only the queue that was popped last may be pushed.
+
+    Queues that may not have jobs come last. These are parent queues, and queues without a valid place in the tree.
+    """
 
     def __init__(self, amounts: QueueAmounts, root: Queue | None, waiting: Collection[Queue]) -> None:
         self._amounts = amounts
@@ -59,7 +62,7 @@ class TreeQueue:
         return queue
 
     def _next(self) -> list[Entry]:
-        """Return the heap with the queue whose turn it is, or an empty heap if no queue is left."""
+        """Return the heap that holds the next queue to pop, or an empty heap if no queue is left."""
         if not self._is_found:
             self._go_up()
             self._go_down()

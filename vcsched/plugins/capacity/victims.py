@@ -1,8 +1,8 @@
-"""Which tasks a queue may reclaim from others (spec 05 §8.4-8.5, §9.5).
+"""Decides which tasks a queue may reclaim from other queues (spec 05 §8.4-8.5, §9.5).
 
-A queue loses what it holds beyond its deserved amount, in resources that the reclaimer requests, and never less than
-its guarantee. A task that requests no resource that its queue deserves may be evicted too. In a tree,
-`ancestorReclaimLevel` also protects what the ancestors of the victim's queue deserve.
+A queue can lose what it holds beyond its deserved amount, in the resources that the reclaimer requests. A queue never
+drops below its guarantee. A task may also be evicted if its queue deserves none of the task's resources. In a tree,
+`ancestorReclaimLevel` also protects the deserved amounts of the ancestors of the victim's queue.
 """
 
 from collections.abc import Sequence
@@ -31,8 +31,9 @@ Rest = list[float]  # what a queue still holds after the victims so far, one amo
 class Reclaim:
     """Decides which pods may be reclaimed under `capacity`, for one session.
 
-    `level` is the number of ancestors whose deserved amounts count. `parts` comes from `limits.with_parts`: a queue
-    beyond its part of a GPU type loses pods to a queue within its part.
+    - `level`: the number of ancestors whose deserved amounts count.
+    - `parts`: each queue's deserved amount of each GPU type, from `limits.with_parts`. A queue above that amount loses
+      pods to a queue below that amount.
     """
 
     def __init__(self, ssn: Session, amounts: QueueAmounts, level: int, parts: FloatArray, crowding: Crowding) -> None:
@@ -118,9 +119,10 @@ class Reclaim:
         return self._keeps_guarantee(request, row, rest) and self._has_surplus(request, row, rest)
 
     def owes(self, queue: Queue, request: Request) -> bool:
-        """Return whether a queue that gained a pod with this request could lose that pod to reclaim.
+        """Return whether a queue could lose a new pod with this request to reclaim.
 
-        The other queue is assumed to request some of the same resources, since it has just lost a pod to this one.
+        The assumed reclaimer is the queue from which the pod's resources were just taken. So the reclaimer is assumed
+        to request some of the same resources.
         """
         amounts, row = self._amounts, queue.row
         if queue.name not in amounts.tree.paths:
@@ -135,8 +137,10 @@ class Reclaim:
     def under_limit(self, queue: Queue, task: Task) -> Limit | None:
         """Return the limit that keeps a task from being placed, or None.
 
-        It has the queues below the nearest queue or ancestor that refuses the task, and the resources in which any of
-        them refuses it.
+        The task's queue and its ancestors are checked. The `Limit` holds:
+
+        - the nearest of these queues that refuses the task, with all its descendants;
+        - each resource in which the task's queue or an ancestor refuses the task.
         """
         amounts = self._amounts
         short = [
@@ -181,8 +185,9 @@ class Reclaim:
     def _gives_way(self, reclaimer: Request, victim: Request, row: int, rest: Rest) -> bool:
         """Return whether the victim's queue holds more than it deserves of a resource that matters to the reclaimer.
 
-        If the queue names GPU types, only the reclaimer's types count. A pod on a type within its deserved amount stays
-        while the queue borrows another of those types.
+        If the victim's queue names GPU types, only the types that the reclaimer accepts count. Suppose that the queue
+        is within its deserved amount of one such type, and borrows another such type. Then the pods on the first type
+        are not evicted.
         """
         rivals, amounts = self._rivals, self._amounts
         common = rivals.common(reclaimer, victim) if victim.types is not None else []
@@ -195,8 +200,9 @@ class Reclaim:
         return any(rivals.gives_way(victim, c, is_over) and not rivals.has_own_type(victim, c, is_over) for c in common)
 
     def _loses_type(self, reclaimer: Task, home: Queue, victim: Request, row: int, rest: Rest) -> bool:
-        """Return whether the victim's queue exceeds its part of a GPU type that the reclaimer's queue, `home`, is
-        owed.
+        """Return whether the victim's queue must give up GPUs of some type to the reclaimer's queue, `home`.
+
+        That is so if the victim's queue holds more of the type than it deserves, and `home` is still owed that type.
         """
         if not self._has_parts:
             return False
@@ -214,7 +220,7 @@ class Reclaim:
         """Return whether a pod may be evicted because its queue takes too much of the node pool that the reclaimer
         needs.
 
-        The answer is False if the pod could then evict the reclaimer under the other rules.
+        The answer is False if the victim could then evict the reclaimer under the other rules.
         """
         if not self._crowding.gives_way(reclaimer, victim, earlier):
             return False
@@ -241,10 +247,12 @@ class Reclaim:
         return False
 
     def _spares_relatives(self, reclaimer: Task, home: Queue, queue: Queue) -> bool:
-        """Return whether to spare a pod of `queue`, which deserves none of that pod's resources.
+        """Return whether to spare a pod although its `queue` deserves none of the pod's resources.
 
-        It is spared if `queue` and the reclaimer's queue share an ancestor within `ancestorReclaimLevel`, and the
-        reclaimer's queue deserves none of the reclaimer's resources either.
+        The pod is spared if both conditions hold:
+
+        - `queue` and the reclaimer's queue, `home`, have a common ancestor within `ancestorReclaimLevel`.
+        - `home` also deserves none of the resources that the reclaimer requests.
         """
         if not self._level or queue is home:
             return False
@@ -255,9 +263,9 @@ class Reclaim:
     def _ancestors(
         self, rests: dict[int, Rest], reclaimer: Task, task: Task, queue: Queue, home: Queue
     ) -> list[Rest] | None:
-        """Return what the ancestors of the victim's queue still hold, up to `ancestorReclaimLevel`.
+        """Return what each ancestor of the victim's queue still holds, for the ancestors up to `ancestorReclaimLevel`.
 
-        Return None if one of them holds no more than it deserves, which protects the victim.
+        Return None if an ancestor holds no more than it deserves. The victim is then protected.
         """
         asked: list[Rest] = []
         tree = self._amounts.tree

@@ -1,8 +1,10 @@
-"""Reclaim in a queue hierarchy: a queue below its part of the cluster takes from queues above theirs.
+"""Reclaim in a queue hierarchy: a queue below its *part* takes resources from queues above their parts.
 
-A queue's part is filled with its most important jobs first, and only the jobs beyond it are victims. A more important
-victim would come back and preempt other jobs of its queue, perhaps a large gang. That could leave the queue so far
-below its part that it reclaims from a third one.
+A queue's part is the amount of the cluster that is due to the queue (see `parts`). The queue's most important jobs fill
+the part first. Only the jobs that do not fit the part are victims.
+
+A more important victim would come back and preempt other jobs of its queue, perhaps a large gang. The queue could then
+fall so far below its part that it reclaims from a third queue.
 """
 
 from collections.abc import Sequence
@@ -58,15 +60,24 @@ class Claims(Ledger):
         return VictimPolicyTraits.of_shares(spares, surplus.takes_back)
 
     def may_reclaim(self, queue: Queue, tasks: Sequence[Task]) -> bool:
-        """Return whether the tasks fit the queue's part, and some queue exceeds its part of a resource they request."""
+        """Return whether a queue may reclaim for these tasks.
+
+        The tasks must fit the part of the cluster that is due to the queue. Also, some queue must hold more than its
+        due of a resource that the tasks request.
+        """
         return self._parts.some_give(tasks) and self._surplus.may_reclaim(queue, tasks)
 
     def victims(self, reclaimer: Task, candidates: Sequence[Task]) -> tuple[Sequence[Task], int]:
-        """Return the candidates that are beyond their queues' parts of the cluster, and the plugin's vote."""
+        """Return the candidates that do not fit the part of the cluster that is due to their queue, and the plugin's
+        vote.
+        """
         return self._surplus.victims(reclaimer, [task for task in candidates if self._is_beyond(task)])
 
     def most(self, queue: Queue, request: Request) -> float:
-        """Return the highest priority of a job that is beyond the queue's part of any resource in `request`."""
+        """Return the highest priority among the queue's jobs that do not fit the queue's due part of the cluster.
+
+        Only the resources in `request` are checked. Return minus infinity if all jobs fit.
+        """
         highest = self._highest.get(queue.row)
         if highest is None:
             highest = self._highest[queue.row] = [self._beyond(queue, column) for column in range(len(self._terms))]

@@ -1,7 +1,8 @@
-"""Tracks, for each node of the queue hierarchy, the jobs that do not have their full request of any resource.
+"""Tracks the jobs that lack resources, for each node of the queue hierarchy.
 
-Most jobs run entirely or wait entirely. Only a job that holds part of its request can switch between saturated and
-unsaturated, as resources are used up and become free again. What all other jobs hold is known from their queue's sums.
+A job lacks resources if there is no resource of which the job has its full request. Most jobs either run entirely or
+wait entirely, and the sums of their queue show what they hold. Only a job that holds some of its request can switch
+between saturated and unsaturated, as resources are used up and become free again.
 """
 
 from typing import TYPE_CHECKING

@@ -1,12 +1,16 @@
-"""The part of the cluster that is due to each queue of a hierarchy. A queue reclaims up to it, and loses pods beyond.
+"""Computes each queue's *part*: the amount of the cluster that is due to the queue in a hierarchy.
 
-From the root down, each resource is divided by weight among the child nodes, up to what their queues request. What one
-child does not request goes to the others. A tree node's own queues count as further children, each with weight 1.
+A queue may reclaim up to its part, and can lose the pods beyond its part.
 
-Parts depend on requests and not on who holds the resources, so no eviction changes them. A queue that has reclaimed up
-to its part keeps it, and evictions end when all queues have done so. Pods cannot be divided, though. Of ten users who
-are due 0.4 pods each, four get a whole pod. Those who already run one come first, so that no pod is evicted for an
-equally entitled one.
+From the root down, each resource is divided by weight among the children of a tree node. A child gets at most what its
+queues request, and the rest goes to the other children. A tree node's own queues count as further children, each with
+weight 1.
+
+Parts depend on requests and not on who holds the resources, so no eviction changes the parts. A queue that has
+reclaimed its part keeps the part. Evictions end when all queues have their parts.
+
+Pods cannot be divided, though. If ten users are due 0.4 pods each, four users get a whole pod. Users who already run a
+pod come first, so that no pod is evicted for an equally entitled pod.
 """
 
 from collections.abc import Sequence
@@ -33,8 +37,10 @@ NEARLY = 1 - 1e-9
 class Parts:
     """The part of the cluster that is due to each queue of a hierarchy, kept across sessions.
 
-    `due` is float64[C, rows], by row of the queue table. It is replaced by a new array when its values change, or when
-    the set of resources that some queue holds beyond its part changes.
+    `due` is float64[C, rows], by row of the queue table. `due` is replaced by a new array in two cases:
+
+    - Its values change.
+    - There is a change in which resources are overused. A resource is overused if some queue holds more than its part.
     """
 
     def __init__(self) -> None:
@@ -67,8 +73,9 @@ class Parts:
             self.due, self._beyond = due, beyond
 
     def some_give(self, tasks: Sequence[Task]) -> bool:
-        """Return whether, at the start of the session, any queue exceeded its part of a resource these tasks
-        request.
+        """Return whether some queue has too much of a resource that these tasks request.
+
+        "Too much" means that the queue held more than its due part of the cluster at the start of the session.
         """
         return any(column in self._beyond for task in tasks for column, _ in task.request.items)
 
@@ -144,10 +151,13 @@ def _poured(due: FloatArray, parent: IntArray, wanted: FloatArray, weight: Float
 def in_whole_pods(
     hierarchy: Hierarchy, nodes: IntArray, pod: FloatArray, due: FloatArray, asked: FloatArray, held: FloatArray
 ) -> FloatArray:
-    """Round what is `due` to k unsatisfied queues to multiples of `pod`, the size of each queue's smallest job.
+    """Round the amounts that are `due` to k queues to whole jobs, and return float64[k].
 
-    The remainders are pooled into whole jobs for other queues below the same tree node. What is left there goes to the
-    queues below the next node up. Return float64[k].
+    These queues request more than is due to them. `pod` has the size of each queue's smallest job, and each amount is
+    rounded down to a multiple of that size.
+
+    The remainders below one tree node are pooled, and given out as whole jobs to queues below that tree node. Whatever
+    is still left joins the pool of the parent node.
     """
     count = np.floor(due / (pod * NEARLY))
     found = np.multiply(count, pod, out=np.zeros_like(due), where=count > 0)

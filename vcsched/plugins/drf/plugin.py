@@ -1,11 +1,11 @@
 """drf: orders jobs by their dominant shares, and preempts to make those shares more equal (spec 05 §6).
 
-With `enableHierarchy` it also orders queues, by their shares in the hierarchy that their annotations describe. `pods`
-is a resource like the others here, so jobs of many small pods have a large share.
+With `enableHierarchy` the plugin also orders queues, by their shares in the hierarchy that their annotations describe.
+`pods` counts as a resource like any other here, so a job of many small pods has a large share.
 
-The queue order does not decide evictions. A tree node's share follows its smallest child, so it may come first however
-much it holds, and a queue that has lost a pod would be the next to take one. For `reclaim`, each queue has a part of
-the cluster instead (see `parts`).
+The queue order does not decide evictions, for two reasons. A tree node's share follows its smallest child, so the tree
+node may come first however much it holds. And a queue that has just lost a pod would be the next to take a pod.
+Instead, `reclaim` uses the part of the cluster that is due to each queue (see `parts`).
 """
 
 from collections.abc import Sequence
@@ -93,12 +93,14 @@ class Drf(Plugin):
         return compare(share(a), share(b))
 
     def richer(self, preemptor: Task, candidates: Sequence[Task]) -> tuple[Sequence[Task], int]:
-        """Return the candidates whose jobs would keep at least the share that the preemptor's job would get, and
-        PERMIT.
+        """Return the candidates that the preemptor may evict, and PERMIT.
 
-        Each candidate is subtracted from its job's share, chosen or not, so later candidates of that job see a smaller
-        share. A job's last pod is not a victim. Volcano does evict it in a large cluster, where the share of a single
-        pod is within the tolerance of 0.
+        A candidate is allowed if its job, without the candidate, keeps at least the share that the preemptor's job
+        would get. Every candidate is subtracted from its job's share, whether it is allowed or not. So later candidates
+        of the same job see a smaller share.
+
+        A job's last pod is never a victim. Volcano does evict the last pod in a large cluster, where the share of a
+        single pod is within the tolerance of 0.
         """
         job = preemptor.job
         if job is None or not job.attached:

@@ -1,7 +1,8 @@
 """A priority queue of the queues of a hierarchy.
 
-A queue's turn changes the shares of its ancestors, and so the position of its siblings. One heap of all queues would
-not notice that, and would pop in an order that depends on failed turns, which blocked jobs skip (spec 04 §13 no. 3).
+Placing a job of one queue changes the shares of the queue's ancestors, and so the position of the queue's siblings. A
+single heap of all queues would not notice that. Its order would then depend on the jobs that were tried and failed. But
+sessions skip such jobs once the jobs are blocked (spec 04 §13 no. 3).
 """
 
 from collections.abc import Collection
@@ -17,9 +18,11 @@ if TYPE_CHECKING:
 class HierarchyQueue:
     """A priority queue of scheduling queues, ordered by their current shares in the hierarchy and then by age.
 
-    Each tree node has a heap of its own queues and of the first queue below each child. The ancestors of the last
-    popped queue are missing from their parents' heaps until the next pop, so their shares may change. If any other
-    share changes, as when a resource runs out, all heaps are rebuilt.
+    Each tree node has a heap. The heap holds the tree node's own queues, and the first queue below each child.
+
+    After a pop, the ancestors of the popped queue stay out of their parents' heaps until the next pop. So the shares of
+    these ancestors may change in the meantime. If any other share changes, as when a resource runs out, all heaps are
+    rebuilt.
     """
 
     def __init__(self, tree: ShareTree, queues: Collection[Queue]) -> None:

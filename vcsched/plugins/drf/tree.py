@@ -1,10 +1,14 @@
 """Dominant shares in a queue hierarchy (spec 05 §6.2).
 
-A tree node counts its unsaturated children scaled down to the smallest share among them, and its saturated children in
-full. What a node's queues hold is known, so only jobs that hold part of their request are read one by one (see
-`lacking`). An operation marks its job as changed, and the nodes above that job are recomputed when queues are next
-compared. The root's share is never needed. Amounts are whole numbers until they are scaled, and scaled amounts are
-added in row order, so that equal shares are equal to the last bit, whatever operations led to them.
+A tree node's amounts are the sum over its children. Saturated children count in full. Unsaturated children are first
+scaled down to the smallest share among them. The root's share is never needed.
+
+The sums of the queues are known, so only jobs that hold some but not all of their request are read one by one (see
+`lacking`). An operation marks its job as changed. The tree nodes above that job are recomputed when queues are next
+compared.
+
+Amounts are whole numbers until they are scaled, and scaled amounts are added in row order. So equal shares are equal to
+the last bit, whatever operations led to them.
 """
 
 from collections.abc import Sequence

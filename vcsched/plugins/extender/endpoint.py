@@ -1,9 +1,12 @@
 """Calls an extender without ever holding up a session for long (spec 06 §8.2).
 
-While the extender answers within `wait_s`, the session waits for each answer, so the extender sees every placement
-before the next question, as with Volcano. Otherwise calls run in the background: the question is `PENDING`, and a later
-session that asks it again gets the answer. The first call is made that way too. An extender that cannot be reached is
-down. Questions then fail at once, and single probes are sent with back-off.
+The extender is in one of three states:
+
+- *Quick*: the extender answers within `wait_s`, and the session waits for each answer. So the extender sees every
+  placement before the next question, as with Volcano.
+- *Slow*: calls run in the background. The result of a question is `PENDING`, and a later session that asks the same
+  question gets the answer. The very first call also runs in the background.
+- *Down*: the extender cannot be reached. Questions fail at once, and single probes are sent with back-off.
 """
 
 import logging

@@ -29,9 +29,9 @@ _NOT_ASKED = Fit(UNRESOLVABLE, "node(s) that the extender was not asked about")
 class _Answers(NamedTuple):
     """The extender's answers about one pod.
 
-    `fits` has the filter result by node row, and is None if the filter accepts all nodes. `could_fit` marks the rows
-    that no other filter refused. If no node passes, only those rows get the reason that the extender was not asked
-    about them.
+    - `fits`: the extender's filter result by node row, or None if the filter accepts all nodes.
+    - `could_fit`: a mask of the rows that no other filter refused. If no node passes, only these rows get the reason
+      "the extender was not asked".
     """
 
     fits: dict[int, Fit | None] | None
@@ -145,9 +145,9 @@ class NodeAnswers:
         return self._version, ask.task.uid
 
     def refuse(self, ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
-        """Filter out the nodes that the extender has refused, or was not asked about.
+        """Filter out the nodes that the extender has refused, and the nodes that it was not asked about.
 
-        The latter are refused so that no pod is evicted on a node that the extender would then refuse.
+        Without the second rule, a pod could be evicted on a node that the extender would then refuse.
         """
         answers = self._of.get(ask.task.uid)
         if answers is None or answers.fits is None:

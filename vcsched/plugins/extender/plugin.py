@@ -210,9 +210,10 @@ class Extender(Plugin):
         return is_ready
 
     def unless_unready(self, evictor: Task, candidates: Sequence[Task]) -> Sequence[Task]:
-        """Return the candidates, or none if the extender called the evictor's job unready although it had its nodes.
+        """Return the candidates, or no candidates if the extender has called the evictor's job unready.
 
-        Such a job would otherwise evict for ever.
+        This concerns a job that had all its nodes when the extender called it unready. Such a job would otherwise evict
+        for ever.
         """
         return () if evictor.job in self._unready else candidates
 

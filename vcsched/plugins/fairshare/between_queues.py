@@ -90,7 +90,8 @@ class QueueHistory:
     def old_enough(self, evictor: Any, candidates: Sequence[Task]) -> Sequence[Task]:
         """Return the candidates that reclaim may evict.
 
-        A pod must have had its minimum runtime, unless its queue would also lose it if history did not count.
+        A pod must have had its minimum runtime. The exception is a pod whose queue would exceed its share even if past
+        usage did not count.
         """
         if isinstance(evictor, EvictionContext) and not evictor.kind.endswith("reclaim"):
             return candidates

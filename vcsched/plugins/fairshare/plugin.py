@@ -119,9 +119,10 @@ class FairShare(Plugin):
     # ------------------------------------------------------------------ order
 
     def less_used_first(self, a: Job, b: Job) -> int:
-        """Compare two jobs of one queue by the past usage of their namespaces, and then by what those hold now.
+        """Compare two jobs of one queue, so that the job whose namespace has used less comes first.
 
-        The namespace with less comes first. Jobs of one namespace are compared in the same way by their users.
+        Past usage counts first, and then what the namespaces hold now. Two jobs of the same namespace are compared in
+        the same way by their users.
         """
         queue = a.queue_name
         if queue != b.queue_name or queue not in self._tenants.contested:
@@ -187,7 +188,10 @@ class FairShare(Plugin):
         return REJECT
 
     def shares(self, queue: Queue) -> dict[str, float]:
-        """Return each namespace's max-min fair share of the queue's capability, or of the cluster if it has none."""
+        """Return each namespace's max-min fair share of the queue's capability.
+
+        If the queue has no capability, the whole cluster is divided instead.
+        """
         if queue.name not in self._shares:
             name, ssn = self._settings.key_of(queue.name), self._ssn
             column = ssn.space.index.get(name)

@@ -42,8 +42,9 @@ class _Versioned(msgspec.Struct):
 class _OwnState(_Versioned, rename="camel", omit_defaults=True):
     """The usage history in vcsched's own format, as stored in the ConfigMap.
 
-    `queues[queue][namespace][resource]` is in seconds times millicores, bytes, or thousandths of a device. `users` has
-    the same values by `namespace/user`. It is a separate field so that releases without users can ignore it.
+    - `queues[queue][namespace][resource]`: the usage, in seconds times millicores, bytes, or thousandths of a device.
+    - `users`: the same values by `namespace/user`. This is a separate field so that releases that know no users can
+      ignore it.
     """
 
     last_cycle: datetime
@@ -137,7 +138,10 @@ class Storage:
         self._is_busy, self._is_failing = False, bool(error)
 
     def _take(self, ssn: Session, settings: Settings, data: dict[str, str]) -> None:
-        """Add the stored history to the ledger. vcsched's format is used, unless Volcano has written its own since."""
+        """Add the stored history to the ledger.
+
+        The history in vcsched's format is used, unless Volcano has written a newer history in Volcano's format.
+        """
         own, theirs = self._own(data.get(OWN_KEY, "")), None
         if data.get(VOLCANO_KEY):
             try:

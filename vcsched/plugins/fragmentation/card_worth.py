@@ -1,8 +1,8 @@
-"""Values the free part of a shared card, and a node with such cards, by the use that can be expected of it.
+"""Values the free part of a shared card by how much of that part is expected to be used. Nodes are valued likewise.
 
-The model is that requests arrive at random, in the sizes of recent jobs (see `mix`). A card takes one that fits, or
-waits for a better one at the risk that none comes. A remainder that no request fits is worth nothing. A node's cards
-are worth less if it lacks the CPUs and memory for their expected use.
+The model assumes that requests arrive at random, in the sizes of recent jobs (see `mix`). A card either takes a request
+that fits, or waits for a better request and risks that none comes. A remainder that no request fits is worth nothing. A
+node's cards are worth less if the node lacks the CPUs and memory that their expected pods need.
 """
 
 from collections import Counter
@@ -29,10 +29,10 @@ MOST_CACHED = 200_000
 
 
 class Table(NamedTuple):
-    """The expected use of a card, indexed by its free thousandths.
+    """The expected use of a card. Each list is indexed by the card's free thousandths.
 
-    `used` is how many of those thousandths will be used, and `cpu` the milli-CPUs that the pods using them will
-    request.
+    - `used`: how many of the free thousandths are expected to be used.
+    - `cpu`: the milli-CPUs that the expected pods will request.
     """
 
     used: list[float]
@@ -90,10 +90,10 @@ class CardWorth:
         return table[free] - table[rest(card, used.plus(grant))] + 1e-6 * free
 
     def score(self, ask: Ask, nodes: Nodes) -> Any:
-        """Score each node by the change of its value, 0 or less, if the pod is placed there.
+        """Score each node by how its value changes if the pod is placed there. The score is 0 or less.
 
-        On a tie, the node with the fewest free CPUs beside usable cards wins, because the largest pods need many CPUs
-        on one node.
+        On a tie, the node with the fewest free CPUs wins, because the largest pods need many CPUs on one node. CPUs
+        count for this only on nodes that have usable cards.
         """
         cpu, memory, request = nodes.future[CPU], nodes.future[MEMORY], ask.request
         before, after = self._of(None, nodes), self._of(self._shared.need(ask.form), nodes)
@@ -108,8 +108,9 @@ class CardWorth:
         return used * root * maths.sqrt(root)
 
     def _of(self, need: Need | None, nodes: Nodes) -> Any:
-        """Return each node's expected card use and its milli-CPUs, after adding a pod with `need` unless that is
-        None.
+        """Return, for each node, the expected use of its cards, and the milli-CPUs that this use needs.
+
+        If `need` is not None, a pod with that need is first added to each node.
         """
         if self._cached > MOST_CACHED:
             self._sums, self._cached = {}, 0

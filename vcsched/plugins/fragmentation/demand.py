@@ -56,8 +56,11 @@ class Demand:
         return self._device.requested(ask.form) > 0
 
     def _by_row(self) -> FloatArray:
-        """Return the demand on a device of each node. It is cached for all shapes; a row is recomputed when its node
-        object changes, and all rows when the node table is rebuilt."""
+        """Return, for each node, the demand on one of the node's devices.
+
+        One cached result serves all shapes. A row is recomputed when its node object changes. All rows are recomputed
+        when the node table is rebuilt.
+        """
         cluster = self._cluster
         n, log = cluster.nodes.n, cluster.node_log
         if self._position != log.position or self._epoch != cluster.epoch or len(self._demand) != n:

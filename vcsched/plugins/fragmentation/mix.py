@@ -33,10 +33,10 @@ class Asked(NamedTuple):
 
     @property
     def tie_cpu(self) -> float:
-        """The milli-CPUs in which free CPUs are measured when they break ties.
+        """The unit, in milli-CPUs, in which a node's free CPUs are measured to break ties between scores.
 
-        It is at least one CPU. A smaller unit, as when no job was seen yet, would let free CPUs outweigh everything
-        else.
+        The unit is at least one CPU. With a smaller unit, as when no job was seen yet, free CPUs would outweigh
+        everything else.
         """
         return max(self.cpu, 1000.0)
 

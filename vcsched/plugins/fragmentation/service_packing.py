@@ -25,11 +25,13 @@ _COST_EPOCH = 1_600_000_000  # a deletion cost has 32 bits
 
 
 class ServicePacking:
-    """A score that packs the pods that use devices and never end, such as those of a Deployment.
+    """A score that packs the pods that use devices and never end, such as the pods of a Deployment.
 
-    Such a pod gets `points` on the nodes that already run one, and twice that on the oldest of them. The order of the
-    nodes is cached until a node is added or removed. Whether a node runs such a pod is cached by its row, until its
-    pods change.
+    For such a pod, a node scores `points` if the node already runs a pod of this kind. The oldest of these nodes scores
+    twice as much.
+
+    The order of the nodes by age is cached until a node is added or removed. Whether a node runs such a pod is cached
+    until the node's pods change.
     """
 
     def __init__(self, devices: Devices, ssn: Session, points: float) -> None:
@@ -98,7 +100,8 @@ class ServicePacking:
 def is_scored(ask: Ask) -> bool:
     """Return whether the plugin scores nodes for a pod.
 
-    It does not for a pod that never ends and prefers to be spread, because the scores would outweigh that preference.
+    The answer is False for a pod that never ends and prefers to be spread, because the scores would outweigh that
+    preference.
     """
     return not (ask.shape.never_ends and _asks_to_spread(ask.form))
 

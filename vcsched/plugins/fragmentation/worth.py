@@ -28,8 +28,10 @@ TIGHTNESS = 0.02  # devices that the free CPUs which go with a device count for 
 def use(free: FloatArray, sizes: Mapping[int, float]) -> FloatArray:
     """Return how many of the `free` thousandths of devices can be expected to be used.
 
-    `sizes` maps each pod size to its fraction of all requested devices. The result is the mean of two values: all of
-    `free`, and the weighted average of what pods of a single size would fill.
+    `sizes` maps each pod size to its fraction of all requested devices. The result is the mean of two values:
+
+    - all of `free`;
+    - what pods of a single size would fill, averaged over the sizes with these fractions as weights.
     """
     filled = sum((part * size * np.floor(free / size) for size, part in sizes.items()), np.zeros(len(free)))
     return (free + filled) / 2
@@ -48,10 +50,10 @@ class Worth:
         self._table = use(np.arange(0.0, (MOST + 1) * ONE, ONE), sizes) / ONE * points
 
     def score(self, ask: Ask, nodes: Nodes) -> Any:
-        """Score each node by the change of its value, 0 or less, if the pod is placed there.
+        """Score each node by how its value changes if the pod is placed there. The score is 0 or less.
 
-        On a tie, the node with the fewest free CPUs beside free devices wins, because other pods may need many CPUs on
-        one node.
+        On a tie, the node with the fewest free CPUs wins, because other pods may need many CPUs on one node. CPUs count
+        for this only on nodes that have free devices.
         """
         maths, free, request = nodes.maths, nodes.future, ask.request
         devices, cpu, memory = free[self._device], free[CPU], free[MEMORY]

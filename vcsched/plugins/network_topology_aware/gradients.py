@@ -64,8 +64,8 @@ class Gradients:
     def _search_root(self, start: Domain, held: Domain | None, limit: int) -> Domain | None:
         """Return the domain in which to search, or None if there is none.
 
-        It is `start`, narrowed to the widest domain within the tier `limit` around `held`, the domain of the placed
-        pods.
+        `held` is the domain of the pods that are already placed. The result is `start`, narrowed to the widest domain
+        that contains `held` and whose tier is within `limit`.
         """
         if held is None:
             return start

@@ -27,8 +27,10 @@ def _request(form: Form) -> Request:
 class DomainScores:
     """Scores topology domains, and their nodes, by how full the domains are.
 
-    `weights` are by resource. `fading` is the factor by which each higher tier counts, or None if pods without a
-    topology get no score. The allocatable amounts of the domains are cached until a node or the tree changes.
+    - `weights`: the weight of each resource.
+    - `fading`: the weight of a tier relative to the tier below. None means that pods without a topology get no score.
+
+    The allocatable amounts of the domains are cached until a node or the tree changes.
     """
 
     def __init__(self, factor: float, weights: dict[str, int], fading: float | None) -> None:
@@ -93,9 +95,10 @@ class DomainScores:
         return np.where(fits, total / weights, 0.0) if weights else np.zeros(len(total))
 
     def _packing(self, tree: DomainTree, asked: Mapping[str, float]) -> FloatArray:
-        """Return, for each domain, the score of the nodes directly in it: the weighted fill of it and its ancestors.
+        """Return, for each domain, the score of the nodes that are directly in the domain.
 
-        A tier at which a node is in no domain counts as full.
+        The score is the weighted sum of how full the domain and its ancestors are. If a node is in no domain at some
+        tier, that tier counts as full.
         """
         if self._fading is None:
             return np.zeros(len(tree.domains))
@@ -129,10 +132,10 @@ class DomainScores:
         return self._with_bonus(np.where(is_lowest, by_domain[leaves], 0.0), sub, np.where(is_lowest, leaves, -1))
 
     def _with_bonus(self, scores: FloatArray, sub: SubJob, domains: IntArray) -> FloatArray:
-        """Return `scores` with a bonus that breaks a tie for the best: the fraction of the sub-job's pods in each
-        domain.
+        """Return `scores` with a bonus that breaks a tie between the best scores.
 
-        `domains` has the domain index for each score, or -1 for none.
+        `domains` has the domain index for each score, or -1 for no domain. The bonus is the fraction of the sub-job's
+        pods that are in that domain.
         """
         best = scores == scores.max()
         rows = [task.node.row for task in sub.tasks.values() if task.node is not None]

@@ -1,7 +1,7 @@
-"""Keeps pods of equal or lower priority off the resources that another scheduler has freed for a nominated pod.
+"""Protects the resources that another scheduler has freed for a nominated pod, from pods of equal or lower priority.
 
-kube-scheduler evicts pods, nominates its own pod to the node, and binds it when the victims are gone. Refilling the
-node meanwhile would have the new pods evicted in turn, for ever.
+kube-scheduler evicts pods, nominates its own pod to the node, and binds that pod when the victims are gone. If vcsched
+refilled the node in the meantime, kube-scheduler would evict the new pods too, for ever.
 """
 
 from typing import TYPE_CHECKING, Any

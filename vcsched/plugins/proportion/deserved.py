@@ -1,11 +1,14 @@
-"""What each queue deserves: the cluster is divided by weight until all queues are satisfied (spec 05 §7.2).
+"""Computes what each queue deserves, by dividing the cluster by weight until all queues are satisfied (spec 05 §7.2).
 
-Each round divides what remains among the queues that are not satisfied yet. A queue gets at most what it requests and
-at most its limit; the rest goes into the next round. A queue is satisfied when it has all it requests, or when a
-round gave it nothing. It always gets its guarantee, even beyond its requests. If the sum then exceeds the cluster,
-guarantees could not be reclaimed, so they are set aside first; not so under `sharesAreLimits`.
+Each round divides the remaining resources among the queues that are not satisfied yet. A queue gets at most what it
+requests, and at most its limit. The rest goes into the next round. A queue is satisfied when it has all that it
+requests, or when a round gave it nothing.
 
-The numbers of `water_fill` equal Volcano's to the last bit: remaining times (weight / weights), added queue by queue.
+A queue always gets its guarantee, even beyond its requests. The sum of the shares may then exceed the cluster, so that
+a guarantee could not be reclaimed. In that case the guarantees are given out before the division, except under
+`sharesAreLimits`.
+
+The results of `water_fill` equal Volcano's to the last bit: remaining times (weight / weights), added queue by queue.
 """
 
 from typing import NamedTuple
@@ -34,8 +37,10 @@ def limits(
     """Return two limits for each queue, both float64[C, Q]: one for admission, and one for dividing the cluster.
 
     `total` and `guaranteed` (the sum of all guarantees) are float64[C]. A capability of cpu or memory that is 0 or less
-    is no limit. The two results differ only for a resource other than cpu and memory that is entirely guaranteed to
-    other queues: admission then has the limit 0, and the division has no limit (spec 05 §1.1, POS drops the entry).
+    is no limit.
+
+    The two limits differ in one case: a resource other than cpu and memory is entirely guaranteed to other queues. The
+    limit for admission is then 0, and the division has no limit (spec 05 §1.1, POS drops the entry).
     """
     capability = capability.copy()
     always = capability[: MEMORY + 1]
@@ -122,11 +127,15 @@ def divide(
     group_members: BoolArray,
     kept_free: FloatArray,
 ) -> tuple[FloatArray, FloatArray]:
-    """Return what queues deserve and the most they may use, by queue row; 0 for the queues that take no part.
+    """Return what each queue deserves and the most that it may use, by queue row.
 
-    Queues that are confined to the same node groups (see `shared_groups`) first divide those groups, and their requests
-    are cut to the result. `kept_free` has the guarantees, with those of GPU types summed up. No other queue gets a
-    share of a guarantee.
+    Both are 0 for a queue that is not in `takes_part`.
+
+    Queues that are confined to the same node groups (see `shared_groups`) first divide these groups among themselves.
+    Each such queue's requests are then cut to what it got.
+
+    `kept_free` has the guarantees, with the guarantees of GPU types summed up. No queue gets a share of another queue's
+    guarantee.
     """
     rows = np.flatnonzero(takes_part)
     guaranteed = guarantee[:, alive].sum(axis=1)

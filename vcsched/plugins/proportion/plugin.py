@@ -52,11 +52,15 @@ _TEXT = "queue resource quota insufficient"
 class Proportion(Plugin):
     """Divides the cluster among queues by weight.
 
-    A queue *deserves* its share of what pods of other schedulers leave of the cluster: it may reclaim and keep that
-    amount. Its *allowance* is its share of all usable nodes. Beyond that it borrows, up to its *limit*. The allowance
-    is a limit too under `sharesAreLimits`.
+    Each queue has three amounts:
 
-    `deserved`, `allowance` and `limit` are float64[C, rows], by row of the queue table; 0 for queues without jobs.
+    - `deserved`: the queue's share of the cluster, after subtracting the pods of other schedulers. The queue may
+      reclaim and keep this amount.
+    - `allowance`: the queue's share of all usable nodes. Beyond this amount the queue borrows. Under `sharesAreLimits`,
+      the allowance is a limit too.
+    - `limit`: the most that the queue may hold, including what it borrows.
+
+    All three are float64[C, rows], by row of the queue table. They are 0 for queues without jobs.
     """
 
     name = "proportion"
@@ -158,9 +162,10 @@ class Proportion(Plugin):
             ssn.before_preemption.add(self, partial(self._allow_borrowed, bound))
 
     def _allow_borrowed(self, bound: FloatArray | None) -> None:
-        """Record what queues hold, and raise `bound` in place to include what they have borrowed without harm.
+        """Record what each queue holds, and raise `bound` in place to include harmless borrowing.
 
-        Otherwise a borrowing queue would have to shrink to its share before it could preempt.
+        Borrowing is harmless if it does not use resources that other queues' restarting pods have vacated. Without the
+        higher bound, a borrowing queue would have to shrink to its share before it could preempt.
         """
         shared, _, alive, _, _, requested, *_ = self._inputs
         held = self._ssn.queue_table.charged[:, : len(alive)].copy()
@@ -219,8 +224,9 @@ class Proportion(Plugin):
             self._reported = np.where((most.sum(axis=1) <= shared)[:, None], most, self._due)
 
     def _look_ahead(self, ssn: Session) -> FloatArray:
-        """Compute what queues may hold once other queues' restarting pods are back, and return what they then
-        deserve.
+        """Compute what each queue may hold once the restarting pods of other queues are back.
+
+        Return what each queue deserves at that time.
         """
         shared, total, *others = self._inputs
         self._requests.forget(ssn.cluster.lengths.finished)
@@ -269,10 +275,12 @@ class Proportion(Plugin):
         return divide(self._tolerance, shared, alive, in_use, weights, everything, *limits)[0]
 
     def _with_full_demand(self, queue: Queue) -> tuple[FloatArray, list[bool]]:
-        """Divide the cluster as if a queue requested everything, since a share never exceeds the queue's requests.
+        """Divide the cluster as if `queue` requested everything. Normally a share never exceeds the queue's requests.
 
-        Return what queues would then deserve, and for each resource whether another reclaimable queue holds more than
-        that.
+        Return two things:
+
+        - what each queue would then deserve;
+        - for each resource, whether another reclaimable queue holds more than it would then deserve.
         """
         table, row = self._ssn.queue_table, queue.row
         if row not in self._with_demand:
@@ -362,12 +370,15 @@ class Proportion(Plugin):
     # ------------------------------------------------------------------ limits of placement
 
     def is_allocatable(self, queue: Queue, task: Task) -> bool:
-        """Return whether the queue is open and may hold the task. Partially bound gangs may exceed the allowance.
+        """Return whether the queue is open and may hold the task.
 
-        Two other kinds of task only have to fit the queue's limit. One is a task that no node could take, which the
-        allowance does not include; it passes so that its reason comes from the nodes and autoscalers see it. The other
-        is a task for which pods were evicted: shares follow requests, so the evictions themselves can shrink its
-        queue's allowance.
+        Partially bound gangs may exceed the queue's allowance. Two other kinds of task only have to fit the queue's
+        limit:
+
+        - A task that no node could take. The allowance does not include such a task. The task passes here, so that its
+          reason for waiting comes from the nodes and autoscalers see the task.
+        - A task for which pods were evicted. Shares follow requests, so the evictions themselves can shrink the
+          allowance of the task's queue.
         """
         if not self._is_open(queue) or (self._guarantees.columns and self._guarantees.short(queue, task)):
             return False
@@ -442,7 +453,10 @@ class Proportion(Plugin):
 
     @override
     def protection(self, job: Job, victim: Task, now: float) -> str:
-        """Return a note if a job may not evict only because just-deleted pods of other queues may return, or ""."""
+        """Return a note if a job may not evict only because pods of other queues were just deleted and may come back.
+
+        Otherwise return "".
+        """
         queue = job.queue
         if queue is None or self._ahead is None or queue.row >= self._due.shape[1] or victim.job is None:
             return ""

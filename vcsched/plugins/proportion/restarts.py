@@ -1,8 +1,8 @@
 """Prevents evictions for a share that exists only while another queue's pods are being recreated.
 
-Such a queue briefly requests nothing, so the others deserve more, and get free resources at once. An eviction would be
-wasted: when the victims have gone, the pods are back, and the preemptor may not start. So evictions stay within what
-queues would deserve if all still requested what they did a minute ago.
+A queue whose pods are being recreated briefly requests nothing. The other queues then deserve more, and get free
+resources at once. But an eviction would be wasted: by the time the victims are gone, the recreated pods are back, and
+the preemptor may not start. So a queue evicts only up to what it would deserve with the requests of a minute ago.
 """
 
 from typing import TYPE_CHECKING
@@ -26,8 +26,10 @@ def without_gaps(
     requested: FloatArray,
     *limits: np.ndarray,
 ) -> FloatArray:
-    """Return what queues deserve of `total`, lowered to what they would if requests returned to their peaks in
-    `most`.
+    """Return what each queue deserves of `total`, allowing for requests that may come back.
+
+    `most` has the recent peaks of the queues' requests. The result is the lower of `deserved` and the shares that these
+    peaks would give.
     """
     gaps = (most - requested >= tolerance[:, None]) & alive
     if not (gaps & (requested - deserved < tolerance[:, None])).any():
@@ -40,9 +42,12 @@ def without_gaps(
 def beside_restarts(
     tolerance: FloatArray, total: FloatArray, held: FloatArray, most_held: FloatArray, gaps: FloatArray
 ) -> FloatArray:
-    """Return what each queue can hold without the resources that restarting pods of other queues have vacated.
+    """Return what each queue can hold without using resources that restarting pods of other queues have vacated.
 
-    `most_held` is the recent peak of `held`; `gaps` are the requests that may come back. Pending pods vacate nothing.
+    - `most_held`: the recent peak of `held`.
+    - `gaps`: the requests that may come back.
+
+    A pod that was only pending has vacated nothing.
     """
     vacated = np.clip(gaps, 0.0, most_held - held)
     by_others = vacated.sum(axis=1, keepdims=True) - vacated

@@ -1,9 +1,11 @@
-"""Gives a starving borrower a time window, its *turn*, in which it can start although other queues reclaim.
+"""Gives a starving borrower a protected time window, called its *turn*, in which the job can start.
 
-Otherwise busy queues within their own shares would take its nodes as they are drained, and evict it as soon as it
-started. During a turn, its reservation holds against those queues too, and its pods are bound with a minimum run time.
-A turn grows with the job's wait, so eventually one outlasts any drain. The pause after a turn bounds what a queue can
-cost the others, whatever it submits.
+Without a turn, busy queues within their own shares would take the job's nodes as the nodes are drained. These queues
+would also evict the job as soon as it started. During a turn, these queues must respect the job's reservation, and the
+job's pods are bound with a minimum run time.
+
+The longer a job has waited, the longer its turn, so eventually a turn outlasts any drain. After a turn, the job's queue
+must pause before it gets another. The pause bounds what one queue can cost the other queues, whatever it submits.
 """
 
 from typing import TYPE_CHECKING, Final
@@ -42,11 +44,11 @@ class BorrowerWindows:
         self._next_at: dict[tuple[str, bool], float] = {}
 
     def take_over(self, earlier: BorrowerWindows) -> None:
-        """Continue the turns and pauses of the previous configuration."""
+        """Continue the protected time windows of the previous configuration, and the pauses between them."""
         self._until, self._next_at = earlier._until, earlier._next_at
 
     def begin(self, ssn: Session) -> bool:
-        """Start a session, and return whether a turn has run out."""
+        """Start a session, and return whether the protected time window of some job has run out."""
         self._ssn, count = ssn, len(self._until)
         self._next_at = {key: at for key, at in self._next_at.items() if at > ssn.now}
         self._until = {uid: at for uid, at in self._until.items() if at > ssn.now}
@@ -55,14 +57,20 @@ class BorrowerWindows:
         return len(self._until) < count
 
     def is_of(self, job: Job) -> bool:
-        """Return whether a job is in its turn now, the window in which its reservation holds against other queues."""
+        """Return whether a job's protected time window (its turn) is open now.
+
+        During the window, other queues must respect the job's reservation.
+        """
         return job.uid in self._until
 
     def offer(self, active: ActiveReservation) -> None:
-        """Begin the turn of a starving borrower, if it qualifies.
+        """Begin a protected time window (a turn) for a starving borrower, if the job qualifies.
 
-        Its queue must not be pausing after an earlier turn, and all known ends of the awaited pods must lie within the
-        turn. The job's pods must have waited too, so that no turn follows right after an eviction.
+        The main conditions are:
+
+        - The job's queue is not pausing after an earlier turn.
+        - Each pod that the job waits for, and whose end time is known, ends within the window.
+        - The job's pods have waited long too, so that no turn follows right after an eviction.
         """
         ssn, key = self._ssn, (active.rank.queue, active.rank.is_gang)
         if key in self._next_at or not protection_limit_s(active.queue, ssn.queues):
@@ -77,8 +85,8 @@ class BorrowerWindows:
     def _shields(self, active: ActiveReservation) -> bool:
         """Return whether the job's queue runs more than its own share on the reserved nodes.
 
-        A turn would then keep other queues from reclaiming those pods, and the reservation drains them even without a
-        turn.
+        A protected window for the job would then keep other queues from reclaiming the pods on these nodes. The
+        reservation drains these nodes even without a window.
         """
         ssn, queue = self._ssn, active.queue
         if queue is None or not ssn.queue_shares.exist:
@@ -90,13 +98,13 @@ class BorrowerWindows:
         return main is not None and held.get(main, 0.0) > own[main]
 
     def end(self, active: ActiveReservation) -> None:
-        """End the turn of a job that no longer waits, if it has one."""
+        """Close the protected time window of a job that no longer waits, if the job has a window."""
         self._until.pop(active.uid, None)
 
     def annotations(self, task: Task) -> dict[str, str] | None:
-        """Return the minimum run time annotation for a pod that is bound in its job's turn, or None.
+        """Return the minimum run time annotation for a pod that is bound during its job's protected window, or None.
 
-        Only the pods up to the job's minimum get it.
+        Only the pods up to the job's minimum get the annotation.
         """
         if (job := task.job) is None or not self.is_of(job) or min_runtime_s(task, self._ssn.queues):
             return None

@@ -1,9 +1,11 @@
-"""Limits reservations: which jobs may reserve in addition to the others, and which nodes are open to them.
+"""Limits how many nodes a job may reserve, and which nodes.
 
-Jobs within their queue's own share are limited by that share. Of the other jobs, the first gang and the first single
-pod may reserve any number of nodes, and further ones only a fraction of the cluster. A reservation counts against a job
-only if it is on nodes that the job can use, and the job does not outrank it. The reservation of a single pod never
-counts against a gang.
+- A job within its queue's own share is limited by that share.
+- Among the other jobs, the first gang and the first single pod may reserve any number of nodes.
+- Further jobs may reserve only a fraction of the cluster.
+
+An existing reservation counts against a job only if the job can use the reserved nodes and does not outrank the
+reservation. The reservation of a single pod never counts against a gang.
 """
 
 from math import inf
@@ -66,10 +68,10 @@ def _is_rival(other: ActiveReservation, job: Job, usable: BoolArray) -> bool:
 
 
 def is_too_distant(ssn: Session, job: Job, plan: Plan, horizon_s: float) -> bool:
-    """Return whether a plan starts too far ahead to be worth reserving.
+    """Return whether a plan starts too far in the future to be worth reserving.
 
-    For a large plan the limit is `horizon_s`. For a smaller one it is longer, in inverse proportion to the plan's
-    nodes.
+    For a large plan (see `many_nodes`) the limit is `horizon_s`. A plan with half as many nodes may start twice as far
+    ahead, and so on.
     """
     wait_s = plan.at - ssn.now
     return wait_s > horizon_s and wait_s * len(plan.parts) > horizon_s * many_nodes(ssn, job)
@@ -86,10 +88,12 @@ def _ahead_of(job: Job, rank: Rank, among: Iterable[ActiveReservation]) -> list[
 
 
 def closed_to(ssn: Session, table: ReservationTable, job: Job, rank: Rank) -> set[str]:
-    """Return the names of the nodes that a job's plan must leave out.
+    """Return the names of the nodes that a job's plan must not use.
 
-    These are the nodes of reservations that the job does not outrank, and the nodes on which its pods would block such
-    a reserved gang through anti-affinity.
+    The job must respect each reservation that it does not outrank. So these nodes are closed:
+
+    - the nodes of such a reservation;
+    - the nodes on which the job's pods would block the reserved gang through anti-affinity.
     """
     ahead = _ahead_of(job, rank, table.all.values())
     closed = {name for other in ahead for name in other.plan.parts}

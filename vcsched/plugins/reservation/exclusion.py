@@ -1,8 +1,13 @@
-"""Keeps out the pods that would block a reserved gang although they run on other nodes.
+"""Keeps away the pods that would block a reserved gang even from a node that is not reserved.
 
-Required anti-affinity, the pod's or the gang's, can cover a rack or a zone, and the pod is then kept out of that
-domain. A rival, such as another user of a ReadWriteOncePod claim, is kept off all nodes. Pods of either kind that
-already run are awaited by the `plan`.
+There are two kinds of such pods:
+
+- A pod with a required anti-affinity to the gang, in either direction, across a rack or a zone. The pod is kept out of
+  that domain.
+- A *rival*, which cannot run at the same time as the gang, such as another user of a ReadWriteOncePod claim. A rival is
+  kept off all nodes.
+
+If such pods already run, the `plan` waits for them to end.
 """
 
 from typing import TYPE_CHECKING, Any, Final

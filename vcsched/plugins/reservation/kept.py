@@ -1,8 +1,13 @@
-"""One gang's reservation: resources on its planned nodes, and the part of its queue's share that it needs.
+"""One gang's reservation: resources on the gang's planned nodes, and the part of the queue's share that the gang needs.
 
-Other pods may use what the gang does not need. On a node, that is the idle resources plus those of the pods that are
-expected to end in time, minus the gang's part. In the queue, it is the share that remains once those pods have ended
-and the gang runs. For a job within its share only known ends count on nodes, because any pod may be the next to end.
+Other pods may use what the gang does not need:
+
+- On a node: the idle resources, plus the resources of pods that are expected to end in time, minus what the gang needs
+  there.
+- In the queue: the share that remains once these pods have ended and the gang runs.
+
+If the gang is within its queue's share, only pods with known end times count on nodes, because any pod may be the next
+to end.
 """
 
 from collections.abc import Callable
@@ -39,19 +44,22 @@ KnownEnds = Callable[["list[Task]", float], "dict[Task, float]"]
 
 
 class ActiveReservation:
-    """The reservation of one gang: its nodes, and the part of its queue's limits that it needs.
+    """The reservation of one gang: its nodes, and the part of its queue's limits that the gang needs.
 
-    `tasks` are the pods that the gang needs to start, and `conflict_kinds` the union of theirs. Older reservations have
-    a lower `number`. `wanted` is what the gang needs of its queue's limits. `lends` says whether its nodes take guests.
-
-    `spare` has, for each node and resource column, what other pods may use in addition to the idle amount; it is
-    negative where idle resources are reserved. `leaving` has the pods that are expected to end in time. `earliest` is
-    the time by which a borrowing pod must end. For a gang within its queue's own share it ignores guessed ends, because
-    those may come much sooner.
-
-    `checked_at` is the monotonic time of the last trial, and `is_suspect` says that a node has changed since then in a
-    way that may rule the gang out. `passed` has the keys of the jobs that lost these nodes to a job of their own queue.
-    They may not take the nodes back from another queue, because that would form a cycle.
+    - `tasks`: the pods that the gang needs to start.
+    - `conflict_kinds`: the union of the `conflict_kinds` of these pods.
+    - `number`: lower for older reservations.
+    - `wanted`: what the gang needs of its queue's limits.
+    - `lends`: whether evictable pods (guests) may run on the reserved nodes until the gang can start.
+    - `spare`: for each node and resource column, what other pods may use in addition to the idle amount. The value is
+      negative where idle resources are reserved.
+    - `leaving`: the pods that are expected to end before the gang starts.
+    - `earliest`: the time by which a pod that borrows reserved resources must end. For a gang within its queue's own
+      share, guessed end times are ignored here, because the real ends may come much sooner.
+    - `checked_at`: the monotonic time of the last trial.
+    - `is_suspect`: whether a node has changed since that trial in a way that may rule the gang out.
+    - `passed`: the keys of the jobs that lost these nodes to a job of their own queue. These jobs may not take the
+      nodes back from another queue, because that would form a cycle.
     """
 
     def __init__(
@@ -114,8 +122,9 @@ class ActiveReservation:
         return max(self._known_ends(self.plan.awaited(), now).values(), default=0.0)
 
     def passers_in(self, plan: Plan) -> list[Job]:
-        """Return the jobs of the same queue that took a reserved node by their higher priority, and delay the new
-        `plan`.
+        """Return the jobs that overtook this gang, and that the new `plan` now has to wait for.
+
+        Such a job is in the gang's queue, and took a reserved node because of its higher priority.
         """
         parts, in_time = self.plan.parts, set(self.leaving)
         late = [task for task in plan.awaited() if task.node_name in parts and task not in in_time]
@@ -123,8 +132,8 @@ class ActiveReservation:
         return [job for job in jobs if job is not None and job.queue is self.queue and job.priority > self.priority]
 
     def hold(self) -> Hold:
-        """Return the reservation as a `Hold`, the record of withheld idle resources that explains why other jobs
-        wait.
+        """Return the reservation as a `Hold`. A `Hold` records withheld idle resources, to explain why other
+        jobs wait.
         """
         amounts = np.maximum(-np.array(self.spare), 0.0)
         purpose = IN_TURN if self.rank.has_turn else PURPOSE
@@ -156,7 +165,10 @@ def precedence(kept: ActiveReservation) -> tuple[int, int]:
 
 
 def missing_in(ssn: Session, queues: Container[str], reservations: Sequence[ActiveReservation]) -> dict[int, float]:
-    """Return by column how much of a limit must stay unused for each reservation to start in time."""
+    """Return how much of a queue limit must stay unused so that all these reservations can start in time.
+
+    The result is by resource column. `queues` names the queues that the limit covers.
+    """
     missing: dict[int, float] = {}
     balance: dict[int, float] = {}
     counted: set[Task] = set()

@@ -1,8 +1,11 @@
-"""Lending: single pods that fit nowhere else run on reserved nodes as guests, until only they block the gang.
+"""Lends reserved nodes to *guests*: single pods that fit nowhere else, and that may be evicted.
 
-A guest is bound with the annotation `volcano.sh/guest-of`, whose value is the uid of the gang, so it is still known
-after a restart. A guest becomes an ordinary pod when the gang starts without evicting it, or when it turns out to be
-protected from eviction. A job that was evicted as a guest is not lent a node again.
+Guests are evicted once nothing else keeps the reserving gang from starting. A job that was evicted as a guest is not
+lent a node again.
+
+A guest is bound with the annotation `volcano.sh/guest-of`, whose value is the uid of the gang. So guests are still
+known after a restart. A guest becomes an ordinary pod if the gang starts without evicting the guest, or if the guest
+turns out to be protected from eviction.
 """
 
 from typing import TYPE_CHECKING, Final
@@ -53,9 +56,9 @@ class Guests:
         self._evicted.difference_update(ssn.cluster.departed)
 
     def may_be_guest(self, task: Task) -> bool:
-        """Return whether a pod may run on a reserved node as a guest.
+        """Return whether a pod may run on a reserved node as a guest, to be evicted when the reserving gang can start.
 
-        It must be the only pod of its job, be evictable, and have a controller that replaces it.
+        The pod must be the only pod of its job, be evictable, and have a controller that replaces it.
         """
         job = task.job
         return (
@@ -71,7 +74,10 @@ class Guests:
         )
 
     def note_bind(self, task: Task, host: Job | None) -> dict[str, str] | None:
-        """Record that a pod is being bound as a guest of `host`, or as no guest. Returns the bind's annotations."""
+        """Record that a pod is being bound, and return the annotations for the bind.
+
+        `host` is the gang on whose reserved node the pod runs as an evictable guest. It is None if the pod is no guest.
+        """
         if host is None:
             self._hosts.pop(task.uid, None)  # an earlier bind may have failed
             return None
@@ -79,30 +85,32 @@ class Guests:
         return {GUEST_OF: host.uid}
 
     def is_guest_of(self, job: Job, task: Task) -> bool:
-        """Return whether a pod is a guest of this gang."""
+        """Return whether a pod runs on this gang's reserved nodes as a guest, which the gang may evict."""
         return self._hosts.get(task.uid) == job.uid and task.status != RELEASING
 
     def has_any(self, job: Job) -> bool:
-        """Return whether any pod is recorded as a guest of this gang."""
+        """Return whether any pod runs on this gang's reserved nodes as a guest, which the gang may evict."""
         return job.uid in self._hosts.values()
 
     def keep_for_good(self, uid: str) -> None:
-        """Make the guests of the gang with this uid ordinary pods."""
+        """Stop treating any pod as a guest of the gang with this uid. The gang can then no longer evict these pods."""
         self._hosts = {pod: host for pod, host in self._hosts.items() if host != uid}
 
     def end_of(self, guest: Task) -> float:
-        """Return the end time that a plan assumes for a guest, which is a moment from now.
+        """Return the end time that a plan assumes for a guest, an evictable pod on a reserved node.
 
-        It is after now, so that empty nodes are preferred. It is later the longer the guest has run, so that the least
-        work is lost.
+        The time is a tiny moment after now, so that the plan prefers empty nodes. A guest that has run longer gets a
+        slightly later time, so that the plan prefers the guests that lose the least work.
         """
         now, started = self._ssn.now, guest.pod.status.start_time
         ran_s = 0.0 if started is None else max(0.0, now - started.timestamp())
         return now + 1e-6 * (1 + ran_s)
 
     def recall(self, job: Job, plan: Plan) -> bool:
-        """Evict the guests that keep a gang from starting, if nothing else does. Returns whether the plan is outdated,
-        because guests were evicted or have become ordinary pods."""
+        """Evict the guests (evictable pods on a gang's reserved nodes) if nothing else keeps the gang from starting.
+
+        Return whether the plan is now outdated, because guests were evicted or have become ordinary pods.
+        """
         ssn, tasks = self._ssn, tasks_to_start(job)
         victims = [task for task in plan.awaited() if task.status != RELEASING]
         if not all(self.is_guest_of(job, task) for task in victims):

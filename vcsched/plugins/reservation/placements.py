@@ -43,11 +43,11 @@ def may_conflict(one: frozenset[str], other: frozenset[str]) -> bool:
 
 
 class PlacementChecks:
-    """Dry runs that check whether a pod on a reserved node would keep the gang from fitting, cached for one session.
+    """Dry runs that check whether a pod on a reserved node would keep the reserving gang from fitting.
 
-    Key: a pod's shape and a node's row. Value: the reservation and the uids of the node's pods at that time, and
-    whether the gang still fits. An entry is invalid once the reservation or the pods differ. `version` grows with each
-    entry.
+    The results are cached for one session. The key is a pod's shape and a node's row. An entry says whether the gang
+    still fits. The entry is valid only while the node has the same reservation and the same pods. `version` grows with
+    each new entry.
     """
 
     def __init__(self, ssn: Session) -> None:

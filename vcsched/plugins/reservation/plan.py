@@ -1,10 +1,15 @@
-"""Plans a reservation: the nodes on which a gang can start soonest, and the expected time.
+"""Plans a reservation: the nodes on which a gang can start soonest, and the expected start time.
 
-Each node has a timeline: its idle resources, and what each of its pods releases when it is expected to end. The gang's
-tasks take the earliest slots, the largest tasks first. Every slot is confirmed in a `Trial`, with the pods that have to
-end removed and the gang's earlier tasks placed, so host ports, affinity, spread and volumes all count. The choice is
-greedy: a task's node is not revised when a later task finds none, except that a gang which pod affinity ties to one
-topology domain is tried in further domains. If that fails, the gang placer decides on the drained candidate nodes.
+Each node has a timeline: its idle resources, and what each of its pods releases when the pod is expected to end. A
+*slot* is a node and a time at which a task would fit there. The gang's tasks take the earliest slots, the largest tasks
+first.
+
+Every slot is confirmed in a `Trial`. The trial removes the pods that have to end, and places the gang's earlier tasks.
+So host ports, affinity, spread and volumes all count.
+
+The choice is greedy: a task's node is not revised when a later task finds no node. But if pod affinity ties the gang to
+one topology domain, further domains are tried. If that fails too, the gang placer decides, on the drained candidate
+nodes.
 """
 
 import heapq
@@ -56,9 +61,10 @@ Slot = tuple[float, float, int]
 class NodePlan(NamedTuple):
     """The part of a reservation plan that concerns one node.
 
-    `tasks` are the gang's tasks there, and `amounts` their requests by resource column. `leaving` has the uids of the
-    pods that are expected to have ended when the gang starts. `awaited` has the pods that must have ended, including
-    those on other nodes.
+    - `tasks`: the gang's tasks on this node.
+    - `amounts`: the requests of these tasks, by resource column.
+    - `leaving`: the uids of the pods that are expected to have ended when the gang starts.
+    - `awaited`: the pods that must end before the gang can start, including pods on other nodes.
     """
 
     tasks: tuple[Task, ...]
@@ -95,8 +101,12 @@ class Plan(NamedTuple):
 
 
 class _Timeline:
-    """The resources that become free on one node over time. `kept` is what the plan has taken so far, by column, and
-    `until` is when the last of that becomes free. `blockers` has the pods on other nodes that must end too."""
+    """The resources that become free on one node over time.
+
+    - `kept`: the amounts that the plan has reserved on the node so far, by column.
+    - `until`: the time at which all of `kept` is free.
+    - `blockers`: the pods on other nodes that must end too.
+    """
 
     def __init__(self, ssn: Session, node: Node, outlook: Outlook) -> None:
         idle = ssn.node_table.cells.idle
@@ -118,7 +128,7 @@ class _Timeline:
         return self._ends
 
     def pods_read(self) -> int:
-        """Return the number of pods in `ends`, or 0 if nothing has needed them."""
+        """Return the number of pods that `ends` has listed, or 0 if `ends` has not been called yet."""
         return len(self._ends or ())
 
     def when(self, request: Request, now: float) -> float:
@@ -163,10 +173,12 @@ def make_plan(
     among: list[int] | None,
     not_before: float,
 ) -> Plan | None:
-    """Return the earliest plan for these tasks, or None if they would not start even on drained nodes.
+    """Return the earliest plan for these tasks, or None if the tasks would not start even on drained nodes.
 
-    Nodes whose names are in `taken` are left out. If `among` is given, only the nodes with these rows are used. Among
-    the nodes that are free by `not_before`, those that become free last are chosen, because they idle least.
+    - `taken`: the names of nodes that must not be used.
+    - `among`: if given, the rows of the only nodes that may be used.
+    - `not_before`: the gang cannot start before this time. Among the nodes that are free by then, the plan takes the
+      nodes that become free last, because they idle least.
     """
     by_form: dict[Form, list[Task]] = {}
     for task in tasks:
@@ -288,10 +300,11 @@ class _Planner:
         )
 
     def _slots(self, rows: IntArray, request: Request, tasks: int, pods: float = math.inf) -> list[Slot]:
-        """Return a heap with the first slot of each candidate node among `rows`, to place a number of `tasks`.
+        """Return a heap with the earliest slot of each candidate node among `rows`. `tasks` is the number of pods to
+        place.
 
-        Nodes that never have a slot are left out. The list also ends early once enough nodes are free, or once its
-        nodes have more than `pods` pods that will end.
+        A slot is a time at which the request would fit the node. Nodes on which the request never fits are left out.
+        The search stops early once enough nodes are free, or once more than `pods` ending pods have been examined.
         """
         ssn, count = self._ssn, max(LOOKED_AT, 2 * tasks)
         if self._among is not None:
@@ -336,10 +349,12 @@ class _Planner:
         return next((end for end, other in self._timeline_of(task.node).ends() if other is task), math.inf)
 
     def _place(self, task: Task, slots: list[Slot], refused: list[Slot], *, skips_refusing: bool) -> bool:
-        """Place a task in the earliest slot of the heap that the filters accept, and return whether there was one.
+        """Place a task in the earliest of the `slots` that the filters accept, and return whether there was such a
+        slot.
 
-        Slots that the filters refuse are moved to `refused`. With `skips_refusing`, a node that a filter refuses
-        because of other pods is not drained first.
+        Slots that the filters refuse are moved to `refused`. If a filter refuses a node because of other pods, the
+        trial normally removes pods from the node and tries again. With `skips_refusing`, such a node is refused at
+        once.
         """
         ssn, trial, request = self._ssn, self._trial, task.request
         while slots and slots[0][0] < math.inf:

@@ -129,10 +129,12 @@ class Planner:
         return bool(ssn.diagnoser.over_capabilities(job))
 
     def _without_nodes(self, job: Job, tasks: list[Task]) -> Plan | None:
-        """Return a plan that reserves no nodes, and only waits until the capabilities over the job allow it; or None.
+        """Return a plan that reserves no nodes, or None if there is no such plan.
 
-        A job that no present node suits may never get one, so it drains its queue for `HORIZON_S` at most, unless it is
-        starving.
+        The plan only waits until the job fits the capabilities that apply to the job.
+
+        If no existing node suits the job, a suitable node may never come. Such a job gets a plan only if the wait is at
+        most `HORIZON_S`, or if the job is starving.
         """
         ssn = self._ssn
         ends = capability_ends(ssn, job, self._with_those_ahead(job, total_with_pods(tasks)), self._outlook(job))
@@ -148,11 +150,10 @@ class Planner:
         return Plan(at, {}, tuple(awaited), tuple(ends), waits_for_queue=True)
 
     def _ends_in_pools(self, job: Job) -> dict[Task, float] | None:
-        """Return the pods, with their ends, that must end before the NodePools' limits allow a job; None if they never
-        do.
+        """Return the pods that must end before the limits of the NodePools allow a job, each with its end time.
 
-        A starving job gets None only if the obstacle is certain. Neither a starving job nor one that may reclaim waits
-        for any pod.
+        Return None if the limits never allow the job. A starving job gets None only if the obstacle is certain. The
+        result is empty for a starving job and for a job that may reclaim, because these jobs wait for no pod.
         """
         ssn = self._ssn
         ceilings = session_ceilings(ssn, job)
@@ -183,10 +184,10 @@ class Planner:
         return min(found, key=attrgetter("at")) if found else None
 
     def _with_joint_guess(self, job: Job, plan: Plan) -> Plan:
-        """Return `plan`, delayed to when all its nodes will probably be free if it is a large plan of a borrowing gang.
+        """Return `plan`, with a later start time if it is a large plan of a borrowing gang.
 
-        That time is later than the guess for any single node. A smaller gang needs no such delay, because it can
-        replace its slowest nodes.
+        The new time is when all the plan's nodes will probably be free. That is later than the guess for any single
+        node. A smaller gang needs no such delay, because it can replace its slowest nodes.
         """
         is_borrowing_gang = len(plan.parts) > 1 and self._ranking.borrows(job, self.rank_of(job))
         if not (is_borrowing_gang and len(plan.parts) >= budget.many_nodes(self._ssn, job)):
@@ -208,8 +209,9 @@ class Planner:
         return {name for name, other in self._nominated.items() if other is not job and name not in own}
 
     def _with_those_ahead(self, job: Job, total: dict[int, float]) -> dict[int, float]:
-        """Return a gang's amounts in `total`, plus those of its queue's earlier reservations if a capability
-        applies.
+        """Return a gang's amounts, `total`, plus the amounts of the earlier reservations in the gang's queue.
+
+        If no capability applies to the queue, return `total` unchanged.
         """
         if not self._ssn.limits.over(job.queue_name):
             return total
@@ -238,9 +240,13 @@ class Planner:
             taken = {*taken, *late}
 
     def _plan_anywhere(self, job: Job, tasks: list[Task], taken: Collection[str]) -> Plan | None:
-        """Return a plan on any nodes but `taken`. A failure can take a pass over all pods, and a backlog has many equal
-        gangs, so it is cached by priority, `taken` and pod shapes until the cluster changes or the session ends. The
-        queue and narrow limits count too, because filters may depend on them."""
+        """Return a plan on any nodes except the `taken` ones.
+
+        Finding that no plan exists can take a pass over all pods, and a backlog has many equal gangs. So a failure is
+        cached until the cluster changes or the session ends. The key has the job's priority, its pod shapes and
+        `taken`. The key also has the queue and its narrow limits, such as users' caps, because filters may depend on
+        them.
+        """
         ssn = self._ssn
         if self._no_nodes_at != ssn.cluster.changes:
             self._no_nodes_at = ssn.cluster.changes
@@ -255,10 +261,13 @@ class Planner:
         return plan
 
     def _outlook(self, job: Job) -> Outlook:
-        """Return the expected ends of pods for planning this job.
+        """Return the `Outlook`, the expected end times of pods, to use for planning this job.
 
-        Most jobs share one `Outlook`. A job gets its own if it has placed pods or guests, or during the pause after a
-        stall.
+        Most jobs share one `Outlook`. A job gets a separate one in these cases:
+
+        - Some pods of the job are placed.
+        - Evictable pods (guests) run on the job's reserved nodes.
+        - A reservation has recently stalled, and the pause after that is in effect.
         """
         if job.is_all_pending() and not self._guests.has_any(job) and not self._stalls.is_paused(self._ssn.steady):
             return self._shared_outlook

@@ -124,7 +124,11 @@ class Reservation(Plugin):
             ssn.wake_at(regained)
 
     def _annotations(self, task: Task) -> dict[str, str] | None:
-        """Return the annotations for the bind of a guest pod, or of a pod whose job is in its borrower's turn."""
+        """Return the annotations for a pod's bind.
+
+        Two kinds of pod get annotations: a guest on a reserved node (see `lending`), and a pod whose job has a
+        protected time window now (see `borrower_windows`).
+        """
         as_guest = self._rules.mark_guest(task) if self._guests.are_allowed else None
         return as_guest or self._ranking.turns.annotations(task)
 

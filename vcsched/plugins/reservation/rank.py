@@ -1,9 +1,10 @@
 """Decides which of two jobs has precedence for a reservation.
 
-Between queues, the job that is further within its queue's share comes first. Otherwise the job order decides, except
-that a queue's priorities cannot take what another queue has reserved within its own share. Pods, plans and the budget
-all follow this order. It agrees with reclaim: no nodes are drained for a gang that a waiting job would evict as soon as
-it started.
+Between queues, the job that is further within its queue's share comes first. Otherwise the job order decides. But a
+high priority does not let a job take what another queue has reserved within its own share.
+
+Pods, plans and the budget all follow this order. The order agrees with reclaim: no nodes are drained for a gang that a
+waiting job would evict right after the gang's start.
 """
 
 from math import inf, pow
@@ -74,8 +75,9 @@ def weighs_entitlements(rank: Rank) -> bool:
 
 
 def must_be_displaced(rank: Rank) -> bool:
-    """Return whether a reservation borrows but cannot be reclaimed, so that an owner must reserve its nodes to get
-    them.
+    """Return whether a reservation is for a job that borrows, but that reclaim cannot evict.
+
+    A job within its queue's own share can get such nodes only by reserving them itself.
     """
     return rank.entitlement < OWNED and not rank.is_reclaimable
 
@@ -129,7 +131,10 @@ class Ranking:
         return self._has_several_queues and ssn.queue_shares.allow_borrowing
 
     def borrows(self, job: Job, rank: Rank) -> bool:
-        """Return whether a job's reservation would idle other queues' shares. A job that has run before is exempt."""
+        """Return whether a job's reservation would keep resources idle that belong to the shares of other queues.
+
+        The answer is False for a job that has run before.
+        """
         return not (rank.is_owed or _has_run(job)) and self.is_shared() and self._has_owners()
 
     def horizon_s(self, job: Job, rank: Rank) -> float:
@@ -151,17 +156,18 @@ class Ranking:
         return job.created <= self._ssn.now - self._starving_s
 
     def note_passed(self, job: Job, by: Job) -> None:
-        """Record that a job lost its reserved nodes to `by`, a job of its own queue, and treat it as no older than
-        `by`.
+        """Record that `job` lost its reserved nodes to `by`, a job of the same queue.
 
-        It would otherwise hold nodes against other queues for ever, and its own queue would keep using them.
+        From now on, `job` counts as no older than `by`. Otherwise `job` would keep nodes from other queues for ever,
+        while the jobs of its own queue kept using these nodes.
         """
         self.passed[job.key] = max(by.created, self.passed.get(job.key, -inf))
 
     def note_served(self, job: Job) -> None:
-        """Record that a reserved job has started, and treat the jobs in `passed` as no younger than it.
+        """Record that a job with a reservation has started.
 
-        They then give way only to older jobs, and not to a whole backlog.
+        From now on, each job in `passed` counts as at least as old as the started job. So the jobs in `passed` give way
+        only to older jobs, and not to a whole backlog.
         """
         self.passed = {key: min(since, job.created) for key, since in self.passed.items()}
 
@@ -179,10 +185,10 @@ class Ranking:
         return bool(self._orders)
 
     def order(self, job: Job, in_queue: Sequence[ActiveReservation]) -> dict[Job, int]:
-        """Return how plugins such as `fairshare` order a job against the reserved jobs of its queue and priority.
+        """Compare `job` with each reserved job of the same queue and priority, using plugins such as `fairshare`.
 
-        The value for another job is negative if this job comes first. Ties, and gangs that have lost pods, are left
-        out.
+        The result maps each other job to a number, which is negative if `job` comes first. Jobs that tie with `job`,
+        and gangs that have lost pods, are left out.
         """
         if not self.is_ordered() or _has_run(job):
             return {}
@@ -191,10 +197,12 @@ class Ranking:
         return {other: answer for other in others if (answer := order.compare(job, other, _among=self._orders))}
 
     def rank(self, job: Job, wanted: dict[int, float], in_queue: Sequence[ActiveReservation]) -> Rank:
-        """Return the rank of a job that needs these amounts, given the reservations of its queue.
+        """Return the `Rank` of a job that needs the `wanted` amounts. `in_queue` has the reservations of the job's
+        queue.
 
-        A starving job ranks as if it were within its queue's own share, or a job that can only ever borrow would never
-        start. If other queues could reclaim it, it ranks that high only during its turn.
+        A starving job ranks as if it were within its queue's own share. Otherwise a job that can only ever borrow would
+        never start. If other queues could reclaim the job, the job ranks that high only during its protected time
+        window (see `borrower_windows`).
         """
         entitlement, is_owed, is_reclaimable = OWNED, False, False
         if self.is_shared() and job.queue is not None:
@@ -220,7 +228,10 @@ class Ranking:
         )
 
     def _yields_to_owners(self, job: Job, queue: Queue) -> bool:
-        """Return whether queues within their own share could evict a borrowing job, which is not in its turn."""
+        """Return whether queues within their own share could evict this borrowing job.
+
+        The answer is False during the job's protected time window (see `borrower_windows`).
+        """
         is_exposed = self._ssn.configuration.reclaims and self._ssn.queue_shares.exist and queue.reclaimable
         return is_exposed and not self.turns.is_of(job) and all(task.preemptable for task in tasks_to_start(job))
 
@@ -230,7 +241,10 @@ def _has_run(job: Job) -> bool:
 
 
 def _with_earlier(job: Job, wanted: dict[int, float], in_queue: Sequence[ActiveReservation]) -> dict[int, float]:
-    """Return a job's amounts, plus those of its queue's earlier reservations that are within the queue's own share."""
+    """Return a job's amounts plus the amounts of the earlier reservations in the job's queue.
+
+    Only reservations within the queue's own share are added.
+    """
     number = next((kept.number for kept in in_queue if kept.job is job), inf)
     total = dict(wanted)
     for kept in in_queue:

@@ -1,4 +1,7 @@
-"""What reservations mean for other pods: a node filter, a limit on their queue's share, and a score for guests."""
+"""Enforces reservations on other pods, with a node filter, a limit on the queue's share, and a score.
+
+The score applies to guests: evictable pods that may run on reserved nodes (see `lending`).
+"""
 
 from copy import copy
 from math import inf
@@ -59,11 +62,14 @@ class Demand(NamedTuple):
 
 
 class Standing(NamedTuple):
-    """The properties of a pod, apart from its form, that decide how reservations treat it.
+    """The properties of a pod, apart from its form, that decide how reservations treat the pod.
 
-    `priority` is the lowest priority of reservations that it must respect, and `length_s` its declared run time. `key`
-    is its job's key if that job has a reservation. `demand` is what it needs of its queue's share, `nominated` the row
-    of its nominated node, and `has_order` whether new nodes are ordered for it.
+    - `priority`: the pod must respect reservations of at least this priority.
+    - `length_s`: the pod's declared run time.
+    - `key`: the key of the pod's job, if that job has a reservation.
+    - `demand`: what the pod needs of its queue's share.
+    - `nominated`: the row of the pod's nominated node.
+    - `has_order`: whether new nodes are ordered for the pod.
     """
 
     priority: float
@@ -179,7 +185,7 @@ class Rules:
     def _closed_domains(self, task: Task) -> frozenset[Domain]:
         """Return the domains in which a pod would keep a reserved gang from starting.
 
-        Being a guest does not exempt the pod, because guests are evicted only from reserved nodes.
+        This also applies to an evictable guest (see `lending`), because guests are evicted only from reserved nodes.
         """
         terms, rivals = wide_terms(self._ssn, task), rivals_of(task)
         if not (terms or rivals or self._table.has_sensitive()):
@@ -192,8 +198,8 @@ class Rules:
     def filter(self, ask: Ask, nodes: Nodes, verdict: Any) -> None:
         """Filter out the nodes on which the pod would take resources that are reserved for another gang.
 
-        A pod that needs reserved queue share may run only as a guest, because no other pod gives the share back in
-        time.
+        A pod that needs a reserved part of its queue's share may run only as an evictable guest (see `lending`). No
+        other pod would give the share back in time.
         """
         if self._planner.is_planning:
             return
@@ -215,7 +221,9 @@ class Rules:
         return [node.row for kept, node in contested if not self._checks.is_cleared(ask.shape, kept, node)]
 
     def reserved_against(self, ask: Ask, rows: IntArray) -> BoolArray:
-        """Return a mask of the rows that reservations deny the pod whatever is evicted, so they need no dry run."""
+        """Return a mask of the rows that reservations deny to the pod, whatever is evicted. These rows need
+        no dry run.
+        """
         if self._planner.is_planning or not any(entry.plugin == NAME for entry in self._ssn.predicate.filters):
             return np.zeros(len(rows), dtype=np.bool_)
         asker = self.asker(self.standing(ask.task), ask.form)
@@ -235,8 +243,10 @@ class Rules:
         return of_pod, self._table.changes, self._ssn.cluster.room_log.position, self._checks.version
 
     def nodes_hint(self, ask: Ask, openings: Openings) -> RetryHint:
-        """Return a retry hint that counts the free slots outside of reservations. It is also met when a reservation
-        ends that the job's reason may name."""
+        """Return a retry hint that counts the free slots that are not reserved.
+
+        The job's reason for waiting may name a reservation. So the hint is also met when such a reservation ends.
+        """
         standing, form, request, table = self.standing(ask.task), ask.form, ask.request, self._table
         told, first = table.outdated if openings.room() else None, self.asker(standing, form)
         is_lasting = first.queue == ANY_OTHER and first.end == inf and not self._learns
@@ -256,7 +266,10 @@ class Rules:
     # ------------------------------------------------------------------ guests
 
     def score(self, ask: Ask, nodes: Nodes) -> Any:
-        """Give reserved nodes a very low score for a guest pod, so that it takes one only if no other node fits."""
+        """Give reserved nodes a very low score for a pod that would run there as an evictable guest.
+
+        So the pod takes a reserved node only if no other node fits.
+        """
         if isinstance(nodes, OneNode) and self._table.at(nodes.row) is None:
             return 0.0
         asker = self.asker(self.standing(ask.task), ask.form)
@@ -285,9 +298,10 @@ class Rules:
         return standing.has_order or self._share_covers(queue, task, self.asker(standing, task.form))
 
     def reserved_in(self, queues: Container[str], task: Task) -> tuple[dict[int, float], str]:
-        """Return how much of these queues' limit a task must leave for reserved jobs that request no new nodes.
+        """Return how much of the limit on `queues` a task must leave unused for jobs with reservations.
 
-        The result is the amounts by resource column, and the key of the first such job.
+        Only jobs that request no new nodes count. The result is the amounts by resource column, and the key of the
+        first such job.
         """
         if task.job is not None and task.job.scale_up is not None and task.job.scale_up.has_turn:
             return {}, ""  # it was allowed to ask beside the reservations of the time
@@ -321,9 +335,10 @@ class Rules:
             return ask_with(beside.request, self._ssn.allocatable, queue, task)
 
     def _displaced_under(self, limit: Capability, task: Task, asker: ReservationQuery) -> Job | None:
-        """Return a reserved gang that would no longer fit a limit such as a user's cap if the task started, or None.
+        """Return a reserved gang that would no longer fit `limit` if the task started, or None.
 
-        That would end the gang's reservation, so even a task that ends soon must wait.
+        `limit` is, for example, a user's cap. The gang would lose its reservation, so even a task that ends soon must
+        wait.
         """
         before = self._table.before_in(asker._replace(end=inf, is_guest=False), limit)
         if not before or task.job is None:
@@ -358,9 +373,10 @@ class Rules:
         return RetryHint(room, inf, (NAME, gang, queue.row, narrow, standing, size))
 
     def why_not(self, queue: Queue, task: Task) -> Why:
-        """Return the reason for a refusal by `leaves_share`.
+        """Return why `leaves_share` refused the task.
 
-        It names the gang that had the reservation at the time of the refusal, even if that has ended since.
+        The reason names the gang that had the reservation at the time of the refusal, even if the reservation has ended
+        since.
         """
         gang = as_holder(self._share_for[task.job_key], task.namespace)
         why = messages.QUEUE_HELD(queue=queue.name, holder=gang, purpose=PURPOSE, until="", size="")

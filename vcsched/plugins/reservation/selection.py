@@ -1,9 +1,15 @@
 """Decides which jobs get a reservation, and when.
 
-Reserved nodes idle, so a reservation has to be worth it. A job that has waited for `after` gets one if it is within its
-queue's own share, spans several nodes, waits only for pods with known ends, or goes before a job that has one. Any job
-gets one after `starving-after`. A borrowing job must also be expected to start soon. A partially bound gang does not
-wait at all, because what it holds is wasted.
+Reserved nodes idle, so a reservation has to be worth that cost. A job that has waited for `after` gets a reservation if
+one of these holds:
+
+- The job is within its queue's own share.
+- The job spans several nodes.
+- The job waits only for pods with known end times.
+- The job has precedence over a job that has a reservation.
+
+After `starving-after`, any job gets a reservation. A borrowing job must also be expected to start soon. A partially
+bound gang does not wait at all, because the resources that it holds are wasted.
 """
 
 from bisect import bisect_right
@@ -200,9 +206,9 @@ class Selection:
         return not job.pending_phase
 
     def _fails(self, job: Job) -> bool:
-        """Try to reserve for a job, and return True if it has no plan that is worth a reservation.
+        """Try to reserve for a job, and return True if the job has no plan that is worth a reservation.
 
-        The job then backs off. Return False if it got a reservation, or if only the budget prevents one.
+        The job then backs off. Return False if the job got a reservation, or if only the budget prevents a reservation.
         """
         ssn, last, most = self._ssn, self._too_large.get(job.uid), self._prospect(job).nodes
         if most < (1 if last is None else last.nodes):
@@ -293,9 +299,10 @@ class Selection:
 
 
 def _may_enter(ssn: Session, job: Job, queue: Queue) -> bool:
-    """Return whether a job could be admitted apart from free resources.
+    """Return whether a job could be admitted if enough resources were free.
 
-    Its queue must be open, the queue's limits able to hold its `minResources`, and quotas must allow it now.
+    The job's queue must be open, and the job's `minResources` must fit the queue's limits. Quotas must also allow the
+    job now.
     """
     minimum = minimum_of(job)
     if not queue.is_open(ssn.compat.stateless_queue_closed) or any(name not in ssn.space.index for name in minimum):

@@ -1,9 +1,11 @@
 """Ends reservations that make no progress.
 
-A pod of unknown run time may run for ever, and the nodes that were drained beside it would idle as long. So a
-reservation is given up when the number of pods that it waits for has not fallen for `stalled-after`. During a pause of
-the same length, no new reservation waits for a pod that ran throughout that stall, or gangs would take turns at waiting
-for such pods. The job's next reservation gets twice the time, so that it outlasts pods that do end.
+A pod of unknown run time may run for ever, and the gang's drained nodes would idle just as long. So a reservation
+*stalls*, and is given up, when the number of pods that it waits for has not fallen for `stalled-after`.
+
+A pause of the same length follows. During the pause, no new reservation waits for a pod that ran throughout the stall.
+Otherwise one gang after another would wait for the same pods. The job's next reservation gets twice the time, so that
+it outlasts pods that do end.
 """
 
 from dataclasses import dataclass
@@ -22,8 +24,9 @@ if TYPE_CHECKING:
 class _Progress:
     """The progress of a job's reservation.
 
-    `fewest` is the fewest pods that it has waited for, and `since` the monotonic time at which that number was reached.
-    It is given up after `limit_s` seconds without progress.
+    - `fewest`: the lowest number of pods that the reservation has had to wait for so far.
+    - `since`: the monotonic time at which that number was reached.
+    - `limit_s`: the reservation is given up after this many seconds without progress.
     """
 
     limit_s: float

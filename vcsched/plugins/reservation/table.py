@@ -1,7 +1,8 @@
-"""The table of all reservations, in columns by node: which of them a task must respect, and what they leave to it.
+"""The table of all reservations, stored in columns by node.
 
-Each queue can have a reservation, so there may be hundreds, and the filter runs for every pod shape. The table lasts
-across sessions, and a reservation's entries are recomputed when one of its nodes has changed.
+The table says which reservations a task must respect, and which resources are left for the task. Each queue can have a
+reservation, so there may be hundreds, and the filter runs for every pod shape. So the table lasts across sessions. A
+reservation's entries are recomputed when one of its nodes has changed.
 """
 
 import sys
@@ -53,8 +54,10 @@ class ReservationQuery(NamedTuple):
 
 
 class Beside(NamedTuple):
-    """A task's request plus the amounts of all reservations that it must respect, and the job of the oldest of
-    those.
+    """A task's request, increased by the reservations that the task must respect.
+
+    - `request`: the task's request plus the amounts of these reservations.
+    - `gang`: the job that has the oldest of these reservations.
     """
 
     gang: Job
@@ -62,10 +65,13 @@ class Beside(NamedTuple):
 
 
 class ReservationTable:
-    """All reservations, by job key in `all`, and indexed by node and by queue.
+    """All reservations, indexed by node and by queue.
 
-    `changes` grows whenever the reservations' answers may change for a reason other than the free resources of nodes.
-    `outdated` grows when a reservation ends that the reason of a pending pod may name.
+    - `all`: the reservations by job key.
+    - `changes`: a counter that grows whenever the table's answers may change, except through a change in the free
+      resources of nodes.
+    - `outdated`: a counter that grows when a reservation ends and a pending pod's reason for waiting may name that
+      reservation.
     """
 
     def __init__(self) -> None:
@@ -93,7 +99,8 @@ class ReservationTable:
     def begin(self, ssn: Session) -> list[str]:
         """Recompute the reservations that may be stale when a session opens. Return the keys of jobs that lost a node.
 
-        No log records a changed run time, but a reservation's periodic trial counts as a change of its nodes.
+        No log records that a pod's run time has changed. Such a change is still picked up, because a reservation's
+        periodic trial counts as a change of its nodes.
         """
         log = ssn.cluster.room_log
         rows, self._seen = log.all_since(self._seen) if self.all else None, log.position
@@ -136,8 +143,8 @@ class ReservationTable:
     def remove(self, key: str, *, is_renewed: bool = False) -> ActiveReservation:
         """Remove and return the reservation of the job with this key.
 
-        Set `is_renewed` if it is added again at once under the same number, so that the reasons that name it stay
-        valid.
+        Set `is_renewed` if the reservation is added again at once under the same number. The reasons for waiting that
+        name the reservation then stay valid.
         """
         kept = self.all.pop(key)
         self._sensitive.pop(kept, None)
@@ -209,14 +216,17 @@ class ReservationTable:
         return [kept for queue in queues for kept in self.before(asker, queue) if counts_against(names, kept.job)]
 
     def beside(self, ssn: Session, asker: ReservationQuery, queue: Queue, request: Request) -> Beside | None:
-        """Return a task's request plus the reservations of nodes in its queue that it must respect, or None if none."""
+        """Return a task's request plus the amounts of the reservations in `queue` that the task must respect.
+
+        Only reservations that have nodes count. Return None if there is no such reservation.
+        """
         before = tuple([kept for kept in self.before(asker, queue) if kept.rows])
         return self._with(ssn, (queue.name,), before, request) if before else None
 
     def beside_under(self, ssn: Session, asker: ReservationQuery, cap: Capability, request: Request) -> Beside | None:
-        """Return a task's request plus the reservations under a capability that it must respect, or None if none.
+        """Return a task's request plus the amounts of the reservations under `cap` that the task must respect.
 
-        Reservations without nodes count too.
+        `cap` is a capability. Reservations without nodes count too. Return None if there is no such reservation.
         """
         before = tuple(self.before_in(asker, cap))
         return self._with(ssn, cap, before, request) if before else None
@@ -273,7 +283,10 @@ class ReservationTable:
             verdict.fail(refused, self._reason(kept, namespace), UNSCHEDULABLE)
 
     def _reason(self, only: ActiveReservation | None, namespace: str) -> str:
-        """Return the reason for nodes that are reserved. It names the gang if `only` one reservation refuses them."""
+        """Return the reason to report for nodes that are reserved.
+
+        If a single reservation refuses the nodes, pass it as `only`. The reason then names its gang.
+        """
         if only is None:
             return "node(s) kept for gangs that have waited longer"
         self._named.add(only.number)
@@ -315,24 +328,31 @@ class ReservationTable:
         return None if there is None else there[0]
 
     def host_of(self, asker: ReservationQuery, row: int) -> ActiveReservation | None:
-        """Return the reservation whose guest the task would be on this node, or None."""
+        """Return the reservation that would lend this node to the task, or None. The task would run as an evictable
+        guest.
+        """
         kept = self.at(row)
         if kept is None or not (asker.is_guest and kept.lends):
             return None
         return kept if respects(asker._replace(is_guest=False), kept) else None
 
     def lent_to(self, asker: ReservationQuery, nodes: Nodes) -> Any:
-        """Return a mask of the nodes on which the task would be a guest."""
+        """Return a mask of the reserved nodes that would be lent to the task. The task would run as an
+        evictable guest.
+        """
         return self._go_first(asker, nodes.rows) & (self._terms[LENDS, nodes.rows] == 1) & asker.is_guest
 
     def refuse_unlent(self, asker: ReservationQuery, queue: Queue, nodes: Nodes, verdict: Any) -> None:
-        """Filter out all nodes except those on which the task would be the guest of a gang of this queue."""
+        """Filter out all nodes, except the reserved nodes that a gang of this queue would lend to the task."""
         is_own = np.isin(self._terms[NUMBER, nodes.rows], [kept.number for kept in self.in_queue(queue)])
         refused = np.logical_not(is_own & self.lent_to(asker, nodes))
         verdict.fail(refused, "node(s) not lent by the gang for which the queue's share is kept", UNSCHEDULABLE)
 
     def withheld(self, ssn: Session, asker: ReservationQuery, openings: Openings, request: Request) -> int:
-        """Return how many of the free slots in `openings`, which must be up to date, are reserved against the task."""
+        """Return how many of the free slots in `openings` the task may not use because they are reserved.
+
+        `openings` must be up to date.
+        """
         log = ssn.cluster.room_log
         if self._withheld_at != log.position:
             changed, self._withheld_at = log.since(self._withheld_at, ssn.node_table.n), log.position
@@ -349,9 +369,10 @@ class ReservationTable:
         return pods
 
     def _by_gang(self, idle: Cells, takes: Mapping[int, int], request: Request) -> dict[ActiveReservation, int]:
-        """Return, for each reservation, how many of the free slots in `takes` (pods by node row) it withholds.
+        """Return, for each reservation, how many free slots it withholds from pods with this request.
 
-        Resources of pipelined pods still count as idle, so nothing is withheld where all idle resources may be used.
+        `takes` has the number of free slots by node row. The resources of pipelined pods still count as idle. So
+        nothing is withheld on a node where all idle resources may be used.
         """
         found: dict[ActiveReservation, int] = {}
         nothing = [0.0] * len(idle)
@@ -375,8 +396,14 @@ def _fit(idle: Cells, row: int, request: Request, more: list[float]) -> int:
 
 
 def respects(asker: ReservationQuery, kept: ActiveReservation) -> bool:
-    """Return whether a task must leave a reservation's resources alone: the reservation has precedence, is due before
-    the task is known to end, and does not take it as a guest."""
+    """Return whether a task must stay off a reservation's resources.
+
+    That is so if all of these hold:
+
+    - The reservation has precedence over the task.
+    - The task is not known to end before the reservation is due.
+    - The reservation does not lend its nodes to the task.
+    """
     if asker.is_guest and kept.lends:
         return False
     rank = kept.rank

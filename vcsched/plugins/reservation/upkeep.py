@@ -70,7 +70,7 @@ class Upkeep:
     # ------------------------------------------------------------------ in each session
 
     def begin(self, ssn: Session) -> list[Job]:
-        """End the reservations that are no longer needed or have lost a node, and return the jobs of the latter."""
+        """End the reservations that are no longer needed or have lost a node. Return the jobs that lost a node."""
         self._ssn, self.restored = ssn, []
         if self._ranking.turns.begin(ssn):
             self._ranked_at = -1
@@ -234,8 +234,10 @@ class Upkeep:
     # ------------------------------------------------------------------ checking and moving
 
     def _due_for_check(self) -> tuple[list[ActiveReservation], list[ActiveReservation]]:
-        """Return the reservations whose trial must be repeated: all whose nodes or queue have changed, and the oldest
-        of the others."""
+        """Return the reservations whose trial must be repeated.
+
+        These are all reservations whose nodes or queue have changed, and the oldest of the other reservations.
+        """
         reservations, before = self._table.all.values(), self._ssn.steady - CHECK_S
         versions = {kept.queue: _version_of(self._ssn, kept.queue) for kept in reservations if kept.queue is not None}
         changed = {queue for queue, version in versions.items() if self._queue_versions.get(queue, version) != version}
@@ -251,8 +253,10 @@ class Upkeep:
     def _due_for_move(self) -> list[ActiveReservation]:
         """Return up to `MOVES` reservations that should be planned again because resources were freed.
 
-        For each, either a node that is open to it now fits one of the gang's pods, or a pod has left a node that the
-        gang lends.
+        A reservation is due in two cases:
+
+        - One of the gang's pods now fits a node that the gang may reserve.
+        - A pod has left a reserved node that the gang lends to other pods.
         """
         ssn, table = self._ssn, self._table
         if not self._freed:
@@ -284,8 +288,11 @@ class Upkeep:
         return self._planner.plan(kept.job, kept.rows, is_timed=False) is not None
 
     def _plan_again(self, kept: ActiveReservation, *, renew: bool) -> None:
-        """Choose a reservation's nodes again, and evict its guests if only they keep the gang from starting. Unless
-        `renew` is set, a reservation that would stay as it is keeps its expected time."""
+        """Choose a reservation's nodes again.
+
+        If only guests (evictable pods on the reserved nodes) keep the gang from starting, evict them. If the nodes stay
+        the same, the reservation keeps its expected time, unless `renew` is set.
+        """
         ssn, job = self._ssn, kept.job
         kept.checked_at, kept.is_suspect = ssn.steady, False
         self._note_overruns(kept, strict=kept.plan.at <= ssn.now)
@@ -317,11 +324,11 @@ class Upkeep:
         return not new.is_free() and is_guess == kept.job.reserved_by_guess and (is_guess or new.at == old.at)
 
     def _better_of(self, kept: ActiveReservation, moved: Plan) -> Plan:
-        """Return `moved`, a plan on other nodes, or a new plan on the reserved nodes if the move would lose more.
+        """Choose between `moved`, a plan on other nodes, and a new plan on the nodes that are already reserved.
 
-        What has been drained is certain, and a guessed end is not. So a move that rests on guesses must find more
-        resources free already. With recorded run times, it is enough that it finds as much free, or that it halves the
-        wait.
+        Drained resources are certain, but a guessed end time is not. So if `moved` rests on guesses, it wins only if
+        more of its resources are free already. If run times have been recorded, `moved` also wins if as much is free,
+        or if it halves the wait.
         """
         ssn = self._ssn
         if moved.waits_for_queue or self._planner.has_known_end(moved):
@@ -369,10 +376,14 @@ def _version_of(ssn: Session, queue: Queue) -> object:
 
 
 def _still_waits(ssn: Session, kept: ActiveReservation) -> bool:
-    """Return whether the gang of a reservation still needs it.
+    """Return whether a gang still needs its reservation.
 
-    The gang must still have pods in the same queue, be admitted, be within limits such as its user's cap, have no
-    fault, and not have started.
+    All of these must hold:
+
+    - The gang still has pods, and is in the same queue.
+    - The gang is admitted, and has not started.
+    - The gang is within limits such as its user's cap.
+    - No error is recorded for the gang.
     """
     job = kept.job
     if job.fault:

@@ -27,10 +27,13 @@ _STARTING_S = 5.0  # how often a node is read again while one of its pods has no
 class NodeLoads(Ledger):
     """The load of each node: what was measured, plus estimates for pods that are too new to be measured.
 
-    `measured` (float64[2, n]: cpu, memory) is in percent, and 0 where it is stale. `idle` (float64[n]) is the weighted
-    fraction of a node that is expected to be unused, and 0 where the load is stale. A row is read again when its node,
-    its pods or the measurements change, and at the time in `_due`, when its measurement or an estimate expires.
-    `version` changes when that happens. Within a session, operations update `idle`.
+    - `measured`: the cpu and memory load in percent, as float64[2, n]. It is 0 where the measurement is stale.
+    - `idle`: the weighted fraction of each node that is expected to be unused, as float64[n]. It is 0 where the
+      measurement is stale. A session's operations update `idle`.
+    - `version`: changes whenever a row is recomputed.
+
+    A row is recomputed when its node, its pods or the measurements change. A row is also recomputed when its
+    measurement or an estimate expires, at the time in `_due`.
     """
 
     lasting: ClassVar[bool] = True

@@ -39,10 +39,10 @@ class BestCase:
                     self._free[column, task.node.row] += amount
 
     def may_fit(self, job: Job) -> bool:
-        """Return whether the job's minimum might be placed with all possible victims gone.
+        """Return whether the job's minimum might be placed if all possible victims were gone.
 
-        The answer is also True if it cannot be known: when pods are missing or gated, or may need a victim as their
-        neighbour.
+        Also return True if the answer cannot be known. That is the case when pods of the job are missing or gated, or
+        may need to run near a victim.
         """
         ssn = self._ssn
         tasks, wanted = waiting_tasks(ssn, job), pods_wanted(ssn, job)

@@ -22,8 +22,10 @@ CHECK_S: Final = 10.0
 
 
 class Demand(NamedTuple):
-    """What a queue would reclaim resources for: the pods of a job's minimum or, before they exist, its
-    `minResources`.
+    """The needs of one job, for which its queue would reclaim resources.
+
+    - `tasks`: the pods that make up the job's minimum.
+    - `minimum`: the job's `minResources`, which is used while the pods do not exist yet.
     """
 
     queue: Queue
@@ -42,9 +44,9 @@ class _Entitlement:
 
 
 class Entitlements:
-    """The demands for which a queue may not reclaim yet, kept across sessions.
+    """Tracks, across sessions, each `Demand` for which a queue may not reclaim yet.
 
-    Equal demands share an entry, which lives while a job waits on it.
+    Equal demands share one entry. An entry is kept for as long as a job waits for it.
     """
 
     def __init__(self) -> None:

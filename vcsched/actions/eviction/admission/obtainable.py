@@ -12,10 +12,11 @@ if TYPE_CHECKING:
 
 
 class _InQueue(NamedTuple):
-    """What preemption could obtain in one queue, by resource column.
+    """The resources that preemption could obtain in one queue. Each list is indexed by resource column.
 
-    `amounts` is what less important jobs hold, minus what admitted jobs still need. `charged` and `inqueue` are the
-    queue's sums at the time of the computation, which show when `amounts` is stale.
+    - `amounts`: what less important jobs hold, minus what admitted jobs still need.
+    - `charged`, `inqueue`: copies of the queue's sums from when `amounts` was computed. If the queue's sums differ now,
+      `amounts` is stale.
     """
 
     amounts: list[float]
@@ -46,8 +47,8 @@ class Obtainable:
     def of(self, queue: Queue, priority: int) -> list[float] | None:
         """Return the resources, by column, that a job of this priority could obtain by preempting in the queue.
 
-        The amount is what less important jobs of the queue hold plus what is free for the queue, less what admitted
-        jobs of at least this priority still need. Return None if no less important job could lose a pod.
+        Add what the queue's less important jobs hold to what is free for the queue. Then subtract what admitted jobs of
+        at least this priority still need. Return None if no less important job could lose a pod.
         """
         found = self._read(queue, priority)
         amounts = [amount + self._free_for(queue, column) for column, amount in enumerate(found.amounts)]
@@ -88,10 +89,10 @@ class Obtainable:
 
 
 def expects_resources(ssn: Session, job: Job) -> bool:
-    """Return whether an admitted job's needs are subtracted from what later jobs of its queue can obtain.
+    """Return whether the needs of an admitted job reduce what later jobs of the same queue can obtain.
 
-    A job that has found neither nodes nor victims does not count: if it can never start, it would keep the other jobs
-    from evicting.
+    The answer is False for a job that has found neither nodes nor victims. Such a job may never start, and must not
+    keep other jobs from evicting.
     """
     if job.phase != "Inqueue":
         return False

@@ -166,8 +166,10 @@ class EvictionProspects:
     def _by_reclaiming(self, queue: Queue, tasks: list[Task]) -> bool:
         """Return whether the queue could reclaim resources for these pending pods.
 
-        The queue's share must cover them together with the pods of jobs admitted earlier, and another queue must exceed
-        its share.
+        Two conditions must hold:
+
+        - The queue's share covers these pods plus the pods of jobs that were admitted earlier.
+        - Another queue exceeds its share.
         """
         ssn = self._ssn
         rules = ssn.reclaimable.spares

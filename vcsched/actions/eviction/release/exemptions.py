@@ -46,7 +46,10 @@ def exemption(ssn: Session, job: Job, survivors: list[Task]) -> str:
 
 
 def _doubt(ssn: Session, job: Job, survivors: list[Task]) -> str:
-    """Return a reason not to evict a broken gang's survivors that the job's owner may overrule by annotation, or ""."""
+    """Return a reason not to evict the surviving pods of a broken gang, or "".
+
+    This function gives only the reasons that a user may overrule with an annotation on the job.
+    """
     if not (podflags.is_gang_victim(job.obj) and all(task.preemptable for task in survivors)):
         return "they are not preemptable"
     if any(_is_too_young(ssn, task) for task in survivors):
@@ -81,7 +84,10 @@ def _serves(task: Task) -> bool:
 
 
 def _fatal_to_job(ssn: Session, survivors: list[Task]) -> str:
-    """Return a clause that names a Job that evicting these pods could cause to fail, or "" if there is none."""
+    """Check whether evicting these pods could make the Job that controls them fail.
+
+    Return a clause for a message, such as "evictions could fail Job train, ...". Return "" if there is no such risk.
+    """
     evicted: dict[str, int] = {}
     for task in survivors:
         ref = controller_ref(task.pod.metadata)

@@ -1,8 +1,13 @@
 """Enforces the time limit of gangs that hold nodes without having their minimum of pods.
 
-A gang that was never complete has done no work, so it releases its nodes when the time is up, and then pauses. A
-*broken* gang was complete, and its surviving pods may hold state. It releases its nodes only if that lets a job start,
-and pauses only until that job has them. The times are kept in memory, so a restart only delays a release.
+There are two cases:
+
+- The gang was never complete, so it has done no work. The gang releases its nodes when the time is up, and is then
+  paused.
+- The gang is *broken*: it was complete, and its surviving pods may hold state. The gang releases its nodes only if some
+  job can then start. The gang is paused only until that job has the nodes.
+
+The times are kept in memory, so a restart of the scheduler only delays a release.
 """
 
 from collections import deque
@@ -163,15 +168,18 @@ def recovers_in_s(stranded: StrandedPods, plugin_state: Mapping[str, object], st
 
 
 def _replaced_by(stranded: StrandedPods, task: Task) -> float:
-    """Return the monotonic time until which a gang waits for a pod on a dead node to return or be replaced."""
+    """Return the monotonic time at which a gang stops waiting for a pod that is on a dead node.
+
+    Until that time, the pod may still come back or be replaced.
+    """
     return stranded.since(task) + max(TOLERATION_S, stranded.spared_s(task)) + REPLACED_S
 
 
 def _is_partial(ssn: Session, job: Job) -> bool:
     """Return whether a gang holds nodes without having its minimum of pods.
 
-    Pods on a dead node do not count towards the minimum, unless so many nodes are down that they may only be cut off
-    from the control plane.
+    Pods on a dead node do not count towards the minimum. The exception is when very many nodes are down, because the
+    nodes may then only be cut off from the control plane.
     """
     if not job.whole_with:
         return job.partially_bound and _has_too_few(job)

@@ -1,7 +1,7 @@
-"""Finds the broken gangs whose release lets a job start.
+"""Finds broken gangs that should release their nodes, because some job could then start.
 
-That job is either a broken gang, which then starts on other nodes, or any pending job. The gang placer decides in a dry
-run, with all filters and queue limits.
+The job that starts is either a pending job, or a broken gang that restarts on other nodes. The gang placer checks each
+option in a dry run, with all filters and queue limits.
 """
 
 from collections import deque
@@ -82,10 +82,13 @@ class ReleaseSearch:
         return None
 
     def _for_broken(self, gang: Job) -> Release | None:
-        """Return a release that lets a broken gang run again, or None.
+        """Return a `Release` that lets the broken `gang` run again, or None.
 
-        The options, in order, are to restart the gang elsewhere, to complete it on the nodes of the other broken gangs,
-        and to do both.
+        The options are tried in this order:
+
+        - Release `gang` itself, and restart it elsewhere.
+        - Release other broken gangs, and complete `gang` on their nodes.
+        - Release both `gang` and other broken gangs.
         """
         if not self._may_start(gang):
             return None
@@ -150,9 +153,9 @@ class ReleaseSearch:
         return all(name in index and amount <= free[index[name]] for name, amount in needs_of(job).amounts.items())
 
     def _least(self, job: Job, gangs: list[Job]) -> Release | None:
-        """Return a release of as few of these gangs as the job needs to start.
+        """Return a `Release` of the fewest `gangs` that lets `job` start.
 
-        Return None if releasing all of them is not enough, or if the job can start without a release.
+        Return None if releasing all the gangs is not enough, or if the job can start without a release.
         """
         nodes = self._nodes_after(job, gangs)
         if not nodes or self._nodes_after(job, []):

@@ -30,12 +30,16 @@ class _Failure(NamedTuple):
 
 
 class FailedAttempts:
-    """Cache of one action's failed attempts to evict. Key: the signature of a job or a task.
+    """Cache of one action's failed attempts to evict. The key is the signature of a job or a task.
 
-    An attempt is repeated only on the nodes that may have changed since it failed: none while the cluster state is
-    unchanged, and otherwise all. An attempt that was recorded with a victim index is an exception, because there each
-    node's result depended only on its own pods. While queue, shares and budgets stay the same, such an attempt is
-    repeated only on the rows in the index's log. The cache is emptied every `MAX_AGE_S` seconds.
+    A failed attempt is repeated only on the nodes that may have changed since the failure:
+
+    - If the cluster state is unchanged, the attempt is not repeated.
+    - If the attempt was recorded with a victim index, each node's result depended only on the node's own pods. The
+      attempt is repeated only on the rows in the index's log, as long as queue, shares and budgets stay the same.
+    - Otherwise the attempt is repeated on all nodes.
+
+    The cache is emptied every `MAX_AGE_S` seconds.
     """
 
     def __init__(self) -> None:
@@ -64,8 +68,9 @@ class FailedAttempts:
             self._failures[key] = _Failure(state.changes, _basis(ssn, index, queue), index.position(), pipelined)
 
     def pause(self, key: Hashable) -> None:
-        """Suspend retries of a failed attempt until the cache is emptied, because repeating it on each change is
-        costly.
+        """Do not retry a failed attempt until the cache is emptied.
+
+        This is for attempts that are too costly to repeat after each change.
         """
         if key in self._failures:
             self._paused.add(key)

@@ -1,8 +1,10 @@
-"""Defers a reclaim that would lose much work, while the borrowers' jobs keep ending and freeing resources.
+"""Defers a reclaim that would destroy much work, as long as borrowers' jobs keep ending and freeing resources.
 
-A queue within its own share waits until waiting has cost as much as the victims would lose. A queue beyond its own
-share destroys no work: it would lose the same resources when the idle queues return, so work would be lost twice. The
-wait also ends if `preempt` would otherwise destroy the work that the wait protects.
+- A queue within its own share waits until the waiting has cost as much as the victims would lose.
+- A queue beyond its own share destroys no work. That queue would lose the reclaimed resources again when the idle
+  queues become busy, so work would be lost twice.
+
+The wait also ends if `preempt` would otherwise destroy the work that the wait protects.
 """
 
 from math import inf
@@ -83,12 +85,15 @@ def _spared_work(ssn: Session, job: Job) -> float:
 
 
 def let_reclaim_go_first(ssn: Session, job: Job, plan: Statement, owners: list[Job]) -> Deferral | None:
-    """Return a deferral for this session if a job's preemption conflicts with a reclaim, or else None.
+    """Defer a job's preemption for this session if the preemption conflicts with a reclaim.
 
-    The conflicting reclaim then stops waiting. `plan` is the preemption, and must be in effect. It conflicts with the
-    job's own deferred reclaim if it loses more work than that deferral spares. It conflicts with the reclaim of one of
-    `owners` in another queue if that would evict the job right after its start. An owner whose reclaim is not deferred
-    may be new, or unable to reclaim, so it goes first only once.
+    Return the deferral, or None if there is no conflict. After a conflict, the reclaim stops waiting. `plan` is the
+    preemption, and must be in effect. There are two kinds of conflict:
+
+    - The job itself has a deferred reclaim, and `plan` destroys more work than deferring that reclaim saves.
+    - One of `owners` is in another queue, and its reclaim would evict `job` right after `job` has started.
+
+    An owner whose reclaim is not deferred may be new, or may be unable to reclaim. Such an owner goes first only once.
     """
     spared = _spared_work(ssn, job)
     loses_more = spared > 0 and loss_of(ssn, [op.task for op in plan.ops if op.kind == EVICT]).work > spared
@@ -124,7 +129,8 @@ def _has_overtaken(ssn: Session, victim: Task, waiting: Task) -> bool:
 def _waiting_since(ssn: Session, queue: Queue, task: Task) -> float:
     """Return the time since which the queue's reclaims have been deferred.
 
-    The time restarts, with `task`, once the first deferred pod is bound.
+    The queue remembers the first pod whose reclaim was deferred. Once that pod is bound or gone, `task` is remembered
+    instead, and the time restarts.
     """
     uid, since = queue.first_deferred
     first = ssn.cluster_state.tasks.get(uid)

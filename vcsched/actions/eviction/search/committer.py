@@ -18,10 +18,11 @@ BATCH: Final = 64
 class EvictionCommitter:
     """Commits or undoes what one action did for each job. Call `close` when the action ends.
 
-    With `batches`, the victims of successive jobs are reprieved together, because a large victim of a later job may
-    free enough for the earlier ones too. `has_failed` says that a batch had to be undone. With `nominates_all`, jobs
-    that evict nothing are nominated too. Set it after taking held resources from other jobs, which would otherwise get
-    them again in the next session.
+    - `batches`: collect the evictions of several jobs in a batch, and spare the unnecessary victims of the whole batch.
+      A large victim of a later job may free enough for the earlier jobs too.
+    - `has_failed`: whether a batch had to be undone.
+    - `nominates_all`: also nominate the pods of jobs that evict nothing. Set this after ending the holds of other jobs.
+      Otherwise those other jobs would get the resources again in the next session.
     """
 
     def __init__(self, ssn: Session, action: str, *, reprieves: bool, batches: bool = False) -> None:
@@ -34,11 +35,13 @@ class EvictionCommitter:
         self._reprieves = reprieves
 
     def settle(self, statement: Statement, job: Job, *, is_reprieved: bool = False) -> bool:
-        """Keep the statement if the job can start with its pipelined tasks, else undo it. Return whether it is kept.
+        """Keep the statement if the job can start with its pipelined tasks, and otherwise undo the statement.
 
-        A job that needs no eviction is left for `allocate` to place, and only holds its nodes until the action ends, so
-        that no other job counts on them. If a batch is open, however, the job joins that batch, because it may depend
-        on the batch's victims.
+        Return whether the statement is kept.
+
+        A job that needs no eviction is left for `allocate` to place. Such a job holds its nodes only until the action
+        ends, so that no other job counts on these nodes. But if a batch is open, the job joins the batch, because the
+        job may depend on the batch's victims.
         """
         ssn = self._ssn
         if not statement or not ssn.job_pipelined(job):
@@ -89,8 +92,11 @@ class EvictionCommitter:
                 self.commit(statement, job, nominates=True)
 
     def commit(self, statement: Statement, job: Job, *, nominates: bool = False) -> None:
-        """Commit a job's statement. If it evicts, every pipelined task is nominated, also to a node that was free:
-        without that node the job would not start, and the evictions would be unnecessary."""
+        """Commit a job's statement.
+
+        If the statement evicts, every pipelined task is nominated, even a task whose node was free. If the job lost
+        that free node, the job would not start, and the evictions would be wasted.
+        """
         ssn, action = self._ssn, self._action
         if (nominates or statement.has_evictions) and ssn.eviction_policy.keeps_nominations:
             for op in statement.ops:

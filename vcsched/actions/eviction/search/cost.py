@@ -1,7 +1,8 @@
-"""The cost of victims, by which all eviction actions compare plans: their highest priority, then the work lost.
+"""The cost of victims. All eviction actions compare their plans by this cost.
 
-The work of a pod is its dominant share of the cluster times the minutes since its start or last checkpoint. A gang that
-breaks loses that of all its pods. Each action breaks ties in its own way.
+The highest priority among the victims counts first, and the lost work second. Each action breaks ties in its own way. A
+pod's *work* is its dominant share of the cluster, times the minutes since its start or last checkpoint. A gang that
+breaks loses the work of all its pods.
 """
 
 from math import inf
@@ -66,8 +67,9 @@ def rounded(work: float) -> float:
 class PricedUnit:
     """Pods of one node that can only be evicted together.
 
-    `amounts` is what they free on the node. `share` and `since` are the result of `Pricing.of` for all pods that are
-    lost with them.
+    - `amounts`: the resources that the eviction frees on this node.
+    - `share`, `since`: the size and the start time that `Pricing.of` returns. Both cover every pod that is lost with
+      this unit.
     """
 
     def __init__(self, tasks: list[Task], amounts: Amounts, share: float, since: float) -> None:

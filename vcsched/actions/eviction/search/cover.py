@@ -8,10 +8,11 @@ Amounts = dict[int, float]  # by resource column
 
 
 def cheapest_cover(offers: list[tuple[float, Amounts]], short: Amounts) -> list[int]:
-    """Return the indexes of a cheap set of offers that together free the amounts `short`; [] if no set does.
+    """Return the indexes of a cheap set of offers that together free the amounts in `short`, or [] if no set does.
 
-    Each greedy step takes the offer with the lowest cost per fraction of the shortfall that it frees. Before each step,
-    every offer that would free all the rest is tried as the last one, and the cheapest complete set wins.
+    The search is greedy. Each step takes the offer with the lowest ratio of cost to `covered` shortfall. Before each
+    step, every offer that would free all the remaining shortfall is tried as the final offer. The cheapest complete set
+    wins.
     """
     taken: list[int] = []
     best: tuple[float, list[int]] = inf, []
@@ -31,7 +32,7 @@ def cheapest_cover(offers: list[tuple[float, Amounts]], short: Amounts) -> list[
 
 
 def _without_needless(offers: list[tuple[float, Amounts]], taken: list[int], short: Amounts) -> list[int]:
-    """Drop the offers without which the others still cover the shortfall, the most expensive first."""
+    """Drop each offer in `taken` that is not needed to cover the shortfall. Expensive offers are dropped first."""
     for spared in sorted(taken[:-1], key=lambda i: -offers[i][0]):
         rest, others = short, [i for i in taken if i != spared]
         for i in others:

@@ -51,10 +51,11 @@ class Eviction:
 def evict_on_node(
     ctx: PreemptionContext, node: Node, allowed: Sequence[Task], trial: Statement, limit: Iterable[Task] | None = None
 ) -> Eviction | None:
-    """Evict `allowed` pods of a node until the task fits, and pipeline it. On failure `trial` is rolled back.
+    """Evict `allowed` pods of a node until the task fits, and pipeline the task. On failure, roll back `trial`.
 
-    If the task's queue is at a limit, `limit` has the pods on any node that count against it. They are evicted only if
-    the victims on this node do not bring the queue under the limit. The reprieve considers all victims together.
+    Pass `limit` if the task's queue is at a limit. `limit` has the pods, on any node, that count against the queue's
+    limit. These pods are evicted only if the victims on `node` do not bring the queue under the limit. Finally, the
+    unnecessary victims of both groups are spared.
     """
     ssn, ask = ctx.ssn, ctx.ask
     assert ask.queue is not None
@@ -108,10 +109,13 @@ def _with_cheaper_gangs(ctx: PreemptionContext, victims: list[Task]) -> Iterator
 def evict_until(
     ctx: PreemptionContext, statement: Statement, order: Iterator[Task], enough: Test, before: Sequence[Unit] = ()
 ) -> list[Unit] | None:
-    """Evict victims from `order` until `enough()` is true, and return them as units; None if all are not enough.
+    """Evict victims from `order` until `enough()` is true.
 
-    The test comes first, so nothing is evicted for a task that fits already. A gang that is evicted as a whole is one
-    unit, which includes the pods that it lost earlier, in this call or among the units in `before`.
+    Return the victims grouped into units, or None if evicting all victims is not enough. A *unit* is a list of pods
+    that are evicted together. A gang that is evicted as a whole is one unit. That unit also takes in the gang's earlier
+    victims, from this call or from `before`.
+
+    `enough()` is tested first, so nothing is evicted for a task that fits already.
     """
     units = list(before)
     while not enough():

@@ -1,4 +1,7 @@
-"""The pods of arrays and elastic jobs above their minimum, for which `reclaim` evicts up to the queue's share."""
+"""The pending pods that arrays and elastic jobs have above their minimum.
+
+`reclaim` evicts for these pods until the queue reaches its share.
+"""
 
 from collections import deque
 from typing import TYPE_CHECKING, Final

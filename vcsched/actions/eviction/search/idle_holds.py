@@ -69,7 +69,10 @@ class IdleHolds:
 
 
 def _idle_holds(journal: list[Op]) -> dict[Job, list[Op]]:
-    """Return the holds by job, except those that complete a running gang, follow an eviction, or are protected."""
+    """Return the holds that may be ended, by job.
+
+    A hold is left out if it completes a running gang, follows an eviction, or is protected.
+    """
     holds: dict[Job, list[Op]] = {}
     for op in journal:
         if op.kind != EVICT and op.task.job is not None and is_undone_at_close(op):

@@ -52,11 +52,18 @@ _ALL, _SPARED, _LARGEST = range(3)
 class VictimIndex:
     """Cache of the resources that the possible victims hold on each node. A subclass says which pods are victims.
 
-    Key: a node's row, and a *level*, which combines a victim kind and a priority step. Value, for the victims up to
-    that level: what all of them hold, what the pods hold that their gangs can spare, and the largest of those pods. A
-    row is outdated when its pods change (the node's row log), or when the subclass calls `invalidate`. It is read again
-    only when it could change an answer, so nodes that no task wants cost nothing. `log` has the rows where a search
-    that failed may succeed now; dry runs that were undone are not in it.
+    The key is a node's row and a *level*. A level combines a kind of victim with a step of priority. The value has
+    three amounts for the victims up to that level:
+
+    - what all these victims hold;
+    - what the spare victims hold, which are the pods whose eviction breaks no gang;
+    - what the largest spare victim holds.
+
+    A row becomes outdated when the node's pods change (see the node's row log), or when the subclass calls
+    `invalidate`. An outdated row is recomputed only when it could change an answer. So nodes that no task wants cost
+    nothing.
+
+    `log` lists the rows where a failed search may succeed now. A dry run that was undone adds nothing to `log`.
     """
 
     def __init__(self, ssn: Session, kinds: int) -> None:
@@ -149,7 +156,7 @@ class VictimIndex:
             self._write(changed)
 
     def _regroup(self, row: int, victims: list[Victim]) -> bool:
-        """Group the victims of a row. Returns whether the groups have changed."""
+        """Group the victims of a row, and return whether the groups have changed."""
         groups: _Groups = {}
         sizes = self._gang_sizes
         for task, kind in victims:
@@ -168,10 +175,10 @@ class VictimIndex:
         return True
 
     def gang_size(self, task: Task) -> int:
-        """Return how many pods are lost if this pod is evicted and its gang breaks, or 0 if the gang can spare the pod.
+        """Return how many pods are lost if evicting this pod breaks its gang. Return 0 if the gang can spare the pod.
 
-        Under `singlePodVictims` the rest of the gang stays, but the result is 2, so that the pod still sorts after the
-        spare ones.
+        Under `singlePodVictims`, the rest of a broken gang is not evicted. The result is then 2, so that this pod still
+        sorts after the pods that their gangs can spare.
         """
         if not gangs.breaks(task):
             return 0
@@ -252,7 +259,10 @@ class VictimIndex:
         return fits
 
     def rows_that_could_fit(self, request: Request, kinds: int) -> IntArray:
-        """Return the rows that fit the request without their victims of a kind below `kinds`. Call `read_all` first."""
+        """Return the rows where the request would fit after evicting all victims whose kind is below `kinds`.
+
+        Call `read_all` first.
+        """
         return self._rows[self._with_enough(request, kinds)]
 
     def rows_with_victims(self, kinds: int) -> IntArray:
@@ -298,11 +308,14 @@ class VictimIndex:
         lower_bound: Callable[[Bounds], list[FloatArray]],
         scores: Callable[[], FloatArray],
     ) -> Iterator[Candidate]:
-        """Yield the nodes among `rows` where evictions could make the request fit, by least cost and then best score.
+        """Yield the nodes among `rows` where evictions could make the request fit.
 
-        `lower_bound` returns the columns of a lexicographic key, which begins with the priority and the work lost.
-        `scores` returns the score of every row; it is called only if there is a candidate. The caller must undo its dry
-        run before it asks for the next candidate.
+        The cheapest node comes first, and the best score breaks ties. The caller must undo its dry run before asking
+        for the next node.
+
+        - `lower_bound`: returns the sort key of the nodes, as one array per key field. The first two fields are the
+          victims' priority and the lost work.
+        - `scores`: returns the score of every row. It is called only if there is a candidate node.
         """
         left, batch = self._mask(rows), 1
         score: FloatArray | None = None
@@ -346,7 +359,10 @@ class VictimIndex:
                 return
 
     def _with_enough(self, request: Request, kinds: int) -> IntArray:
-        """Return the array positions of the up-to-date nodes that have victims and fit the request without them."""
+        """Return the nodes that have victims, and where the request would fit once the victims are gone.
+
+        The result has positions in the index's arrays, not node rows. Outdated nodes are left out.
+        """
         if not len(self._rows):
             return self._rows
         held, future = self._sums[_ALL, kinds * len(self._steps) - 1, :, : len(self._rows)], self._state.nodes.future
@@ -463,23 +479,23 @@ class Bounds:
 
 
 class VictimJobChanges:
-    """Follows the job log for the jobs whose pods have to be indexed again."""
+    """Reads the job log to find the jobs whose pods must be indexed again."""
 
     def __init__(self) -> None:
         self._cursor: Cursor[Job] = Cursor()
         self._at_minimum: set[Job] = set()
 
     def at_start(self, ssn: Session) -> Collection[Job] | None:
-        """Return the jobs that changed since the action last ran; None if any may have."""
+        """Return the jobs that have changed since the action last ran. Return None if any job may have changed."""
         changed = self._cursor.take(ssn.cluster_state.job_log)
         self._at_minimum = set(ssn.cluster.object_faults.select(changed or (), lambda job: gangs.spare(job) <= 0))
         return changed
 
     def meanwhile(self, ssn: Session) -> list[Job]:
-        """Return the jobs that have shrunk to their minimum, or grown above it, while the action runs.
+        """Return the jobs that have shrunk to their minimum, or have grown above their minimum, during this action.
 
-        Any other eviction changes only its own node, so a job with thousands of pods is not indexed again for each
-        eviction.
+        Any other eviction affects only the victim's node. So a job with thousands of pods is not indexed again after
+        each eviction.
         """
         changed = []
         for job in self._cursor.take(ssn.cluster_state.job_log) or ():

@@ -41,8 +41,11 @@ def _is_growing(ssn: Session, job: Job) -> bool:
 def _may_evict(ssn: Session, job: Job) -> bool:
     """Return whether pods may be evicted for a job.
 
-    The answer is no if its replacement pods have not been created yet, if another scheduler has just taken the
-    resources that were freed for it, or if it waits for new nodes and no spare pod exists.
+    The answer is False in these cases:
+
+    - The job's replacement pods have not been created yet.
+    - Another scheduler has just taken the resources that were freed for the job.
+    - The job waits for new nodes, and the cluster has no spare pod.
     """
     state = ssn.cluster_state
     if (job.key not in state.placeable and job.key not in state.best_effort) or ssn.expects_pods(job):
@@ -68,11 +71,13 @@ def _waits(job: Job) -> bool:
 
 
 class Preemptors:
-    """Cache of the pending jobs that an action has found eligible to evict, kept across sessions.
+    """Cache of the pending jobs that may evict, kept across sessions.
 
-    Key: a queue. Value: the equivalence classes that the action's `judge` accepted. A queue is judged again when the
-    queue log names it; all queues are when `version` changes. A job's signature is computed when it is first needed,
-    and again when the job log names the job.
+    The key is a queue. The value is the queue's equivalence classes that the action's `judge` function accepted.
+
+    - One queue is judged again when it appears in the queue log.
+    - All queues are judged again when `version` changes.
+    - A job's signature is computed on first use, and again when the job appears in the job log.
     """
 
     def __init__(self) -> None:
@@ -140,9 +145,11 @@ class Preemptors:
 class PreemptorQueue:
     """The jobs of one queue for which an action tries to evict, in job order.
 
-    Equivalence classes that no eviction can help at present are left out. Starving jobs come first, and `members` lists
-    those that have been queued so far. Jobs that have their minimum, and for which `grows` is true, follow the starving
-    jobs of their priority, and take turns for as long as they gain pods.
+    An equivalence class is left out while no eviction can help its jobs. Starving jobs come first. `members` lists the
+    starving jobs that have been queued so far.
+
+    A job that already has its minimum is included if `grows(job)` is true. Such jobs come after the starving jobs of
+    the same priority. They are tried one after another, again and again, for as long as they gain pods.
     """
 
     def __init__(self, ssn: Session, could_help: Callable[[Task], bool] | None, grows: Callable[[Job], bool]) -> None:
@@ -154,8 +161,11 @@ class PreemptorQueue:
         self.members: list[Job] = []
 
     def add(self, jobs: EquivalenceClass) -> None:
-        """Add an equivalence class. If its jobs have only pending pods, they cannot change before their queue's turn,
-        so examining them is put off until then."""
+        """Add an equivalence class of jobs.
+
+        Jobs that have only pending pods cannot change before the action reaches their queue. Such jobs are not examined
+        until the action gets there.
+        """
         if self._key is not None and jobs[0].is_all_pending():
             self._deferred.append(jobs)
             return
@@ -177,8 +187,11 @@ class PreemptorQueue:
         return int(not self._ssn.job_starving(job)) if self._waiting or self._growing else PODS_PER_TURN
 
     def __iter__(self) -> Iterator[Job]:
-        """Yield the jobs in order. When one has been pipelined, the deferred classes are examined again, because its
-        victims may have freed more than it needs."""
+        """Yield the jobs in order.
+
+        After a job has been pipelined, the postponed equivalence classes are examined again. That job's victims may
+        have freed more than the job needs.
+        """
         self._review()
         while self._waiting or self._growing:
             job = self._pop()

@@ -234,7 +234,8 @@ class ReferencePreempt(_Reference):
 def _may_preempt_again(ssn: Session, ask: Ask) -> bool:
     """Return whether a task that may already have a nominated node is allowed to preempt.
 
-    It is not while its nominated node would take it, or while its earlier victims are terminating (spec 04 §6.4).
+    The answer is False while the task would fit its nominated node, or while the task's earlier victims are terminating
+    (spec 04 §6.4).
     """
     task = ask.task
     if not task.nominated:
@@ -321,11 +322,17 @@ class ReferenceReclaim(_Reference):
 
 
 class _ExhaustedNodes:
-    """The nodes on which the rotating search found too few victims, so that thousands of tasks do not try them again.
+    """The nodes on which the rotating search found too few victims. Thousands of later tasks can skip these nodes.
 
-    Key: the request, or the shape and priority if a plugin's vote decided; also the queue if it has pods on the node.
-    Value: the version of each node at the time. A node gets a new version when a job with a pod on it changes, or when
-    a queue with pods on it gains resources and could spare one of them. The table lasts for one run of the action.
+    The key is the task's request. If a plugin's vote decided, the key is the task's shape and priority instead. The key
+    also includes the task's queue if that queue has pods on the node.
+
+    The value is the version that each node had when the search failed. A node gets a new version in two cases:
+
+    - A job that has a pod on the node changes.
+    - A queue that has pods on the node gains resources, and could now spare one of these pods.
+
+    The table lasts for one run of the action.
     """
 
     def __init__(self, ssn: Session) -> None:

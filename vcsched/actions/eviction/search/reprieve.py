@@ -42,11 +42,14 @@ class _Pipelined(NamedTuple):
 
 
 def reprieve_victims(ssn: Session, statement: Statement, action: str, entitled: Container[Job | None] = ()) -> bool:
-    """Undo the evictions that no pipelined task needs: gangs first, then the pods with the highest priority.
+    """Undo the evictions that no pipelined task needs.
 
-    The `entitled` jobs must also stay within their queues' shares. Return False if a task has lost its node in the
-    process; the caller must then roll back the statement. That can happen because a ledger chooses devices again each
-    time a task is pipelined, and may not find its earlier choice.
+    Gangs are spared first, and then the pods with the highest priority. The `entitled` jobs must also stay within their
+    queues' shares.
+
+    Return False if a pipelined task has lost its node in the process. The caller must then roll back the statement. A
+    task can lose its node because devices are chosen anew each time the task is pipelined, and the earlier choice may
+    not be found again.
     """
     while sum(op.kind == EVICT for op in statement.ops) > 1:
         if not _spare_in_place(ssn, statement, action, entitled):
@@ -81,8 +84,11 @@ def _spare_in_place(ssn: Session, statement: Statement, action: str, entitled: C
 
 
 def _spare_by_moving(ssn: Session, statement: Statement, action: str, entitled: Container[Job | None]) -> bool:
-    """Spare more victims by moving pipelined tasks to other nodes, or spare just the minimum of an evicted elastic job.
-    Tasks of a job with a topology are not moved. Return False if a task has lost its node in the process."""
+    """Spare more victims by moving pipelined tasks to other nodes.
+
+    For an evicted elastic job, also try to spare only the job's minimum. Tasks of a job with a topology are not moved.
+    Return False if a pipelined task has lost its node in the process.
+    """
     units, pipelined = _units(statement, action), _pipelined(statement)
     cores = [core for unit in units if len(unit) > 1 for core in _cores(ssn, unit)]
     if len(units) < 2 and not cores:
@@ -111,10 +117,11 @@ def _spare_by_moving(ssn: Session, statement: Statement, action: str, entitled: 
 
 
 def _repackings(ssn: Session, pipelined: list[_Pipelined], movable: set[Job]) -> list[list[_Pipelined]]:
-    """Return the further sets of tasks to move in order to spare a victim: at most one, with all movable tasks.
+    """Return another way to spare a victim: moving all the movable tasks.
 
-    They are sorted largest first, since a small task may have taken the only node that fits a large one. Return [] if
-    there are too many tasks, or all have the same request.
+    The result is a list with one entry, which holds these tasks. The largest task comes first, because a small task may
+    have taken the only node that fits a large task. Return [] if there are too many tasks, or if all tasks have the
+    same request.
     """
     tasks = [each for each in pipelined if each.task.job in movable]
     if len(tasks) > MOST_REPACKED or len({each.task.form.request for each in tasks}) < 2:
@@ -156,7 +163,10 @@ def _spare_with(
 
 
 def _cores(ssn: Session, gang: list[tuple[Task, str]]) -> list[list[tuple[Task, str]]]:
-    """Return up to `MOST_CORES` subsets of a gang's evicted pods; sparing any one subset keeps its minimum."""
+    """Return up to `MOST_CORES` subsets of a gang's evicted pods.
+
+    Sparing any one of the subsets lets the gang keep its minimum.
+    """
     job = gang[0][0].job
     if job is None or job.is_indivisible() or job.role_minimum or job.policies or partition_of(ssn, gang[0][0]):
         return []
@@ -232,11 +242,13 @@ def _is_room_left(ssn: Session, unit: list[tuple[Task, str]]) -> bool:
 def _first_displaced(
     ssn: Session, statement: Statement, pipelined: list[_Pipelined], entitled: Container[Job | None]
 ) -> list[_Pipelined]:
-    """Check that every pipelined task still fits its node and queue, by withdrawing and pipelining it again.
+    """Check that every pipelined task still fits its node and its queue.
 
-    Return [] if all fit. Otherwise stop at the first that does not, and return the tasks that are left withdrawn. Tasks
-    that may share a claim are withdrawn together, or each would keep the claim's devices or volumes allocated for the
-    others.
+    Each task is withdrawn from its node and pipelined again. Return [] if all tasks fit. Otherwise stop at the first
+    task that does not fit, and return the tasks that are still withdrawn.
+
+    Tasks that may share a claim are withdrawn together. Otherwise one task would keep the claim's devices or volumes
+    allocated for the other tasks.
     """
     tied = [each for each in pipelined if any(kind.ties(each.task) for kind in each.task.held)]
     for group in [tied, *[[each] for each in pipelined if not tied or each not in tied]]:

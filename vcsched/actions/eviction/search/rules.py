@@ -58,8 +58,10 @@ class VictimRules:
         raise NotImplementedError
 
     def limit_victims(self, ask: Ask) -> Iterable[Task] | None:
-        """Return the pods that count against the limit that holds the task back, the least important first. None if
-        the task's queue is not at a limit that evictions could relieve."""
+        """Return the pods that count against the queue limit that blocks the task, the least important pod first.
+
+        Return None if the task's queue is not at a limit that evictions could relieve.
+        """
         raise NotImplementedError
 
     def cost(self, ctx: PreemptionContext, eviction: Eviction) -> Cost:
@@ -78,10 +80,12 @@ class VictimRules:
         return None
 
     def revise(self, job: Job, statement: Statement) -> None:
-        """Replace or undo the evictions with which a job could start, if the action objects to them as a whole."""
+        """Review all the evictions that would let a job start. If the action objects, replace or undo the evictions."""
 
     def deferral(self, job: Job, statement: Statement) -> Deferral | None:
-        """Return why a job waits instead of making these evictions, with which it could start; None if it does not."""
+        """Return why a job should wait instead of making the evictions in `statement`. Return None if it should evict
+        now.
+        """
         return None
 
     def count_attempt(self, victims: int) -> None:

@@ -87,7 +87,7 @@ class VictimSearch:
         self._partner_rows: set[int] = set()
 
     def begin(self, rules: VictimRules) -> None:
-        """Start the action's turn in a session."""
+        """Start a run of the action in a session."""
         self.ssn, self.rules = rules.ssn, rules
         batches = self.skips_jobs and rules.ssn.eviction_policy.keeps_nominations and not self._batch_has_failed
         self._committer = EvictionCommitter(rules.ssn, rules.action, reprieves=self.reprieves(), batches=batches)
@@ -101,7 +101,7 @@ class VictimSearch:
         self._further_pods: dict[Job, FurtherPods] = {}
 
     def end(self) -> None:
-        """End the action's turn."""
+        """End the run of the action."""
         self._committer.close()
         self._batch_has_failed = self._committer.has_failed
 
@@ -209,8 +209,9 @@ class VictimSearch:
             self._failed.add(self.ssn, job)
 
     def _conclude(self, statement: Statement, job: Job, *, is_reprieved: bool = False) -> bool:
-        """Add pods above the job's minimum if it can start, then commit or undo. Return whether the statement is
-        kept.
+        """Finish the search for a job, and return whether the statement is kept.
+
+        If the job can start, first add pods above the job's minimum. Then commit or undo the statement.
         """
         mark = statement.mark()
         if self._further and self.ssn.job_pipelined(job):
@@ -218,7 +219,10 @@ class VictimSearch:
         return self._committer.settle(statement, job, is_reprieved=is_reprieved and mark == statement.mark())
 
     def _grow(self, job: Job, statement: Statement) -> None:
-        """Pipeline pods above the job's minimum. Like a new job, each must be entitled to evict and may be deferred."""
+        """Pipeline pods above the job's minimum, with evictions where necessary.
+
+        Each such pod is treated like a new job: the pod must be entitled to evict, and its evictions may be deferred.
+        """
         if job not in self._further_pods:
             self._further_pods[job] = FurtherPods(self.ssn, job)
         pods, left = self._further_pods[job], self._further
@@ -231,8 +235,9 @@ class VictimSearch:
                 pods.give_up(tasks)
 
     def _for_one_more(self, job: Job, tasks: list[Task], *, remember: bool) -> Statement:
-        """Evict for one of these pods, or for one segment or sub-group. Return the statement, which is empty on
-        failure.
+        """Evict victims so that a job can grow by one step, and return the statement with the operations.
+
+        A step is one of the pending `tasks`, or one whole segment or sub-group. The statement is empty on failure.
         """
         step, tasks = self.ssn.statement(), self.rules.evicting(job, tasks)
         planner = self._planner = self._planner or GangPlanner(self.rules)
@@ -245,9 +250,9 @@ class VictimSearch:
         return step
 
     def _unless_deferred(self, job: Job, signature: Hashable, plan: Callable[[], Statement]) -> Statement | None:
-        """Call `plan` and return its statement, or None if the action defers the job's evictions.
+        """Call `plan` and return the resulting statement. Return None if the action defers the job's evictions.
 
-        If other jobs' holds can be ended instead of evicting, end them and call `plan` again.
+        If ending the holds of other jobs can replace the evictions, end the holds and call `plan` again.
         """
         statement = plan()
         while statement.has_evictions and self.ssn.job_pipelined(job):
@@ -263,7 +268,7 @@ class VictimSearch:
         return statement
 
     def _is_deferred(self, job: Job, statement: Statement, signature: Hashable) -> bool:
-        """Return whether the action prefers to wait instead of making a job's evictions, and if so undo them."""
+        """Return whether the action prefers to wait instead of making a job's evictions. If so, undo the evictions."""
         job.deferral = self.rules.deferral(job, statement)
         if job.deferral is None:
             return False
@@ -297,7 +302,10 @@ class VictimSearch:
     # ------------------------------------------------------------------ a task
 
     def could_help(self, task: Task) -> bool:
-        """Return whether an eviction might help the task. False also holds for all tasks with the same signature."""
+        """Return whether an eviction might help the task.
+
+        If the answer is False, no eviction helps any other task with the same signature either.
+        """
         ssn, rules = self.ssn, self.rules
         ask = ssn.search.ask(task)
         index, kinds = rules.index(ask)
@@ -393,10 +401,13 @@ class VictimSearch:
     # ------------------------------------------------------------------ the candidates
 
     def _at_limit(self, ctx: PreemptionContext, limit: Iterable[Task], parent: Statement) -> bool:
-        """Evict for a task whose queue is at a limit, and return whether the task was pipelined.
+        """Evict victims for a task whose queue is at a limit, and return whether the task was pipelined.
 
-        One plan evicts the least important pods that count against the limit, wherever they run, if a node is then
-        free. It competes with the plans of the candidate nodes, whose victims count against the limit as well.
+        The cheapest of these plans wins:
+
+        - Evict the least important pods that count against the limit, wherever they run. This plan needs a node that is
+          free afterwards.
+        - Evict pods on one candidate node. These victims count against the limit as well.
         """
         ssn = self.ssn
         free, (index, kinds) = self.free_rows(ctx.ask), self.rules.index(ctx.ask)
@@ -535,8 +546,9 @@ class VictimSearch:
         return found
 
     def _lone_victims(self, ctx: PreemptionContext, candidate: Candidate) -> Iterator[Victim]:
-        """Yield the victims on a node that the plugins allow and that each free enough alone, one per kind and
-        priority.
+        """Yield the pods on a node whose eviction alone would free enough for the task.
+
+        Only pods that the plugins allow as victims are yielded, and only one pod for each victim kind and priority.
         """
         ssn, task = self.ssn, ctx.ask.task
         is_enough: dict[Request, bool] = {}

@@ -47,8 +47,12 @@ class WorkBounds:
     ) -> FloatArray:
         """Return, for each row, a lower bound on the work that is lost to free more than the `shortfalls`.
 
-        Each shortfall is a resource column with the amount that each row lacks. The bound is exact where the victims
-        are equal, where one victim of an equal size suffices, and where all must be evicted.
+        Each shortfall is a resource column with the amount that each row lacks. The bound is exact on a node in these
+        cases:
+
+        - The victims are equal.
+        - The victims have the same size, and one victim is enough.
+        - All victims must be evicted.
         """
         self._read(ssn, rows, [column for column, _ in shortfalls], victims_on)
         work = np.zeros(len(rows))
@@ -82,9 +86,15 @@ class WorkBounds:
 def _terms(units: list[PricedUnit], column: int, minute: float) -> tuple[float, ...]:
     """Summarize the victims of one node that hold the resource in `column`, for `WorkBounds.least`.
 
-    The values are: the latest start, the smallest share, the largest amount, the lowest ratio of share to amount, the
-    sum of the amounts, that sum weighted by each unit's minutes before the latest start, and the minutes between the
-    earliest and the latest start.
+    The result has these values, in order:
+
+    - the latest start;
+    - the smallest share;
+    - the largest amount;
+    - the lowest ratio of share to amount;
+    - the sum of the amounts;
+    - the sum of each unit's amount times the minutes by which the unit started before the latest start;
+    - the minutes between the earliest and the latest start.
     """
     holders = [unit for unit in units if unit.amounts.get(column, 0.0) > 0]
     if not holders:

@@ -66,7 +66,10 @@ def is_refused(ssn: Session, task: Task) -> bool:
 
 
 def is_too_young(ssn: Session, task: Task, evictor: Job | None) -> bool:
-    """Return whether a pod has not had its minimum run time yet. If so, record that as the `evictor`'s deferral."""
+    """Return whether a pod has not had its minimum run time yet.
+
+    If so, record on `evictor`, the job that wants to evict the pod, that the job has to wait and until when.
+    """
     until = protected_until(task, ssn.queues)
     if until <= ssn.now:
         return False
@@ -136,8 +139,11 @@ class PreemptionContext:
                 yield first
 
     def allowed(self, tasks: Iterable[Task]) -> list[Task]:
-        """Return the pods that the plugins allow as victims together. A plugin that counts, such as `pdb`, allows the
-        first ones that it sees, so the pods are passed in eviction order."""
+        """Return the pods that the plugins allow as victims together.
+
+        Some plugins, such as `pdb`, allow only a certain number of victims and take the first pods that they see. So
+        the pods are passed to the plugins in eviction order.
+        """
         candidates = (
             self._sparing(self._sorted(tasks))
             if self.ssn.eviction_policy.whole_gangs
@@ -146,8 +152,11 @@ class PreemptionContext:
         return self.vote(self._evictor, candidates)
 
     def allows(self, task: Task) -> bool:
-        """Return whether the plugins allow evicting this single pod. Always True in the gang actions, where `unit` has
-        already asked them, because a plugin of any tier may refuse."""
+        """Return whether the plugins allow evicting this single pod.
+
+        In the gang actions the answer is always True. There a plugin of any tier may refuse, so `unit` has already
+        asked the plugins.
+        """
         return self._is_for_gangs or bool(self.vote(self._evictor, [task]))
 
     def _sorted(self, tasks: Iterable[Task]) -> list[Task]:
@@ -184,10 +193,13 @@ class PreemptionContext:
         return f"{self.action}: gang {name} goes whole, it would fall below its minimum of {job.min_available}"
 
     def by_loss(self, tasks: Sequence[Task]) -> list[Task]:
-        """Sort pods that their gangs cannot spare, by the cost of evicting the whole gang.
+        """Sort pods whose eviction would break their gangs, by the cost of evicting the whole gang.
 
-        The least important gang comes first. Ties go to the gang that loses the least work, then to one whose queue
-        keeps its share without it, and then to the smallest.
+        The least important gang comes first. Ties are broken in this order:
+
+        - the gang that loses the least work;
+        - a gang whose eviction does not take its queue below the queue's share;
+        - the smallest gang.
         """
         first_of = {task.job_key: task for task in tasks}
         if len(first_of) < 2:
@@ -204,7 +216,9 @@ class PreemptionContext:
         return not all_go(self.ssn, knows_shares, self.ask.task, victims)
 
     def _sparing(self, tasks: list[Task]) -> list[Task]:
-        """Return the pods with those first that their gangs can spare together, followed by the rest sorted
+        """Return the pods in a new order.
+
+        First come the pods that can all be evicted without breaking a gang. The other pods follow, sorted with
         `by_loss`.
         """
         left: dict[str, int] = {}
@@ -223,9 +237,11 @@ class PreemptionContext:
     def _may_go_whole(self, gang: Unit) -> bool:
         """Return whether a whole gang may be evicted.
 
-        Only the first member has to be beyond the queue's share, so that a launcher without GPUs is evicted with its
-        workers. Plugins whose vote depends on earlier victims (`counts_gone`) are asked about each member alone, and
-        the other plugins about all members together.
+        Only the gang's first pod has to be beyond its queue's share. This lets a launcher without GPUs be evicted with
+        its workers.
+
+        A plugin whose vote depends on earlier victims (`counts_gone`) is asked about each pod alone. The other plugins
+        are asked about all the pods together.
         """
         if not all(member.status in EVICTABLE and self.may_look_at(member) for member in gang):
             return False
@@ -284,8 +300,10 @@ def by_preference(ssn: Session, rows: IntArray) -> list[IntArray]:
 
 
 def closed_for_good(ssn: Session, task: Task) -> BoolArray:
-    """Return a mask of the rows that refused the task as unresolvable in this session. Earlier sessions do not count,
-    because nodes may have changed while the job was blocked."""
+    """Return a mask of the nodes that refused the task in this session, for a reason that no eviction can resolve.
+
+    Earlier sessions do not count, because nodes may have changed while the job was blocked.
+    """
     closed = np.zeros(ssn.node_table.n, dtype=np.bool_)
     record = ssn.refusals.fits.get(task.uid)
     if record is not None and record.unresolvable is not None:
@@ -300,7 +318,8 @@ def least_first(ssn: Session, preemptor: Task) -> Callable[[Task, Task], bool]:
     """Return `less(a, b)`, which says whether victim a is evicted before victim b.
 
     The lowest priority comes first, then the pod with the least unsaved work, and then the plugins decide. Priority
-    counts even if no plugin compares it, because a more important victim would return and evict the other pod.
+    counts even if no plugin compares priorities. Otherwise a more important pod could be evicted first, come back, and
+    evict the less important pod.
     """
     less = orders.victim_less(ssn, preemptor)
 

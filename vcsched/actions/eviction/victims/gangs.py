@@ -1,8 +1,8 @@
 """What a gang loses when one of its pods is evicted.
 
-Evicting a pod above the gang's minimum affects only that pod. Without a pod that the minimum needs the others are
-useless, so such a gang is evicted as a whole or not at all. The minimums are those of the job, of the pod's role and of
-its sub-groups.
+Evicting a pod above the gang's minimum affects only that pod. Evicting a pod that the minimum needs makes the gang's
+other pods useless. In that case the gang is evicted as a whole or not at all. Three minimums count: the job's, the
+minimum of the pod's role, and the minimums of the pod's sub-groups.
 """
 
 from typing import TYPE_CHECKING

@@ -31,8 +31,9 @@ def is_guaranteed(cluster_state: ClusterState, usable: Usable, gang: Sequence[Ta
 
 
 def _has_lent_guarantee(cluster_state: ClusterState, task: Task) -> bool:
-    """Return whether a pod's gang fits its queue's guarantee, but the guarantee was lent because its nodes
-    autoscale.
+    """Return whether a pod's gang fits within a guarantee that the pod's queue has lent to other queues.
+
+    A guarantee is lent when an autoscaler can add nodes for the pod.
     """
     state, job = cluster_state, task.job
     if job is None or job.queue is None or not cluster_state.part(Autoscaler).adds_nodes_for(task):

@@ -144,8 +144,13 @@ class LowerJobs:
         return not self._is_vetoed[queue]
 
     def possible_preemptors(self, queue: Queue, jobs: Iterable[Job]) -> list[Job]:
-        """Return the jobs that may preempt: those with a higher priority than some running, preemptable job of the
-        queue, and those that are preemptable themselves, since they may replace one of their own pods."""
+        """Return the `jobs` that may preempt.
+
+        A job may preempt in two cases:
+
+        - The job has a higher priority than some running, preemptable job of the queue.
+        - The job is preemptable itself, so it may replace one of its own pods.
+        """
         losers = self._losers.get(queue)
         if not losers:
             return []

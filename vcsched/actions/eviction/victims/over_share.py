@@ -32,11 +32,14 @@ _Verdict = tuple[int, float]  # the kind, and the highest priority of a job that
 
 
 class OverShare(VictimIndex):
-    """The victim index of `reclaim`, which covers all queues and is shared by all reclaiming jobs.
+    """The victim index of `reclaim`. One index covers all queues and serves all reclaiming jobs.
 
-    The kind of a pod is cached by queue and request until the queue log shows that the queue's usage has changed. If a
-    queue has gained resources and more of its pods may be evicted than was indexed, all its nodes are outdated. A queue
-    that has lost resources can only have fewer victims, which the search notices when one of its nodes is a candidate.
+    A pod's victim kind is cached by queue and request, until the queue log shows a change in the queue's usage.
+
+    - If a queue has gained resources, more of its pods may be evictable than the index knows. In that case all nodes
+      with pods of the queue are marked as outdated.
+    - If a queue has lost resources, it can only have fewer victims. The search notices this when it tries a node with
+      pods of the queue.
     """
 
     def __init__(self, ssn: Session) -> None:
@@ -112,8 +115,9 @@ class OverShare(VictimIndex):
                     self.invalidate(new)
 
     def kinds_for(self, ask: Ask) -> int:
-        """Return the first victim kind that the task may not evict: OWED if its queue would exceed its share, else
-        KEPT.
+        """Return the first victim kind that the task may not evict.
+
+        The result is OWED if the task would take its own queue beyond that queue's share, and otherwise KEPT.
         """
         return OWED if self.would_exceed_share(ask) else KEPT
 
@@ -172,7 +176,9 @@ class OverShare(VictimIndex):
                     self._unchecked[queue] = self._unlogged[queue] = None
 
     def _check(self, queue: Queue) -> None:
-        """Invalidate the nodes of a queue if more of its pods may be evicted now than when they were indexed."""
+        """Mark the nodes with pods of a queue as outdated, if the queue has more evictable pods than the
+        index knows.
+        """
         indexed = self._indexed.get(queue, {})
         is_obsolete = len(indexed) > 2 * len(queue.jobs) + 16  # mostly requests of pods that have gone
         for request, (kind, highest) in list(indexed.items()):

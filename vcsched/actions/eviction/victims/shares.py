@@ -1,6 +1,7 @@
-"""What a queue may reclaim from another, and whether that queue could take it back (spec 03 §7.6, 04 §7).
+"""Decides what one queue may reclaim from another, and whether the victim's queue could take the resources back.
 
-Only plugins know what queues deserve. Without such a plugin no queue has a better right than another.
+See spec 03 §7.6 and 04 §7. Only plugins know what queues deserve. Without such a plugin, no queue has a better right
+than another.
 """
 
 from collections.abc import Callable, Sequence
@@ -32,10 +33,10 @@ def weighs_queues(traits: VictimPolicyTraits) -> bool:
 
 
 def limits_go_by_amounts(ssn: Session) -> bool:
-    """Return whether the queue limit check gives the same result for all tasks with an equal signature.
+    """Return whether the check of queue limits gives the same result for all tasks with an equal signature.
 
-    It may not if a plugin in that check neither computes shares nor adds to the signature, since that plugin might
-    decide by pod name.
+    The answer is False if the check includes a plugin that neither computes shares nor adds to the signature. Such a
+    plugin might decide by pod name.
     """
     entries = [entry for entry in ssn.allocatable.registered if entry.plugin not in ssn.allocatable.alike]
     entries += ssn.simulate_allocatable.registered
@@ -61,9 +62,10 @@ def all_go(
 
 
 def is_claimed_back(ssn: Session, reclaimer: Task, victim: Task) -> bool:
-    """Return whether the victim could in turn reclaim from the reclaimer. Call it while the dry run is in effect.
+    """Return whether the victim's queue could reclaim the resources back from the reclaimer's queue.
 
-    If so, neither queue has the better right, and the two would evict each other for ever.
+    If so, neither queue has the better right, and the two queues would evict each other for ever. Call this while the
+    dry run is in effect.
     """
     job = victim.job
     if job is None or not ssn.reclaimable.weighs_queues:
@@ -72,10 +74,13 @@ def is_claimed_back(ssn: Session, reclaimer: Task, victim: Task) -> bool:
 
 
 def has_won_from(ssn: Session, victim: Job, queue: Queue) -> bool:
-    """Return whether `queue` must not reclaim from a job, because the job runs on resources reclaimed from `queue`.
+    """Return whether the job `victim` is protected from `queue`, because the job runs on resources reclaimed from
+    `queue`.
 
-    The job may have got them directly or through other jobs. Taking them back could make queues evict each other for
-    ever. If a plugin computes shares, the queue's share may grow, so it may try again after a back-off that doubles
+    The job may have got the resources directly or through other jobs. Taking the resources back could make queues evict
+    each other for ever.
+
+    If a plugin computes shares, the share of `queue` may grow. The protection then ends after a back-off, which doubles
     each time.
     """
     truce = ssn.part(EvictionLedger).truce(victim, queue.name)
@@ -94,8 +99,11 @@ def may_take(ssn: Session, ask: Ask, victim: Task) -> bool:
 
 
 def under_limit(ssn: Session, ask: Ask) -> Limit | None:
-    """Return the queue limit that blocks the task, as queues and resources; None if there is none or no plugin
-    describes it. If a plugin checks limits without describing them, all resources are assumed to be limited."""
+    """Return the queue limit that blocks the task, as a set of queues and a set of resources.
+
+    Return None if no limit blocks the task, or if no plugin describes the limit. If some plugin checks limits but does
+    not describe its limits, all resources are assumed to be limited.
+    """
     if ask.queue is None or may_hold(ssn, ask.queue, ask.task):
         return None
     found = ssn.reclaimable.limits(ask.queue, ask.task)

@@ -46,8 +46,9 @@ ENOUGH_PLANS: Final = 8
 class InDomain:
     """The search for a gang's victims in one set of nodes.
 
-    `place` pipelines the gang's pods on those nodes and returns the statement, or None. Once `is_long` returns True, no
-    further sets of victims are enumerated.
+    - `place`: a function that pipelines the gang's pods on these nodes. It returns the statement, or None on failure.
+    - `is_long`: a function that returns True once the search has taken too long. No further sets of victims are
+      enumerated after that.
     """
 
     def __init__(
@@ -84,7 +85,10 @@ class InDomain:
         return None
 
     def _may_go_alone(self, offer: Offer) -> bool:
-        """Return whether the plugins allow evicting this offer alone. If not, they allow no set that contains it."""
+        """Return whether the plugins allow evicting this offer alone.
+
+        If the plugins refuse the offer alone, they also refuse every set that contains the offer.
+        """
         statement = self._ssn.trial()
         is_allowed = offer.evict(self._ctx, statement)
         statement.rollback()

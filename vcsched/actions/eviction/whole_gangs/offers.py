@@ -17,9 +17,11 @@ if TYPE_CHECKING:
 
 
 class Offer:
-    """One option for an eviction: a single pod above its job's minimum or, if `is_whole`, all pods of the job.
+    """One option for an eviction: either a single pod above its job's minimum, or all pods of a job.
 
-    `breaks` is 1 if the eviction stops a complete job, and `work` is the work that the pods lose.
+    - `is_whole`: whether the offer is all pods of the job.
+    - `breaks`: 1 if the eviction stops a complete job.
+    - `work`: the work that the evicted pods lose.
     """
 
     def __init__(self, job: Job, tasks: list[Task], work: float, *, is_whole: bool) -> None:

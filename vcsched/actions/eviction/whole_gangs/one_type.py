@@ -1,4 +1,4 @@
-"""Puts a gang that evicts on a single GPU type, if that costs the victims no more than mixed types do."""
+"""Keeps a gang that has to evict on a single GPU type, unless that costs the victims more than mixing types."""
 
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,7 @@
-"""Keeps a reclaiming job that accepts several GPU types from evicting for a type that it would soon lose again.
+"""Keeps a reclaiming job from evicting for a GPU type that the job would soon lose again.
 
-Such a job may reclaim by its queue's share of all those types together. Once it runs, however, it counts against the
-share of the type that it got.
+This concerns jobs that accept several GPU types. Such a job may reclaim up to its queue's share of all these types
+together. But once the job runs, it counts against the queue's share of the one type that it got.
 """
 
 from typing import TYPE_CHECKING
@@ -78,9 +78,10 @@ class OwnTypes:
         return self._planner.plan(job, tasks, set(), NodeSet(np.flatnonzero(is_usable).tolist()))
 
     def _left(self, job: Job, column: int) -> float:
-        """Return how much of its share of a GPU type the job's queue is not using; negative if the queue borrows.
+        """Return the unused amount of the queue's share of one GPU type, for the job's queue.
 
-        The share excludes what idle queues leave unused, because they may return.
+        The result is negative if the queue borrows. The share does not include what idle queues leave unused, because
+        idle queues may become busy again.
         """
         ssn, queue, columns = self._ssn, job.queue, self._ssn.type_columns
         assert queue is not None
@@ -127,9 +128,10 @@ class OwnTypes:
 
 
 def _rows_within(places: list[tuple[int, dict[int, float]]], column: int, left: float) -> list[int]:
-    """Return the node rows whose placements stay within `left` of a resource column, when added up in order.
+    """Return the node rows on which pods can stay without using more than `left` of the resource in `column`.
 
-    `places` has a node row and the amounts for each pod. A row is left out if any of its pods exceeds the limit.
+    `places` has a node row and the resource amounts for each pod. The amounts are added up in that order. A row is left
+    out if the running total exceeds `left` at any pod of that row.
     """
     fits: dict[int, bool] = {}
     for row, amounts in places:

@@ -122,11 +122,12 @@ class GangPlanner:
     def plan(
         self, job: Job, tasks: list[Task], searched: set[str], nodes: NodeSet = ALL_NODES, *, is_brief: bool = False
     ) -> Statement:
-        """Return a statement that evicts for the job's minimum out of these pending tasks, and pipelines that minimum.
+        """Return a statement that evicts victims and pipelines the job's minimum. The statement is empty if no plan is
+        found.
 
-        The statement is empty if no plan is found. The widest domains whose names are in `searched` are skipped, and
-        those that are tried are added to it. With `is_brief`, only the victims on the first `SAMPLE` nodes are
-        considered.
+        - `tasks`: the job's pending tasks, from which the minimum is taken.
+        - `searched`: the names of widest allowed domains to skip. This call adds each such domain that it tries.
+        - `is_brief`: consider only the victims on the first `SAMPLE` nodes.
         """
         ssn, statement = self._ssn, self._ssn.statement()
         self._job, self._searched, self._start, self._nodes = job, searched, steps_taken(ssn), nodes
@@ -144,7 +145,11 @@ class GangPlanner:
     def _best(
         self, part: GangPart, tasks: list[Task], minimum: int, inside: Domain | None, outer: Constraint | None
     ) -> GangPlan | None:
-        """Return the cheapest plan for `minimum` pending pods of a part, inside a domain of the enclosing part."""
+        """Return the cheapest plan that starts `minimum` pending pods of `part`, or None.
+
+        `part` is the whole gang, or a piece of the gang such as a sub-group. If another part contains `part`, then
+        `inside` is that outer part's domain, and `outer` is its constraint.
+        """
         prospects, constraint = Prospects(self._rules, tasks), part.constraint
         first = prospects.first_level(minimum, constraint or outer)
         possible = first < len(prospects.slots[0])
@@ -185,8 +190,9 @@ class GangPlanner:
         return steps_taken(self._ssn) - self._start > LONG_STEPS
 
     def _takes_up(self, domain: Domain) -> bool:
-        """Return whether to search a domain: it was not searched yet, and budget is left. If so, record it as
-        searched.
+        """Return whether to search a domain now. If so, record the domain as searched.
+
+        A domain is searched if it was not searched before and the search budget is not used up.
         """
         if domain.name in self._searched:
             return False

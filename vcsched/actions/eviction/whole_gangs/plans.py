@@ -30,8 +30,10 @@ class Cost(NamedTuple):
 
 
 class GangPlan(NamedTuple):
-    """Evictions and pipelined pods that have been tried and undone. The evictions come first, because a ledger refuses
-    a pod the devices that a victim still holds."""
+    """Evictions and pipelined pods that have been tried in a dry run and then undone.
+
+    The evictions come first in the plan, because a pod cannot be given devices that a victim still holds.
+    """
 
     cost: Cost
     ops: Plan

@@ -29,10 +29,10 @@ segment or sub-group.
 
 
 class Greedy:
-    """A greedy choice of victims, which frees the resources for one pending pod (a slot) after another.
+    """Chooses victims greedily, freeing one slot after another. A *slot* is the resources for one pending pod.
 
-    Each step takes the node where the least work, then the fewest gangs, and then the fewest pods are lost per slot
-    gained. A gang that is evicted for one node frees its other nodes too, and those slots count as gained.
+    Each step picks the node with the lowest loss per slot gained. Losses are compared by work, then by gangs, and then
+    by pods. Evicting a gang for one node also frees the gang's other nodes, and the slots there count as gained.
     """
 
     def __init__(self, ctx: PreemptionContext, slots: Slots, offers: list[Offer]) -> None:
@@ -102,8 +102,8 @@ class Greedy:
     def _cover(self, row: int, short: dict[int, float]) -> list[Offer]:
         """Return offers on a node that together free the amounts in `short`, or [] if that is impossible.
 
-        The set that loses the least work wins. On a tie, offers that break no gang are taken if they suffice, and
-        otherwise as few as possible.
+        The set of offers that loses the least work wins. On a tie, a set that breaks no gang is preferred. If there is
+        no such set, as few offers as possible are taken.
         """
         available = [
             (offer, _still_held(offer, row) if offer.is_whole and offer.job in self._shrunk else amounts)

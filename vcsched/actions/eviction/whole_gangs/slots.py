@@ -43,10 +43,10 @@ class PendingPods:
             self.usable[rows[ssn.reservations.reserved_for_others(ask, rows)]] = False
 
     def rule_out_unchanging(self, ssn: Session, with_victims: IntArray) -> None:
-        """Mark as unusable the nodes that no pod will leave, and whose devices or other held resources do not fit.
+        """Mark a node as unusable if no pod will leave the node and the pending pods' held resources do not fit there.
 
-        Comparing amounts misses such nodes, for example where the free memory of shared GPUs is spread over several
-        cards.
+        Held resources are, for example, devices. Comparing amounts alone misses such nodes: the free memory of shared
+        GPUs may be spread over several cards.
         """
         if not self.ask.task.held or self.ask.task.nominated:
             return
